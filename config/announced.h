@@ -9,18 +9,20 @@
 #include "config/edge_config.h"
 #include "lib/net/address.h"
 
-// How BIRD announces an address. An edge signals this by the network device to which it assigns the address,
-// so it never talks to BIRD, and the kernel withdraws the addresses of a dead process.
+// The preference with which the BIRD routing daemon announces an address over BGP. An edge selects it by
+// assigning the address to a specific network device. So the edge never talks to BIRD, and the kernel
+// withdraws the addresses of a dead process.
 namespace meridian::config {
 
 enum class RoutePreference : std::uint8_t {
-  kNone,    // served, but not announced
+  kNone,    // the address is served, but not announced over BGP
   kLow,     // announced so that routers prefer any other route
   kNormal,  // announced with normal preference
 };
 constexpr auto names_of(RoutePreference) { return std::array<std::string_view, 3>{"none", "low", "normal"}; }
 
-// Linux device names have at most 15 characters, of which the suffixes "-off" and "-low" take 4.
+// Maximum length of the configured network device name. Linux allows 15 characters, and the suffixes "-off"
+// and "-low" need 4 of them.
 inline constexpr std::size_t kMaxDeviceBytes = 11;
 
 // Returns the name of the network device that holds the addresses with this preference.

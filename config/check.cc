@@ -38,7 +38,8 @@ void check_file_readable(const std::string& file, const std::string& path, Diagn
 
 namespace {
 
-// Addresses with port 0 are exempt from the duplicate check, because the kernel picks distinct ports.
+// Validates the listeners and the admin address. Addresses with port 0 are exempt from the duplicate check,
+// because the kernel picks distinct ports.
 void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
@@ -185,14 +186,16 @@ void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) 
     }
     if (site.name.empty() && !site.hosts.empty()) site.name = show(site.hosts.front());
     if (!site.name.empty()) names.add(site.name, path + ".name", "name");
-    // Metrics and JSON responses must be valid UTF-8, so one invalid name would corrupt them entirely.
+    // Reject site names that are not valid UTF-8, because one such name would invalidate the whole metrics
+    // page or JSON response.
     if (!wire::is_utf8(site.name)) {
       problems.add_invalid_value(path + ".name", in_quotes(wire::truncate_utf8(site.name, site.name.size())),
                                  "text in UTF-8; save the file in this encoding");
     }
     check_site(config, site, path, files, 0, problems);
     check_rate_limits(site, path, problems);
-    // Skip the rules if there are errors, because a site's errors would be repeated for each rule.
+    // Check the rules only if there are no errors so far. Otherwise each error of the site would be repeated
+    // for every rule.
     if (problems.empty()) check_rules(config, site, path, files, problems);
   }
 }
@@ -202,7 +205,7 @@ namespace {
 void check_ssd(const SsdConfig& ssd, Diagnostics& problems) {
   if (!ssd.path.empty()) check_folder_exists(ssd.path, "cache.ssd.path", problems);
   if (!ssd.key_file.empty()) check_file_readable(ssd.key_file, "cache.ssd.key_file", problems);
-  // The disk is read and written in whole pages.
+  // Require a multiple of 4 KiB, because the disk is read and written in whole pages.
   if (ssd.chunk_bytes % (4 * kKiB) != 0) problems.add_error("cache.ssd.chunk", "must be a multiple of 4KiB");
 }
 

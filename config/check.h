@@ -8,7 +8,7 @@
 
 namespace meridian::config {
 
-// Returns true if the edge gets its sites and members from a control plane.
+// Returns true if the edge gets its sites and its list of other edges from a control plane.
 bool has_control_plane(const EdgeConfig& config);
 // The file in `control.data` that holds the edge's cluster certificate and key. joins_cluster() returns true
 // if the edge has joined its control plane or has a join token, and so gets such a certificate.

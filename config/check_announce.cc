@@ -6,7 +6,8 @@
 namespace meridian::config {
 namespace {
 
-// Allows only characters that neither BIRD's configuration nor the kernel interprets as patterns.
+// Returns true if `name` is a usable network device name. Allows only characters that neither BIRD's
+// configuration nor the kernel interprets as patterns.
 bool is_device_name(std::string_view name) {
   return name.size() <= kMaxDeviceBytes && std::all_of(name.begin(), name.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||

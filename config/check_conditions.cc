@@ -10,8 +10,8 @@
 namespace meridian::config {
 namespace {
 
-// Keys added after the first release. That release accepted rules that never match, and its configurations
-// must keep loading, so only rules that set one of these keys are checked.
+// Rule keys that were added after the first release. Only rules that set one of them are rejected when they
+// can never match, because first-release configurations with such rules must keep loading.
 constexpr std::array<std::string_view, 5> kLaterKeys = {"require", "client_certificate", "limit", "compress",
                                                         "deltas"};
 
@@ -85,8 +85,8 @@ bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
   });
 }
 
-// Returns true if a wider requirement needs the Authorization header for the other kind of credentials, so
-// that no request can satisfy both.
+// Returns true if the rule requires Basic authentication while an enclosing requirement needs a bearer token,
+// or vice versa. Both use the Authorization header, so no request could satisfy both.
 bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, const RequireConfig& own) {
   if (!own.login && !needs_bearer(own)) return false;
   const auto competes = [&](const std::optional<RequireConfig>& other, const PathPatterns::Value& paths) {

@@ -44,11 +44,12 @@ void check_file_readable(const std::string& file, const std::string& path, Diagn
 void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, const std::string& path,
                         Diagnostics& problems);
 
-// Whether the files that a site names must exist on this machine.
+// Whether the files that a configuration refers to are on this machine (and must exist) or on another machine
+// (and are not checked).
 enum class FileLocation : std::uint8_t { kThisMachine, kOtherMachine };
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
-// Checks a site, either as configured or with one rule applied. `stars` is the minimum number of "*"
-// wildcards in the rule's paths.
+// Validates a site, either as configured or with one rule applied. `stars` is the minimum number of "*"
+// wildcards in the rule's path patterns, which limits the captures that a redirect may use.
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
                 std::size_t stars, Diagnostics& problems);
 // Checks the site's `https` and `client_certificate` settings.
@@ -76,7 +77,7 @@ struct AccessRequirementFile {
   std::string file;
 };
 std::vector<AccessRequirementFile> access_requirement_files(const RequireConfig& require);
-// Checks that each shield is a region in `known`, or `own_region`.
+// Checks that each site's shield region is in `known` or equals `own_region`.
 void check_shield_regions(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
                           std::string_view own_region, Diagnostics& problems);
 // Checks `control` and normalizes its server URLs. Also checks that purges are persisted if cached responses
@@ -91,7 +92,8 @@ void check_place_configs(const std::vector<PlaceConfig>& places, Diagnostics& pr
 void check_geo_config(const EdgeConfig& config, Diagnostics& problems);
 void check_memcached(const EdgeConfig& config, Diagnostics& problems);
 void check_bgp_announce_config(const EdgeConfig& config, Diagnostics& problems);
-// These check the `acme` block of an edge's own file and of the fleet configuration, respectively.
+// check_own_acme() validates the `acme` block of an edge's own file; check_fleet_acme() validates that of the
+// fleet configuration.
 void check_edge_acme_config(const EdgeConfig& config, Diagnostics& problems);
 void check_fleet_acme_config(const AcmeConfig& acme, Diagnostics& problems);
 // Checks `region`, `peers` and `regions`, and the shields of the sites.

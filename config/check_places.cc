@@ -24,7 +24,8 @@ void check_geo_config(const EdgeConfig& config, Diagnostics& problems) {
   DuplicateChecker files(problems);
   for (std::size_t i = 0; i < config.geo.databases.size(); ++i)
     files.add(config.geo.databases[i], config_path_with_index("geo.databases", i), "file");
-  // Sites from the fleet configuration are not an error in this file; the edge warns about them at startup.
+  // Skip this check for sites from the fleet configuration. For those, the edge only warns at startup about a
+  // missing location source.
   if (config.has_fleet_sites || !config.geo.databases.empty() || !config.places.empty()) return;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     if (needs_client_location(config.sites[i]))

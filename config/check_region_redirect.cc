@@ -22,8 +22,8 @@ bool is_well_formed(std::string_view host) {
   return !host.empty() && host.find_first_of("{}") == std::string_view::npos;
 }
 
-// Checks that a host name suffix belongs to only one host, and forms a valid host name with every region's
-// name.
+// Checks the suffix `tail` of a per-region host name. No other host may use the same suffix, and every region
+// name followed by the suffix must be a valid host name.
 void check_host_suffix(const FleetConfig& config, const std::string& tail, const std::string& path,
                        std::map<std::string, std::string>& tails, Diagnostics& problems) {
   const auto [first, is_new] = tails.emplace(tail, path);

@@ -8,7 +8,8 @@
 namespace meridian::config {
 namespace {
 
-// Rejects standard HTTP headers, which must not be overwritten with a claim or stripped from every request.
+// Reports an error if a header meant to carry the client's identity is a standard HTTP header. Such a header
+// would be overwritten with a claim, or stripped from every request.
 void check_identity_header(const std::string& name, const std::string& path, Diagnostics& problems) {
   if (http::field_id(name) != http::FieldId::kOther)
     problems.add_invalid_value(path, in_quotes(name), "a header of your own, such as X-User");

@@ -53,7 +53,8 @@ std::string_view variable_at(std::string_view text, std::size_t at) {
   return end == std::string_view::npos ? std::string_view() : text.substr(at + 1, end - at - 1);
 }
 
-// `stars` is the minimum number of "*" wildcards in the rule's paths.
+// Validates a redirect target and its {variables}. `stars` is the number of "*" captures that every path of
+// the rule provides.
 void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std::string& path,
                     Diagnostics& problems) {
   const std::string_view to = redirect.to;

@@ -95,8 +95,8 @@ bool has_family(const FleetRegionConfig& region, int family) {
                      [&](const SocketAddress& address) { return address.family() == family; });
 }
 
-// All regions must have the same address families, because resolvers cache a negative answer for all their
-// clients.
+// Checks that all regions have the same address families (IPv4, IPv6), because resolvers cache a negative
+// answer for all their clients.
 void check_families(const FleetConfig& config, Diagnostics& problems) {
   for (const auto& [family, name] : {std::pair(AF_INET, "IPv4"), std::pair(AF_INET6, "IPv6")}) {
     const auto has_one = [of = family](const FleetRegionConfig& region) { return has_family(region, of); };

@@ -43,9 +43,9 @@ class ZoneLayoutBuilder {
   // The configuration paths that define records for one DNS name; each is empty if there is none.
   struct NameDefinitions {
     std::string addresses;       // the site or name server that supplies the name's addresses
-    std::string address_record;  // an A or AAAA record
+    std::string address_record;  // path of an A or AAAA record
     std::string alias;
-    std::string record;  // any record other than a CNAME
+    std::string record;  // path of a record other than a CNAME
     const SiteConfig* site = nullptr;
   };
   struct OwnedRecord {
@@ -159,7 +159,8 @@ class ZoneLayoutBuilder {
     }
   }
 
-  // Reserves the addresses of a name for the site or name server at `path`.
+  // Records that the site or name server at configuration path `path` supplies the addresses of `name`.
+  // Reports an error if the name is delegated or already has addresses.
   void claim_addresses(const dns::Name& name, const std::string& path) {
     const std::string name_path = path + ".name";
     std::string& addresses = definitions_for(name).addresses;
@@ -244,13 +245,15 @@ class ZoneLayoutBuilder {
     }
   }
 
-  // Steers a site's host, unless the fleet configuration defines other records for that name.
+  // Adds a site's host to the names that get steered DNS answers, unless the fleet configuration defines
+  // other records for that name.
   void add_host(const std::string& host, std::size_t site, const std::string& region,
                 const std::string& path) {
     const Result<dns::Name> name = dns::Name::parse_owner_name(host, dns::Name());
     if (!name || find_enclosing_zone(name->wire_format()).empty()) return;
     const NameDefinitions& uses = definitions_for(*name);
-    // An alias usually points to the site's name, which is steered.
+    // Skip the host if it is already steered for this site or has a CNAME, which usually points to the site's
+    // steered name.
     if (uses.site == &config_.sites[site] || !uses.alias.empty()) return;
     std::string winner = find_delegation_path(name->wire_format());
     if (winner.empty()) winner = uses.addresses.empty() ? uses.address_record : uses.addresses;
@@ -259,8 +262,9 @@ class ZoneLayoutBuilder {
         path, in_quotes(host) + " is not steered for this site, because " + winner + " takes precedence");
   }
 
-  // Whether a value in `steering.records` such as "shop.challenges.test" is absolute although it lacks the
-  // final dot. Released configurations have such values in CNAME and HTTPS records.
+  // Returns true if a record value such as "shop.challenges.test" must be read as an absolute name although
+  // it lacks the final dot. Earlier releases accepted such values in CNAME and HTTPS records of
+  // `steering.records`.
   bool is_absolute_without_dot(const OwnedRecord& record, std::string_view text) const {
     const bool is_released_form = record.path.starts_with("steering.records") &&
                                   (record.type == dns::Type::kCname || record.type == dns::Type::kHttps);
@@ -295,7 +299,8 @@ class ZoneLayoutBuilder {
     }
   }
 
-  // Returns the uses of a name or of the wildcard that matches it; nullptr if there is neither.
+  // Returns the configuration paths that define records for `name` or for a wildcard that matches it; nullptr
+  // if there are none.
   const NameDefinitions* find_definitions(std::string_view name) const {
     auto found = uses_.find(name);
     while (found == uses_.end() && name.size() > 1) {

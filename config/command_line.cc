@@ -77,7 +77,7 @@ bool OptionDescription::expects_file_path() const {
 
 namespace {
 
-// Extracts the choices from a CLI11 type name such as "TEXT:{json,table}".
+// Extracts the allowed values from a CLI11 type name such as "TEXT:{json,table}".
 std::vector<std::string> choices_in(std::string_view type) {
   std::vector<std::string> choices;
   const std::size_t begin = type.find('{');

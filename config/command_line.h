@@ -24,7 +24,7 @@ struct CommandLineResult {
   LogOptions log = {};
 };
 
-// The result of a command line after which the program should exit at once, such as --help.
+// The text to print and the exit status when the command line makes the program exit at once, as --help does.
 struct CommandLineExit {
   std::string output_text;
   int exit_status = 0;

@@ -11,8 +11,8 @@
 #include "config/observe_config.h"
 #include "lib/base/result.h"
 
-// The configuration of meridian-control. The structs are generated from parameter tables; see
-// config/edge_config.h.
+// The configuration of meridian-control. The struct members are generated from the tables in
+// config/params/*.def; see config/edge_config.h.
 namespace meridian::config {
 
 #include "config/table_members.def"

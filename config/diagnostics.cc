@@ -58,7 +58,7 @@ Diagnostics::Line Diagnostics::format_line(FilePosition place, const std::string
   return {place, text.append(sentence)};
 }
 
-// Stores only the first errors in file order, because a file may have millions.
+// Inserts an error in file order. Keeps only the first kMaxShown errors, because a file may have millions.
 void Diagnostics::store_line(Line line) {
   const auto is_before = [](const Line& a, const Line& b) {
     return a.place.line != b.place.line ? a.place.line < b.place.line : a.place.column < b.place.column;

@@ -13,8 +13,8 @@
 #include "config/zone_layout.h"
 #include "lib/base/result.h"
 
-// The configuration of meridian-dns. The structs are generated from parameter tables; see
-// config/edge_config.h.
+// The configuration of meridian-dns. The struct members are generated from the tables in config/params/*.def;
+// see config/edge_config.h.
 namespace meridian::config {
 
 #include "config/table_members.def"

@@ -46,7 +46,8 @@ std::string_view expected(MaxPercentage);
 std::string_view expected(MaxFactor);
 std::string_view expected(MaxCount);
 
-// Overloads for the visitors in config/tables.h.
+// The visit() overloads call `visitor` for each configuration parameter of the struct, like those in
+// config/tables.h.
 #include "config/table_visits.def"
 
 template <class Visitor>

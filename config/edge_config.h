@@ -223,7 +223,8 @@ struct AnnounceConfig {
 };
 struct EdgeConfig {
 #include "config/params/edge.def"
-  std::string source;  // the file's name, or "flags"
+  std::string source;  // name of the configuration file, or "flags" if it came from the command line
+
   // True if the sites come from the fleet configuration, so that their origin addresses are restricted
   // (config/origin_addresses.h).
   bool has_fleet_sites = false;
@@ -240,8 +241,8 @@ struct EdgeConfig {
   std::size_t edges = 1;
   // The country of every region in the fleet configuration.
   std::map<std::string, geo::Country, std::less<>> fleet_regions;
-  // The regions for which this edge is the stand-in, with the addresses that it announces while they are
-  // dead. Set only by the fleet configuration.
+  // The regions whose addresses this edge takes over by BGP while they are dead, with those addresses. Set
+  // only by the fleet configuration.
   std::map<std::string, std::vector<SocketAddress>> stands_in_for;
   std::string version;  // hash of the file's text as 16 hex digits; shown in metrics and logs
 };

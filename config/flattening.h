@@ -56,8 +56,8 @@ std::string text_of(Kind kind, const typename Kind::Value& value) {
   }
 }
 
-// Returns the name that identifies a list member when two configurations are compared. Unnamed members are
-// identified by position.
+// Returns the name that identifies a list element when two configurations are compared. Returns "" if the
+// element is identified by its position.
 inline std::string list_element_name(const OriginConfig& origin) { return origin.url; }
 template <class Struct>
 inline std::string list_element_name(const Struct&) {

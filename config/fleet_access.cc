@@ -29,8 +29,8 @@ std::vector<RuleConfig> requirements_as_rules(const SiteConfig& site) {
   return rules;
 }
 
-// Flattens a requirement without its file names, because a path stays protected when its keys merely move to
-// another file.
+// Flattens a rule's access requirement for comparison. Omits the file names, because a path stays protected
+// when its keys merely move to another file.
 FlatConfig flatten_requirement(const RuleConfig& rule) {
   FlatConfig keys = flatten_config(rule);
   for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"})
@@ -76,8 +76,8 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
   return shared;
 }
 
-// Replaces a JWT requirement that fetches its keys by URL with one that denies everybody. An edge restricts
-// the addresses of key URLs only for fleet sites.
+// Replaces a JWT requirement that fetches its keys by URL with a requirement that denies every client. Used
+// for local sites, because an edge restricts the addresses that key URLs may reach only for fleet sites.
 void deny_instead_of_key_fetch(RuleConfig& rule) {
   auto settings = std::make_shared<SiteOverrides>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;

@@ -24,7 +24,7 @@ struct RolloutConfig {
 };
 struct FleetRegionConfig {
 #include "config/params/fleet_region.def"
-  // The loader splits `listed_addresses` into IP addresses and host names.
+  // The region's IP addresses and host names, which the loader separates from `listed_addresses`.
   std::vector<SocketAddress> addresses;
   std::vector<std::string> host_names;
 };
@@ -57,6 +57,7 @@ struct FleetMember {
   SocketAddress address;  // address at which other edges reach this edge
   unsigned weight = 1;
   bool has_joined = false;  // the edge has a valid cluster certificate
+
   // When the edge started and stopped owning keys (see wire::RendezvousMember). `until_ms` is set for a
   // draining edge.
   std::int64_t since_ms = 0;
@@ -71,10 +72,11 @@ struct FleetMember {
                                                              std::string_view fleet_config_text,
                                                              const std::string& name, const std::string& self,
                                                              const std::vector<FleetMember>& members);
-// The addresses that observers probe for each region, besides those of its edges: the ones that clients are
-// sent to. Regions with a stand-in are left out, because the stand-in may answer at their addresses.
+// Returns each region's client-facing addresses, which observers probe in addition to the region's edges.
+// Omits regions with a stand-in region, because the stand-in may answer at their addresses.
 std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet);
-// The host names among the regions' addresses. Observers probe them like probed_region_addresses().
+// Returns the host names among each region's configured addresses. Observers probe them like the results of
+// probed_region_addresses().
 std::map<std::string, std::vector<std::string>> region_host_names(const FleetConfig& fleet);
 // Removes the peer settings of an edge that is not yet registered in the fleet. The edge keeps its name.
 void remove_peer_config(EdgeConfig& config);

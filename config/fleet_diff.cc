@@ -64,7 +64,7 @@ void compare_optional_block(std::string_view part, const std::optional<Struct>& 
   if (before) to.push_back({std::string(part), "", ChangeKind::kRemoved, {}});
 }
 
-// Places have no names, so they are identified by their networks.
+// Flattens the `places` list for comparison. Places have no names, so each is keyed by its networks.
 FlatConfig keys_of_places(const std::vector<PlaceConfig>& places) {
   FlatConfig keys;
   for (const PlaceConfig& place : places) {

@@ -10,7 +10,8 @@ namespace meridian::config {
 
 // One key whose value differs between two configurations. An absent value is "".
 struct ConfigKeyChange {
-  std::string key;  // relative to the changed part: "cache.default_ttl", "origins[http://10.0.0.1].weight"
+  // Dotted key within the changed section: "cache.default_ttl", "origins[http://10.0.0.1].weight".
+  std::string key;
   std::string before;
   std::string after;
   bool operator==(const ConfigKeyChange&) const = default;
@@ -21,11 +22,11 @@ std::string_view name_of(ChangeKind kind);
 
 // The differences in one section of the fleet configuration.
 struct FleetConfigChange {
-  std::string part;  // "site", "region", "places", "peers", "health",
-                     // "acme", "rollout" or "steering"
+  // The section: "site", "region", "places", "peers", "health", "acme", "rollout" or "steering".
+  std::string part;
   std::string name;  // name of the site or region
   ChangeKind kind = ChangeKind::kChanged;
-  // The keys of a changed part; for an added part, only the keys that differ from their defaults.
+  // The changed keys of the section. For an added section, only the keys that differ from their defaults.
   std::vector<ConfigKeyChange> keys;
 };
 

@@ -65,7 +65,7 @@ std::set<std::string> nearest_regions_in(geo::Country country, const std::vector
   return names;
 }
 
-// Returns the place at which steering assumes the clients for which only the country is known.
+// Returns the coordinates that steering assumes for clients whose country is known but whose position is not.
 geo::Coordinates default_place_in(geo::Country country) {
   return geo::all_areas()[geo::nearest_area(country, std::nullopt)].centre;
 }

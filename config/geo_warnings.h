@@ -27,12 +27,12 @@ std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig
                                                     const std::vector<PlaceConfig>& places,
                                                     const geo::DataCoverage& files);
 
-// Returns a warning for each country with several regions between which the data cannot choose. `files` is
-// nullptr if the caller does not know the databases; the warning then says when it applies.
+// Returns a warning for each country that has several regions but no GeoIP coordinates to choose between
+// them. `files` is nullptr if the caller does not know the databases; the warning is then conditional.
 std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, const geo::DataCoverage* files);
 
-// Returns the warnings for a name server with these files: those of same_country_warnings(), or one if there
-// is no source of locations.
+// Returns the GeoIP warnings for a name server: those of same_country_warnings(), or a single warning if
+// there is no source of client locations.
 std::vector<std::string> steering_geo_warnings(const FleetConfig& fleet, const GeoConfig& geo,
                                                const geo::DataCoverage& files);
 

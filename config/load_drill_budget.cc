@@ -15,7 +15,7 @@ std::optional<double> parse_number_with_unit(std::string_view unit, std::string_
 
 }  // namespace
 
-// In these parsers, the outer optional is empty for invalid text, and the inner optional holds the limit.
+// Parses a drill limit. Returns nullopt if the text is invalid; otherwise the inner optional holds the limit.
 std::optional<MaxDuration::Value> parse(MaxDuration, std::string_view text) {
   const std::optional<std::int64_t> ms = parse(Milliseconds{}, text);
   if (!ms) return std::nullopt;

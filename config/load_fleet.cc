@@ -17,8 +17,8 @@
 namespace meridian::config {
 namespace {
 
-// Requires an absolute path: the fleet configuration has no base folder, because every program reads it on
-// its own machine.
+// Reports an error if `file` is a relative path. The fleet configuration has no base directory, because every
+// program reads it on its own machine.
 void check_path(const std::string& file, const std::string& path, Diagnostics& problems) {
   if (!file.empty() && file.front() != '/')
     problems.add_error(path, "found " + in_quotes(file) +
@@ -168,8 +168,8 @@ void copy_policy(const PeersPolicyConfig& from, PeersConfig& to) {
 }
 #undef PARAM
 
-// Returns true if the member's address belongs to another edge. This edge wins a conflict; otherwise the
-// first member with the address does.
+// Returns true if another edge has the same address as `member` and takes precedence. The local edge (`self`)
+// has precedence; otherwise the first member with that address does.
 bool has_address_conflict(const FleetMember& member, const std::string& self,
                           const std::vector<FleetMember>& members) {
   const auto first = std::find_if(members.begin(), members.end(), [&](const FleetMember& other) {
@@ -245,7 +245,8 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   local.health = fleet.health;
   local.acme = fleet.acme;
   local.edges = std::max<std::size_t>(members.size(), 1);
-  // Insert the fleet's places first: for equal networks the last entry wins, which should be this edge's own.
+  // Insert the fleet's `places` before the local ones. For equal networks the last entry wins, so local
+  // entries override the fleet's.
   local.places.insert(local.places.begin(), fleet.places.begin(), fleet.places.end());
   local.regions.clear();
   local.region_addresses = probed_region_addresses(fleet);
@@ -267,8 +268,8 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   }
   copy_policy(*policy, peers);
   const bool needs_certificates = uses_cluster_cert_for_peers(local);
-  // Apply the address rules to peers too, so that a client who may add an edge cannot use other edges to
-  // reach internal addresses (SSRF).
+  // Apply the origin address restrictions to peers too. Otherwise a user who may register an edge could make
+  // other edges connect to internal addresses (SSRF).
   const std::shared_ptr<const OutboundAddressRules> reach = origin_address_rules(local);
   const auto is_usable_peer = [&](const FleetMember& member) {
     if (!member.address.valid() || member.address.port() == 0 || member.address.is_unspecified())
@@ -290,8 +291,8 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
       peers.draining_peers.push_back(
           {member.name, member.address, member.weight, member.since_ms, member.until_ms});
   }
-  // Keep a shield region without reachable edges, so that another region (if there is one) can stand in for
-  // it.
+  // Remove regions without reachable edges. Keep such a region if it is a site's shield and another region
+  // has edges that can replace it.
   const bool has_any = std::any_of(local.regions.begin(), local.regions.end(),
                                    [](const RegionConfig& region) { return !region.edges.empty(); });
   std::erase_if(local.regions, [&](const RegionConfig& region) {

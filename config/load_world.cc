@@ -11,7 +11,8 @@ namespace {
 // Validates references to region and place names in a lab topology (WorldConfig).
 class WorldNames {
  public:
-  // With a fleet, region names are only checked for duplicates, because the fleet has its own naming rules.
+  // Collects and validates the region and place names. If `has_fleet`, region names are only checked for
+  // duplicates, because the fleet has its own naming rules.
   WorldNames(const LabTopologyConfig& config, bool has_fleet, Diagnostics& problems) : problems_(problems) {
     DuplicateChecker names(problems);
     for (std::size_t i = 0; i < config.regions.size(); ++i) {
@@ -42,7 +43,8 @@ class WorldNames {
   }
 
  private:
-  // Restricts the names, because the lab uses them in file names, commands and options.
+  // Validates `name` and appends it to `to`. Names are restricted because the lab uses them in file names,
+  // commands and options.
   void add(const std::string& name, const std::string& path, std::vector<std::string>& to,
            DuplicateChecker& names) {
     if (name.empty()) return;
@@ -151,7 +153,8 @@ std::optional<std::uint64_t> parse_bit_rate(std::string_view text) {
   if (unit == "kbit") factor = 1000;
   if (unit == "mbit") factor = 1'000'000;
   if (unit == "gbit") factor = 1'000'000'000;
-  // One terabit per second exceeds anything the lab carries, and keeps derived values from overflowing.
+  // Cap the rate at one terabit per second, which is more than the lab can carry and keeps derived values
+  // from overflowing.
   constexpr std::uint64_t kMax = 1'000'000'000'000;
   if (error != std::errc() || factor == 0 || number == 0 || number > kMax / factor) return std::nullopt;
   return number * factor;

@@ -36,8 +36,8 @@ std::uint64_t lowest_ancestor_limit(const std::string& root, std::string group, 
   }
 }
 
-// Each line of /proc/PID/cgroup is "id:controllers:path", with empty controllers for cgroup v2; see
-// cgroups(7).
+// Returns the lowest memory limit of the process's cgroups. Each line of /proc/PID/cgroup is
+// "id:controllers:path", with empty controllers for cgroup v2; see cgroups(7).
 std::uint64_t process_cgroup_limit(std::string_view process) {
   std::uint64_t lowest = UINT64_MAX;
   std::ifstream file(std::string("/proc/").append(process).append("/cgroup"));

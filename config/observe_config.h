@@ -6,8 +6,8 @@
 #include "config/diagnostics.h"
 #include "config/kinds.h"
 
-// The `observe` block of meridian-control and meridian-dns. The structs are generated from parameter tables;
-// see config/edge_config.h.
+// The `observe` block, which makes meridian-control or meridian-dns probe the health of regions. The struct
+// members are generated from config/params/*.def; see config/edge_config.h.
 namespace meridian::config {
 
 #include "config/table_members.def"
@@ -24,7 +24,8 @@ struct DnsObserveConfig : ObserveConfig {
 // Validates the `observe` block. `has_secret` is true if the program has another secret to use instead of
 // `observe.secret`.
 void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnostics& problems);
-// Returns the neighbours' addresses. The configuration must already be validated.
+// Returns the addresses of the other observers listed in `observe.neighbours`. The configuration must already
+// be validated.
 std::vector<SocketAddress> neighbour_observer_addresses(const ObserveConfig& config);
 // Returns the configured observer name, or else the machine's host name.
 std::string observer_name(const ObserveConfig& config);

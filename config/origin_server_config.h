@@ -10,8 +10,8 @@
 #include "config/kinds.h"
 #include "lib/base/result.h"
 
-// The configuration of meridian-origin. The structs are generated from parameter tables; see
-// config/edge_config.h.
+// The configuration of meridian-origin. The struct members are generated from the tables in
+// config/params/*.def; see config/edge_config.h.
 namespace meridian::config {
 
 #include "config/table_members.def"
@@ -22,7 +22,7 @@ struct HeaderRuleConfig {
 struct FaultConfig {
 #include "config/params/fault.def"
 };
-// The body of PUT /faults.
+// The list of injected faults in the request body of PUT /faults.
 struct FaultListConfig {
 #include "config/params/fault_list.def"
 };

@@ -83,7 +83,8 @@ bool is_invisible(unsigned code) {
          (code >= 0x205F && code <= 0x206F);
 }
 
-// Typographic hyphens, double quotes and asterisks, which word processors substitute for the ASCII ones.
+// Returns true for typographic hyphens, quotes and asterisks, which word processors substitute for the ASCII
+// characters.
 bool is_lookalike(unsigned code) {
   return (code >= 0x2010 && code <= 0x2011) || (code >= 0x201C && code <= 0x201E) || code == 0x2018 ||
          code == 0x2217 || code == 0xFF0A;
@@ -92,7 +93,8 @@ bool is_lookalike(unsigned code) {
 std::string advice_on_characters(std::string_view pattern) {
   for (std::size_t at = 0; at < pattern.size(); ++at) {
     const unsigned code = code_point_at(pattern, at);
-    // Joiners and the ideographic space are part of the spelling in some scripts.
+    // Do not warn about zero-width joiners or the ideographic space after a non-ASCII character, since some
+    // scripts need them.
     const bool is_spelling = (code == 0x200C || code == 0x200D || code == 0x3000) && at > 0 &&
                              static_cast<unsigned char>(pattern[at - 1]) >= 0x80;
     if (is_spelling || (!is_invisible(code) && !is_lookalike(code))) continue;
@@ -131,7 +133,8 @@ constexpr std::string_view kListFault = "is one pattern, not a list";
 constexpr std::string_view kTakenLiterally =
     "every other character matches only itself, so list what is meant";
 
-// `regex` is the part of `pattern` that looks like a regular expression.
+// Returns a warning that `pattern` looks like a regular expression, with a suggested translation. `regex` is
+// the suspicious part, between `before` and `after`.
 std::string advice_on_regex(std::string_view pattern, std::string_view before, std::string_view regex,
                             std::string_view after) {
   TranslatedPatterns patterns = regex_to_wildcard_patterns(regex);
@@ -184,7 +187,8 @@ std::optional<PathFault> find_path_mistake(std::string_view pattern, PathPattern
   return std::nullopt;
 }
 
-// Suggests the patterns only if each would load without a warning; otherwise returns `otherwise`.
+// Returns a "write ..." suggestion with `patterns` if all of them would load without a warning. Returns
+// `otherwise` if not.
 std::string write_paths_or(TranslatedPatterns patterns, PathPatternPurpose purpose,
                            std::string_view otherwise) {
   for (std::string& pattern : patterns) {
@@ -196,7 +200,7 @@ std::string write_paths_or(TranslatedPatterns patterns, PathPatternPurpose purpo
   return write_or(patterns, otherwise);
 }
 
-// Returns the advice for an author who means the characters literally.
+// Returns extra advice on how to match the special characters of `pattern` literally, or "" if there is none.
 std::string literal_alternative(std::string_view pattern, const PathFault& fault,
                                 PathPatternPurpose purpose) {
   if (contains_any(pattern, {"/**/"})) return {};
@@ -206,7 +210,8 @@ std::string literal_alternative(std::string_view pattern, const PathFault& fault
     const std::string encoded = write_paths_or({with_replaced(pattern, ".*", "%2E*")}, purpose, "");
     if (!encoded.empty()) return " to match any text there, or percent-encode a literal dot: " + encoded;
   }
-  // Only access requirements decode reserved characters before comparing.
+  // Suggest percent-encoding only for access requirements, since only they decode reserved characters before
+  // comparing.
   return purpose == PathPatternPurpose::kAccessControl
              ? "; if the path really has such a character, percent-encode it"
              : "";
@@ -216,7 +221,7 @@ std::string literal_alternative(std::string_view pattern, const PathFault& fault
 TranslatedPatterns translate_invalid_path(std::string_view pattern, PathPatternPurpose purpose) {
   if (pattern.starts_with("= ")) return {std::string(http::trim(pattern.substr(2)))};
   if (pattern.starts_with("^~ ")) return {std::string(http::trim(pattern.substr(3))).append("*")};
-  // Outside a regular expression, "?" probably starts a query or is a shell wildcard.
+  // Do not translate a "?" outside a regular expression: it probably starts a query or is a shell wildcard.
   const bool is_regex = has_regex_operator(pattern) || contains_any(pattern, {")?"});
   if (is_regex) return regex_to_wildcard_patterns(pattern);
   if (contains_any(pattern, {"?"})) return {};
@@ -224,7 +229,7 @@ TranslatedPatterns translate_invalid_path(std::string_view pattern, PathPatternP
     return std::move(fault->translation);
   const std::string encoded = with_replaced(pattern, " ", "%20");
   if (starts_with_any(pattern, {"/", "*"})) return {encoded};
-  // A first segment with a dot may be a host or a file extension.
+  // Suggest nothing if the first segment has a dot, because it may be a host or a file extension.
   if (pattern.empty() || contains_any(pattern.substr(0, pattern.find('/')), {".", ":", " ", "="})) return {};
   return {"/" + encoded};
 }
@@ -246,7 +251,8 @@ std::string without_variable_prefix(std::string_view name, ConditionEntryKind ki
   return std::string(name);
 }
 
-// Names of cookies, parameters and claims may contain a colon, as in "og:title".
+// Returns true if the colon in `name` is probably a mistaken name/value separator. Names of cookies,
+// parameters and claims may legitimately contain a colon, as in "og:title".
 bool separates_by_colon(std::string_view name, ConditionEntryKind kind) {
   const std::size_t colon = name.find(':');
   if (colon == kNotFound || colon == 0) return false;
@@ -295,7 +301,8 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Cond
     return advise(entry, "has more than one \"=\" or spaces between name and value",
                   write_instead(std::string(http::trim(name)).append("=").append(bare)));
   }
-  // "mobile.*" is a regular expression, whereas "www.*" and "1.*" are not.
+  // Treat a word followed by ".*", such as "mobile.*", as a regular expression. "www.*" and "1.*" are
+  // ordinary wildcards.
   const std::string_view stem = value.substr(0, value.size() - std::min<std::size_t>(value.size(), 2));
   const bool is_word_regex = value.ends_with(".*") && stem != "www" && !stem.empty() &&
                              http::is_letter(stem.back()) &&
@@ -303,10 +310,12 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Cond
   if (has_regex_operator(value) || has_regex_wildcard(value) || is_word_regex)
     return advice_on_regex(entry, entry.substr(0, name.size() + 1), value, "");
   if (kind == ConditionEntryKind::kCookie && contains_any(value, {";"})) return advice_on_list(entry, ";");
-  // Values are written decoded, so "q=R&D" is one parameter.
+  // Warn about "&" only if another "=" follows it. Values are written decoded, so "q=R&D" is a single
+  // parameter.
   if (kind == ConditionEntryKind::kQuery && value.find('=', value.find('&')) != kNotFound)
     return advice_on_list(entry, "&");
-  // Commas are usual in the values of headers, and in distinguished names in claims.
+  // Commas are normal in header values and in the distinguished names of claims, so they do not suggest a
+  // list there.
   const bool has_comma =
       kind == ConditionEntryKind::kHeader ? contains_any(value, {",X-", ", X-"}) : contains_any(value, {","});
   if (has_comma && kind != ConditionEntryKind::kClaim && contains_any(value, {"="}))
@@ -348,7 +357,7 @@ std::string lint_condition_entry(std::string_view entry, ConditionEntryKind kind
   if (std::string advice = advice_on_characters(entry); !advice.empty()) return advice;
   const std::string_view name = entry.substr(0, entry.find('='));
   if (name != entry && !name.ends_with('!')) {
-    // A colon in the name is the more basic mistake, as in "Cookie: a=b; c=d".
+    // Prefer the warning about a colon in the name, which is the more basic mistake in "Cookie: a=b; c=d".
     std::string advice = advice_on_value(entry, entry.substr(name.size() + 1), kind);
     if (!advice.empty() && !separates_by_colon(name, kind)) return advice;
   }

@@ -9,8 +9,9 @@
 // correct form if there is one, and otherwise explains how the pattern is interpreted.
 namespace meridian::config {
 
-// The purpose of a path pattern, which resolves ambiguous cases: "/.*" is common for denying dotfiles and
-// "/index.*" for caching, but in an access requirement (kGuard) both are probably regular expressions.
+// What a path pattern is used for. The linter needs this for ambiguous patterns: "/.*" is common for denying
+// dotfiles and "/index.*" for caching, but in an access requirement (kGuard) both are probably mistaken
+// regular expressions.
 enum class PathPatternPurpose : std::uint8_t { kAccessControl, kDeny, kOther };
 // Returns a warning for a suspicious path pattern, or "". `pattern` is the text as written, before
 // normalisation.
@@ -24,7 +25,8 @@ std::string lint_condition_entry(std::string_view entry, ConditionEntryKind kind
 
 std::string lint_method_name(std::string_view method);
 
-// Returns a warning for any other suspicious pattern whose only wildcard is "*", or "".
+// Returns a warning if a general "*" wildcard pattern looks like a regular expression or has stray
+// characters; otherwise "".
 std::string lint_wildcard_pattern(std::string_view pattern);
 
 }  // namespace meridian::config

@@ -10,7 +10,7 @@ namespace meridian::config {
 namespace {
 
 constexpr std::size_t kMaxAlternatives = 8;
-// Longer patterns are not translated, which bounds the work per pattern.
+// Maximum length of a pattern that is translated, which bounds the work per pattern.
 constexpr std::size_t kLongestTranslated = 256;
 
 bool consume_prefix(std::string_view& text, std::string_view prefix) {
@@ -113,7 +113,8 @@ TranslatedPatterns translate_route_segment(std::string_view segment) {
   const std::string_view name = segment.substr(open + 1, close - open - 1);
   if (std::none_of(name.begin(), name.end(), [](char c) { return http::is_letter(c); })) return {};
   if (segment[open] == '[') {
-    // "v[ab]" and "[a-f]" are character classes.
+    // Treat brackets as a route parameter only if they form the whole segment and contain no "-". "v[ab]" and
+    // "[a-f]" are character classes.
     const bool is_parameter = open == 0 && segment.ends_with(']') && name.find('-') == std::string_view::npos;
     return is_parameter ? TranslatedPatterns{"*"} : TranslatedPatterns();
   }
@@ -135,7 +136,8 @@ TranslatedPatterns regex_to_wildcard_patterns(std::string_view regex) {
   const bool has_end = regex.ends_with('$');
   if (has_end) regex.remove_suffix(1);
   const bool is_search = has_modifier || has_flag || has_start || has_end;
-  // Without a modifier, a leading "/" is meant as the start of the path.
+  // Prepend "*" if the regex is not anchored at the start. Without nginx's "~" modifier, a leading "/" counts
+  // as an anchor.
   const bool is_open_before = is_search && !has_start && (has_modifier || !regex.starts_with('/'));
   const TranslatedPatterns all = concatenations({is_open_before ? "*" : ""}, translate_sequence(regex));
   return concatenations(all, {is_search && !has_end ? "*" : ""});
@@ -147,7 +149,7 @@ TranslatedPatterns glob_to_wildcard_patterns(std::string_view glob) {
   while (!glob.empty() && !all.empty()) {
     if (glob.starts_with("/**/")) {
       glob.remove_prefix(3);
-      // A "*" that follows covers the directories too.
+      // Expand "/**/" to zero or more directories, unless a following "*" already matches them.
       if (!glob.starts_with("/*")) all = concatenations(all, {"", "/*"});
     } else if (consume_prefix(glob, "{")) {
       const std::size_t end = glob.find_first_of("{}");

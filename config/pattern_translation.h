@@ -17,8 +17,8 @@ TranslatedPatterns regex_to_wildcard_patterns(std::string_view regex);
 // Translates shell braces, as in "*.{css,js}", and "/**/", which matches zero or more directories.
 TranslatedPatterns glob_to_wildcard_patterns(std::string_view glob);
 
-// These detect and translate the route parameters of web frameworks: ":id", "{id}", "<id>", "[id]", "${id}",
-// "*path", "..." and "%".
+// has_route_parameter() detects the route placeholders of web frameworks: ":id", "{id}", "<id>", "[id]",
+// "${id}", "*path", "..." and "%". translate_route() replaces them with "*".
 bool has_route_parameter(std::string_view route);
 TranslatedPatterns route_to_wildcard_patterns(std::string_view route);
 

@@ -9,7 +9,7 @@
 namespace meridian::config {
 namespace {
 
-// Returns "" if the site has no host that a client could name.
+// Returns the host name with which observers probe the site, or "" if its only host is "*".
 std::string probed_host(const SiteConfig& site) {
   std::string below_wildcard;
   for (const HostPattern& host : site.hosts) {

@@ -30,8 +30,8 @@ class RegionalHostNames {
   std::optional<RegionAndHost> find(std::string_view name) const;
   // Returns the regional name of `host` (the inverse of find()), or "" if there is none.
   std::string regional_name(std::string_view region, std::string_view host) const;
-  // Convert a request authority (host[:port]) to its regional name and back, preserving the port. Both return
-  // "" if there is no mapping.
+  // to_regional_authority() converts a request's host[:port] to its per-region name; to_site_authority()
+  // converts it back. Both preserve the port, and return "" if there is no mapping.
   std::string to_regional_authority(std::string_view region, std::string_view authority) const;
   std::string to_site_authority(std::string_view authority) const;
 

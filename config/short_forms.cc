@@ -17,8 +17,8 @@ bool read_short_path(std::string_view text, const std::string& folder, std::stri
 
 }  // namespace
 
-// The nth "*" in the target refers to the nth "*" in the rule's path. The request's query is kept unless the
-// target has its own.
+// Parses a redirect target. The nth "*" in the target stands for the text matched by the nth "*" in the
+// rule's path. The request's query is kept unless the target has its own.
 bool parse_shorthand(std::string_view text, const std::string&, RedirectConfig& to) {
   if (text.empty() || !parse(Text{}, text)) return false;
   const bool has_query =

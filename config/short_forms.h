@@ -5,8 +5,8 @@
 
 #include "config/edge_config.h"
 
-// Parse the one-string shorthand for a mapping, as in `login: admins`. `folder` is the base of relative
-// paths. Each function returns false if the text is invalid.
+// Parses the one-string shorthand for a YAML mapping, as in `login: admins`. `folder` is the base of relative
+// paths. Returns false if the text is invalid.
 namespace meridian::config {
 
 bool parse_shorthand(std::string_view text, const std::string& folder, RedirectConfig& to);

@@ -47,7 +47,8 @@ class SettingsVisitor {
   std::string path_;
 };
 
-// Source and Target visit the same members in the same order, which makes the cast from void* safe.
+// Collects pointers to the overridden members. Target visits the same members in the same order, which makes
+// its cast from void* safe.
 class Source final : public SettingsVisitor<Source> {
  public:
   using SettingsVisitor::SettingsVisitor;

@@ -7,8 +7,8 @@ namespace meridian::config {
 // The constraints on a parameter's value beyond its type. The parameter tables build them with the functions
 // below.
 struct ValueConstraints {
-  bool required = false;     // the key must be present
-  bool may_be_empty = true;  // applies to string types only
+  bool required = false;     // true if the key must be present
+  bool may_be_empty = true;  // true if an empty string is allowed; applies to string types only
   bool bounded = false;
   double min_value = 0;
   double max_value = 0;

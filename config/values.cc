@@ -245,7 +245,7 @@ std::optional<WeightedServer> parse_list_item(Servers, std::string_view text) {
 }
 std::optional<int> parse_status_code(std::string_view text) {
   const auto status = parse_number<int>(text);
-  // 1xx responses are not final, and 206 and 304 have no TTL of their own because they refer to another
+  // Reject statuses that cannot have a TTL: 1xx responses are not final, and 206 and 304 refer to another
   // response.
   if (text.size() != 3 || !status || *status < 200 || *status > 599 || *status == 206 || *status == 304)
     return {};

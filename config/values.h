@@ -41,7 +41,7 @@ std::optional<std::string> parse_list_item(Continents, std::string_view text);
 std::optional<std::uint32_t> parse_list_item(Systems, std::string_view text);
 std::optional<std::string> parse_list_item(Tokens, std::string_view text);
 std::optional<std::string> parse_list_item(Texts, std::string_view text);
-// Returns the pattern normalized like the path of a cache key.
+// Parses a path pattern and normalizes it like the path of a cache key.
 std::optional<std::string> parse_list_item(PathPatterns, std::string_view text);
 std::optional<std::string> parse_list_item(LimitKeys, std::string_view text);
 std::optional<WeightedServer> parse_list_item(Servers, std::string_view text);

@@ -40,7 +40,8 @@ void warn_of_condition(const RuleConditionConfig& condition, const std::string& 
   warn_of_entries(condition.query, ConditionEntryKind::kQuery, path + ".query", problems);
 }
 
-// Path patterns are checked while they are read, because only their normal form is kept.
+// Lints the patterns in a site's settings. Path patterns are linted earlier, while they are read, because
+// only their normalized text is kept.
 void warn_of_settings(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
   warn_of_each(site.methods, path + ".methods", advice_on_method_or_case, problems);
   warn_of_each(site.client_certificate.names, path + ".client_certificate.names", lint_wildcard_pattern,

@@ -10,7 +10,7 @@
 // Warnings are configuration mistakes that do not cause rejection, because the first release accepted them.
 namespace meridian::config {
 
-// Each entry has the form "warning: file:line:column: key: message".
+// Configuration warnings, each formatted as "warning: file:line:column: key: message".
 using Warnings = std::vector<std::string>;
 
 // Overloads of load_edge_config() and parse_fleet_config() that also set `warnings` if the configuration is
@@ -27,7 +27,8 @@ using Warnings = std::vector<std::string>;
                                                              const std::vector<FleetMember>& members,
                                                              Warnings* warnings);
 
-// Adds a warning for each `client_address_header` that no trusted proxy can use.
+// Adds a warning for each `client_address_header` that has no effect because no `trusted_proxies` are
+// configured.
 void warn_unused_client_ip_headers(const EdgeConfig& config, Diagnostics& problems);
 
 // Returns the warnings already in `places`, plus warnings for rules and patterns that cannot match as

@@ -15,7 +15,8 @@
 namespace meridian::config {
 namespace {
 
-// An exception is the only way to stop yaml-cpp's parser. load_yaml_within_limits() catches it.
+// Thrown when a YAML limit is exceeded, because an exception is the only way to stop yaml-cpp's parser.
+// load_yaml_within_limits() catches it.
 struct LimitExceeded {
   FilePosition place;
   std::string message;
@@ -37,13 +38,14 @@ class LookaheadGuard final : public std::streambuf {
  public:
   explicit LookaheadGuard(std::string& text) : text_(text) {}
 
-  // Called for each value that the parser reports.
+  // Resets the lookahead counters. Called for each value that the parser reports.
   void reset() { depth_ = cost_ = 0; }
 
  private:
   static constexpr std::size_t kChunkBytes = 4096;
   static constexpr std::size_t kMaxOpenBrackets = 50'000;
-  // A JSON value has a cost of at most 6 in inspect(), or slightly more if its text contains punctuation.
+  // Maximum punctuation cost between two parser events. inspect() charges at most 6 per JSON value, or
+  // slightly more if its text contains punctuation.
   static constexpr std::size_t kMaxCost = 7 * kMaxValues;
 
   int_type underflow() override {
@@ -90,7 +92,7 @@ class DocumentBounds final : public YAML::EventHandler {
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { add_leaf(mark, anchor, {1, 0}); }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    // An alias inside its own anchor would expand infinitely.
+    // Treat an alias inside its own anchor as over the limit, because it would expand infinitely.
     const auto known = anchors_.find(anchor);
     add(mark, known == anchors_.end() ? Size{kMaxValues + 1, 0} : known->second);
   }
@@ -119,7 +121,8 @@ class DocumentBounds final : public YAML::EventHandler {
     Size before;
   };
 
-  // A %TAG directive copies its prefix into every node that uses it. Untagged nodes have "?" or "!".
+  // Returns the bytes that a node's tag counts towards the size limit, since a %TAG directive copies its
+  // prefix into every node that uses it. Untagged nodes have "?" or "!" and count as 0.
   static std::size_t tag_bytes(const std::string& tag) { return tag.size() > 1 ? tag.size() : 0; }
   void add(const YAML::Mark& mark, const Size& more) {
     input_.reset();
@@ -162,7 +165,7 @@ struct ExpandedSize {
 
 void add_expanded_size(const YAML::Node& node, ExpandedSize& to) {
   constexpr std::size_t kValueBytes = 32, kListedMappingBytes = 256;
-  // Aliases can nest deeper than kMaxNesting, so this does not recurse.
+  // Use an explicit stack instead of recursion, because aliases can nest deeper than kMaxNesting.
   std::vector<std::pair<YAML::Node, bool>> pending = {{node, false}};  // node, whether it is inside a rule
   while (!pending.empty()) {
     const auto [next, in_rule] = pending.back();

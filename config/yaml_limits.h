@@ -11,14 +11,16 @@
 // The limits that bound the memory and time of loading a configuration. Included by loaders only.
 namespace meridian::config {
 
-// Limits per file, measured with all YAML aliases expanded.
+// Size limits for one configuration file, measured with all YAML aliases expanded.
 inline constexpr std::size_t kMaxFileBytes = 8 * kMiB;
 inline constexpr std::size_t kMaxValues = 300'000;
 inline constexpr std::size_t kMaxNesting = 64;
 inline constexpr std::size_t kMaxListMembers = 10'000;
 inline constexpr std::size_t kMaxKeys = 1'000;
-inline constexpr std::size_t kMaxRules = 100'000;  // total across all sites
-// Every site holds a copy of `site_defaults`, and every rule is checked on a temporary copy of its site.
+inline constexpr std::size_t kMaxRules = 100'000;  // maximum number of rules across all sites
+
+// Limits on the memory that copies may use. Every site holds a copy of `site_defaults`, and every rule is
+// validated on a temporary copy of its site.
 inline constexpr std::size_t kMaxExpandedDefaultsBytes = 64 * kMiB;
 inline constexpr std::size_t kMaxExpandedRulesBytes = 1024 * kMiB;
 

@@ -35,6 +35,7 @@ Failure to_config_failure(const Diagnostics& problems);
 struct ConfigReadState {
   Diagnostics& problems;
   std::string folder;  // base directory of relative paths
+
   // Top-level keys that belong in another kind of file, and the error message for them.
   std::span<const std::string_view> misplaced_keys = {};
   std::string_view misplaced_message = {};
@@ -110,7 +111,7 @@ class YamlMappingReader {
     }
   }
 
-  // Reads the site keys in this mapping as overrides.
+  // Reads the site-level keys of this mapping into `to`, as the overrides of a rule or of `site_defaults`.
   void settings(std::shared_ptr<const SiteOverrides>& to, std::string_view);
 
   void finish();
@@ -208,7 +209,7 @@ class YamlMappingReader {
   }
 
   ConfigReadState& state_;
-  const YAML::Node& mapping_;  // must outlive the reader
+  const YAML::Node& mapping_;  // the YAML mapping being read; must outlive the reader
   std::string path_;
   struct Entry {
     std::string key;

@@ -34,7 +34,8 @@ void emit_tree(const YamlTree& tree, YAML::Emitter& out) {
       if (std::all_of(tree.items.begin(), tree.items.end(), is_scalar)) out << YAML::Flow;
       out << YAML::BeginSeq;
       for (const YamlTree& item : tree.items) {
-        // In a flow list, some parsers misread the colons of an unquoted IPv6 address as a mapping.
+        // Quote scalars that contain ":" or "?". In a flow list, some parsers misread an unquoted IPv6
+        // address as a mapping.
         if (is_scalar(item) && item.text.find_first_of(":?") != std::string::npos) out << YAML::DoubleQuoted;
         emit_tree(item, out);
       }

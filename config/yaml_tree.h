@@ -17,12 +17,13 @@ struct YamlTree {
   static YamlTree list(const std::vector<std::string>& texts = {});
   static YamlTree map();
 
-  // Returns nullptr if this is not a map or has no such key. Adding or erasing a key invalidates the result.
+  // Returns the value of `key`, or nullptr if this is not a map or has no such key. Adding or erasing a key
+  // invalidates the result.
   YamlTree* find(std::string_view key);
   const YamlTree* find(std::string_view key) const;
   // Sets the value of `key`, appending the key if new. Converts this node to a map first if necessary.
   YamlTree& set(std::string_view key, YamlTree value);
-  // Returns false if there was no such key.
+  // Removes `key` from the map. Returns false if there was no such key.
   bool erase(std::string_view key);
 
   bool operator==(const YamlTree&) const = default;

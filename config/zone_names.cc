@@ -12,7 +12,8 @@ dns::Type to_dns_type(RecordType type) {
 dns::Name zone_name(const SteeringConfig& steering) { return *dns::Name::parse(steering.zone); }
 dns::Name zone_contact(const SteeringConfig& steering) { return *parse_zone_contact(steering); }
 
-// The address "a.b@c.test" would need an escaped dot in its first label, which dns::Name does not support.
+// Rejects a dot before the "@": "a.b@c.test" would need an escaped dot in its first label, which dns::Name
+// does not support.
 Result<dns::Name> parse_zone_contact(const SteeringConfig& steering) {
   std::string text = steering.contact;
   if (text.empty()) text = "hostmaster@" + steering.zone;

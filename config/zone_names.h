@@ -14,10 +14,12 @@ void check_dns_zone_config(const FleetConfig& config, Diagnostics& problems);
 
 dns::Type to_dns_type(RecordType type);
 
-// These functions require that `zone` and `contact` have been validated.
+// zone_name() and zone_contact() return the DNS names of `steering.zone` and `steering.contact`, which must
+// already be validated.
 dns::Name zone_name(const SteeringConfig& steering);
 dns::Name zone_contact(const SteeringConfig& steering);
-// Returns an error if `contact` is not a plain mail address.
+// Converts `steering.contact` to the mailbox name of an SOA record. Returns an error if it is not a plain
+// mail address.
 [[nodiscard]] Result<dns::Name> parse_zone_contact(const SteeringConfig& steering);
 // Parses a site or record name relative to `zone`, as dns::Name::parse_owner() does.
 [[nodiscard]] Result<dns::Name> parse_name_in_zone(const SteeringConfig& steering, const std::string& name);

@@ -17,7 +17,8 @@ Failure bad_key(const std::string& sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, sentence);
 }
 
-// A file owned by root may be group-readable, because that is how Kubernetes mounts secrets.
+// Returns true if the file's permissions let other users access it. A file owned by root may be
+// group-readable, because Kubernetes mounts secrets that way.
 bool is_open_to_others(const struct stat& info) {
   const bool is_handed_out = info.st_uid == 0 && ::geteuid() != 0;
   return (info.st_mode & (is_handed_out ? 037U : 077U)) != 0;

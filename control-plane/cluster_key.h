@@ -9,10 +9,10 @@
 
 namespace meridian::control {
 
-// Reads the key that encrypts the secrets in the log, from the configured file or else from cluster.key under
-// `data`. A node that uses SQLite creates that file at its first start. Nodes that share an etcd need the
-// same key, so they never create one; the result is then nullopt if the file is missing. Fails if other users
-// can read the file.
+// Reads the key that encrypts the secrets in the cluster log, from the configured file or else from
+// cluster.key in the data directory. A node that uses SQLite creates that file at its first start. Nodes that
+// share etcd need the same key, so they never create it, and get nullopt if it is missing. Fails if other
+// users can read the file.
 [[nodiscard]] Result<std::optional<Aes256Gcm::Key>> open_cluster_key(const config::ControlConfig& config);
 
 }  // namespace meridian::control

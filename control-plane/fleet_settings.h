@@ -18,6 +18,7 @@ namespace meridian::control {
 struct FleetSettings {
   std::uint64_t version = 0;
   std::optional<HealthProbeSettings> health;  // nullopt if the fleet configuration has no health block
+
   // The regions and site classes; nullptr if the fleet configuration has no `steering` block or no regions.
   std::shared_ptr<const steering::SteeringSnapshot> steering;
   std::shared_ptr<const acme::Settings> acme;  // nullptr if the fleet configuration has no `acme` block

@@ -22,7 +22,8 @@ class NodeHealthObserver final : private LogObserver {
   struct Dependencies {
     EventLoop& loop;
     ClusterLog& log;
-    std::shared_ptr<const OutboundAddressRules> reach;  // the addresses that edges are allowed to have
+    // Rules for the edge addresses that this node may probe.
+    std::shared_ptr<const OutboundAddressRules> reach;
     std::function<void()> on_update;
     Logger logger;
   };
@@ -36,7 +37,7 @@ class NodeHealthObserver final : private LogObserver {
   void set_health_settings(const std::optional<HealthProbeSettings>& settings) {
     control::configure_health_observer(settings, parts_.reach, *observer_);
   }
-  // Reports the observations of this node and its neighbours.
+  // Reports, as metrics, whether each neighbouring observer is reachable.
   void report_metrics(stats::MetricSink& scrape) const;
   std::vector<ObserverReport> observer_reports() { return collect_node_observer_reports(*observer_); }
 

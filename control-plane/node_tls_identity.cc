@@ -49,7 +49,8 @@ Result<void> NodeTlsIdentity::issue_certificate(const Membership& members, TlsSe
 void NodeTlsIdentity::refresh_certificates() {
   const Membership& members = log_.state()->members();
   std::string trusted = members.trusted_ca_pem();
-  // Also renew a certificate issued in the future: the clock was wrong, and peers may not accept it yet.
+  // Also renew the certificate if its issue time is in the future: the clock was wrong, and peers may not
+  // accept it yet.
   const std::int64_t now_ms = loop_.wall_ms();
   const bool is_due = own_ && (now_ms >= renew_ms_ || now_ms < signed_ms_);
   if (trusted.empty()) return;

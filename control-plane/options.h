@@ -8,7 +8,7 @@
 namespace meridian::control {
 
 struct CommandLine : config::CommandLineResult<config::ControlConfig> {
-  std::string restore;  // if not empty, restore this backup and exit instead of serving
+  std::string restore;  // path of a backup to restore before exiting; empty for a normal start
 };
 // Parses the command line and the configuration file that it names. Flags override the file.
 CommandLine parse_command_line(int argc, const char* const* argv);

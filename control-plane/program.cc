@@ -291,7 +291,8 @@ Result<void> Program::start_health_observer() {
   return {};
 }
 
-// Edges authenticate with client certificates, so they can join only if TLS is enabled.
+// Loads the cluster key and creates the components that need it. The cluster CA is created only with TLS,
+// because edges join with client certificates.
 Result<void> Program::load_cluster_key() {
   const Result<std::optional<Aes256Gcm::Key>> key = open_cluster_key(config_);
   if (!key && config_.tls) return Failure(key.error());
@@ -345,7 +346,8 @@ std::vector<ObservedEdge> Program::observed_edges() const {
   return edges;
 }
 
-// Logs to standard error, on every change, why the log is not current. /readyz does not give the reason.
+// Logs to standard error when the cluster log becomes out of date or full, and when it recovers. /readyz does
+// not give the reason.
 void Program::log_store_problems() {
   const std::string full = store_->out_of_space_reason();
   const std::string trouble = !log_->is_current() ? "the log is not current: " + log_->not_current_reason()

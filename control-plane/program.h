@@ -58,7 +58,8 @@ class Program {
   explicit Program(const config::ControlConfig& config) : config_(config) {}
   [[nodiscard]] Result<void> open_log_store();
   [[nodiscard]] Result<void> open_etcd(const config::ControlEtcdConfig& etcd);
-  // Starts a new era in a log that was restored from a backup.
+  // Starts a new era (log generation) after the log was restored from a backup, so that edges revalidate
+  // their cached objects.
   void begin_era_after_restore(SqliteLogFile& file) const;
   [[nodiscard]] Result<void> open_listener();
   [[nodiscard]] Result<void> load_cluster_key();
@@ -78,10 +79,11 @@ class Program {
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<LogStore> store_;
-  LogBackupSource* copier_ = nullptr;             // the store, if it supports backups; else nullptr
+  // Backup interface of `store_`; nullptr if the store does not support backups.
+  LogBackupSource* copier_ = nullptr;
   std::unique_ptr<BlockingThread> thread_;        // runs long computations
-  std::unique_ptr<BlockingThread> purge_thread_;  // dedicated to large purges
-  std::unique_ptr<BlockingThread> map_thread_;    // dedicated to computing the steering map
+  std::unique_ptr<BlockingThread> purge_thread_;  // thread for processing large purges
+  std::unique_ptr<BlockingThread> map_thread_;    // thread for computing the steering map
   std::unique_ptr<ClusterLog> log_;
   std::unique_ptr<LeaderElection> leadership_;
   std::unique_ptr<AdminTokenBootstrap> bootstrap_;
@@ -90,7 +92,8 @@ class Program {
   std::unique_ptr<ClusterCa> cluster_ca_;  // the cluster CA; nullptr if edges cannot join
   std::unique_ptr<CaRotationController> ca_controller_;
   std::unique_ptr<CertificateSecrets> secrets_;  // nullptr without TLS or a cluster key
-  // Resolves URLs from the fleet configuration, to allowed addresses only.
+
+  // DNS resolver for URLs in the fleet configuration; returns only addresses that the outbound rules allow.
   std::unique_ptr<Resolver> allowed_resolver_;
   std::unique_ptr<FleetCertificateController> certificate_controller_;
   std::unique_ptr<CertificateRoutes> certificates_;

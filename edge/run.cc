@@ -27,7 +27,8 @@ namespace {
 
 constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR2};
 
-// `logged` holds the warnings of the previous load. They are logged again only if they have changed.
+// Loads the configuration from the file or the flags. `logged` holds the warnings of the previous load;
+// warnings are logged again only if they have changed.
 Result<config::EdgeConfig> load(const CommandLineFlags& flags, config::Warnings& logged) {
   if (!flags.config.empty()) {
     config::Warnings warnings = logged;

@@ -19,11 +19,11 @@ struct MetricsPage;
 
 namespace meridian::control {
 
-// The memory limit for the bodies of all calls together. Shared by the calls, some of which outlive the
-// listener.
+// Memory budget shared by the request bodies of all API calls. Held by shared pointer, because a call may
+// outlive the listener.
 struct RequestBodyBudget {
   // Bodies larger than this may use only half of the budget, so that a few slow uploads leave space for
-  // reports and most purges.
+  // edges' status reports and most purges.
   static constexpr std::size_t kLarge = std::size_t{256} * 1024;
   std::size_t max_bytes = 256 * 1024 * 1024;
   std::size_t used = 0;
@@ -59,11 +59,13 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void respond(const ApiResponse& answer);
   void respond(const http::MetricsPage& page);
 
-  // These stream a response of newline-delimited JSON until either side ends it.
+  // Starts a streaming response of newline-delimited JSON. Send each line with send_line() and finish with
+  // end_ndjson_stream(), unless the client disconnects first.
   void begin_ndjson_stream();
   void send_ndjson_line(const SharedBytes& line);
   void end_ndjson_stream();
-  // These stream a response body of `length` bytes in pieces.
+  // Starts a response with a body of `length` bytes. Send the body with send_body_piece() and finish with
+  // end_sized_body().
   void begin_sized_body(std::uint64_t length, std::string_view content_type);
   void send_body_piece(const SharedBytes& piece);
   void end_sized_body();
@@ -76,7 +78,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void end_stream_if_open() {
     if (is_lines_) end_ndjson_stream();
   }
-  // The browser session that made the call; nullopt if the call has a bearer token.
+  // Sets the browser session that made the call. session() returns nullopt for a call with a bearer token.
   void set_session(ConsoleSessions::Session session) { session_ = std::move(session); }
   const std::optional<ConsoleSessions::Session>& session() const { return session_; }
   // Returns the number of bytes queued for the client.
@@ -108,7 +110,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   std::optional<ConsoleSessions::Session> session_;
   const std::shared_ptr<std::string> body_ = std::make_shared<std::string>();
   std::size_t max_body_bytes_ = 0;
-  bool is_lines_ = false;  // a JSON line stream is in progress
+  bool is_lines_ = false;  // true while a newline-delimited JSON response is being streamed
   int status_ = 0;         // response status; 0 until the head is sent
 };
 

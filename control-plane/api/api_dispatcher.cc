@@ -52,7 +52,8 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
       if (call->is_client_connected()) handle(call, true);
     });
   }
-  // The refresh failed, so the token may exist without this node knowing it.
+  // Respond with 503 if the log could not be refreshed: the token may be valid but not yet known to this
+  // node.
   if (result.is_unknown && !log_.is_current())
     return call->respond(
         problem_response(503, "store-unavailable",

@@ -35,10 +35,11 @@ class ApiDispatcher {
   void count_response(int status) { ++response_counts_[static_cast<std::size_t>(status / 100) % 6]; }
 
  private:
-  // `refreshed` means that the log was re-read for this call, so an unknown token really does not exist.
+  // Implements handle(). `refreshed` is true if the cluster log was re-read for this call, so that an unknown
+  // token certainly does not exist.
   void handle(const std::shared_ptr<ApiCall>& call, bool refreshed);
   struct AuthResult {
-    bool is_unknown = false;  // this node does not know the token or the edge
+    bool is_unknown = false;  // true if this node does not know the token or the edge
     std::optional<ApiResponse> refusal;
   };
   AuthResult authorise(const Route& route, ApiRequest& request) const;

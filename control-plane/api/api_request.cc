@@ -46,7 +46,7 @@ void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const
                                const RejectionExplainer& refusal) {
   if (error.code != ErrorCode::kInvalid) return request.respond(response_for_error(error));
   log.refresh([&log, request, error, refusal] {
-    // The refresh failed, so the state may have changed without this node seeing it.
+    // Respond with "unavailable" if the refresh failed, because this node's state may be out of date.
     if (!log.is_current())
       return request.respond(response_for_error({ErrorCode::kUnavailable, ErrorSource::kOperator, true, ""}));
     const std::optional<ApiResponse> why = refusal(*log.state());

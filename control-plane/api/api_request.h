@@ -46,9 +46,9 @@ ApiToken cap_role_for_session(ApiToken token);
 // been revoked.
 LogCommand make_log_command_for_caller(const ApiRequest& request, std::string kind, std::string payload);
 
-// respond_to_failed_command() responds to a failed command. If the log rejected the command, an earlier entry
-// that this node may not have read yet made it invalid. The log is then refreshed, and `refusal` derives the
-// response from the new state.
+// Callback that derives an error response from the cluster state. If the log rejected a command, an entry
+// that this node has not read yet may be the cause. respond_to_failed_command() then refreshes the log and
+// calls it with the new state.
 using RejectionExplainer = std::function<std::optional<ApiResponse>(const ClusterState&)>;
 void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
                                const RejectionExplainer& refusal);

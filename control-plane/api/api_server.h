@@ -57,7 +57,7 @@ class ApiServer final : private http::ConnectionHost {
 
   struct Connection {
     std::unique_ptr<http::ServerConnection> connection;
-    std::string caller;  // the client's address, by which connections are counted
+    std::string caller;  // client address (an IPv6 /64), for the per-address connection limit
   };
 
   EventLoop& loop_;

@@ -10,7 +10,7 @@
 
 namespace meridian::control {
 
-// Serves backups of the log. Each request gets a fresh copy.
+// API route that serves backups of the cluster log. Each request gets a fresh copy.
 class BackupRoutes final : public RouteHandler {
  public:
   // `copier` is nullptr if the store has its own backup tools. `thread` reads the copies; if it is nullptr,

@@ -10,7 +10,7 @@
 namespace meridian::control {
 namespace {
 
-// Builds a response that lists those of `hosts` that are recorded in the log.
+// Builds the response that lists which of the requested `hosts` have a certificate record in the cluster log.
 ApiResponse accepted_hosts_response(const std::vector<std::string>& hosts, const CertificateState& kept) {
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
@@ -126,8 +126,8 @@ void CertificateRoutes::handle_certificate_request(const ApiRequest& request) {
     fresh.hosts.push_back(host);
   }
   if (fresh.hosts.empty()) return request.respond(accepted_hosts_response(parsed_request->hosts, kept));
-  // Ignore the result: the log rejects the command if another edge requested the hosts first, which is just
-  // as good.
+  // Ignore the append result: the command is rejected if another edge requested the same hosts first, which
+  // has the same effect.
   log_.append(make_log_command_for_caller(request, std::string(CertificateState::kWantedKind),
                                           CertificateState::make_request_payload(fresh)),
               [this, request, hosts = parsed_request->hosts](const Result<AppendReceipt>&) {

@@ -19,8 +19,8 @@ wire::JsonLimits body_limits() {
   return limits;
 }
 
-// Checks that the log would accept a plan. Without this check, the caller would be told that another version
-// came first.
+// Checks that the cluster log would accept the rollout plan. Otherwise a rejection by the log would be
+// misreported as a version conflict.
 Result<void> check_plan(const wire::RolloutPlan& plan) {
   std::string text;
   wire::JsonWriter writer(text);
@@ -35,7 +35,8 @@ Result<void> check_plan(const wire::RolloutPlan& plan) {
   return read ? Result<void>() : Failure(read.error());
 }
 
-// A plan lists changed keys up to this size, because a slow client keeps the whole response in memory.
+// Maximum total size of the changed keys listed in a plan response. It is limited because a slow client keeps
+// the whole response in memory.
 constexpr std::size_t kMaxListedKeyBytes = std::size_t{8} * 1024 * 1024;
 
 // Writes one change as JSON. `budget` is the number of bytes left for listing keys.

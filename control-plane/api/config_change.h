@@ -38,9 +38,9 @@ struct RollbackRequest {
 [[nodiscard]] Result<wire::RolloutPlan> build_rollout_plan(const ConfigRequest& request,
                                                            const config::FleetConfig& document);
 
-// Rejects a stage that names a region or label that no edge has: it would end at once, and the version would
-// go to all other edges. `edges` are the cluster's edges; if there are none, only the configured regions are
-// known.
+// Returns an error if a rollout stage names a region or label that no edge has. Such a stage would finish at
+// once, and the version would go straight to all other edges. If `edges` is empty, only the configured
+// regions are checked.
 [[nodiscard]] Result<void> validate_rollout_stages(const wire::RolloutPlan& plan,
                                                    const config::FleetConfig& document,
                                                    const Membership::Edges& edges);

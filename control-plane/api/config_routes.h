@@ -23,9 +23,11 @@ class ConfigRoutes final : public RouteHandler {
     ClusterLog& log;
     RolloutController& rollout;
     BlockingThread* thread = nullptr;  // runs long computations; if nullptr, they run on the event loop
+
     // The addresses that origins may have; nullptr allows any.
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
-    OldestNode oldest_node = nullptr;  // nullptr if this node receives no edge reports
+    // Returns the oldest release among the control nodes; nullptr if this node receives no edge reports.
+    OldestNode oldest_node = nullptr;
   };
   // `max_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)
@@ -37,7 +39,8 @@ class ConfigRoutes final : public RouteHandler {
   }
 
  private:
-  // Returns true if an existing version matches the request, when the caller repeats an idempotency key.
+  // Predicate for a repeated idempotency key: returns true if the existing configuration version matches the
+  // request.
   using MatchesRequest = std::function<bool(const ConfigVersion&)>;
 
   void get_current_config(const ApiRequest& request);
@@ -53,7 +56,8 @@ class ConfigRoutes final : public RouteHandler {
 
   const Dependencies parts_;
   WorkQueue checks_;
-  // A separate queue, so that viewers who compare documents do not delay operators who apply them.
+  // Queue for plan (dry-run) requests. It is separate, so that they do not delay requests that apply a
+  // configuration.
   WorkQueue plans_;
 };
 

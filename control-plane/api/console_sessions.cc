@@ -17,7 +17,8 @@ std::string hex_of(const Aes256Gcm::Key& key) {
 // Returns a cookie name unique to the fleet, because browsers send a cookie to every port of a host and
 // several fleets may share one.
 std::string cookie_name(const Aes256Gcm::Key& key, bool is_encrypted) {
-  // The prefix makes browsers refuse the cookie from other hosts and without TLS (RFC 6265bis, 4.1.3.2).
+  // The __Host- prefix makes browsers reject the cookie if it is set by another host or without TLS (RFC
+  // 6265bis, 4.1.3.2).
   return (is_encrypted ? "__Host-meridian-" : "meridian-") +
          hex_of(derive_key(key, "name of the cookie")).substr(0, 8);
 }

@@ -33,8 +33,9 @@ class ConsoleSessions {
   };
   // Maximum number of signed-out sessions stored. Beyond it, those closest to expiry are discarded.
   static constexpr std::size_t kMaxSignedOutSessions = 10'000;
-  // Return the Set-Cookie header that begins or ends a session. `by_https` means that the browser uses TLS to
-  // a proxy, so the cookie must be Secure too.
+  // session_cookie_header() returns the Set-Cookie header that starts a session; clear_cookie_header()
+  // returns the header that ends it. `by_https` means that the browser uses TLS to a proxy, so the cookie
+  // must be Secure too.
   std::string session_cookie_header(const Session& session, bool by_https = false) const;
   std::string clear_cookie_header() const;
   // Returns the request's session, or nullopt if it has no valid session cookie or is cross-site.
@@ -56,13 +57,14 @@ class ConsoleSessions {
   const Aes256Gcm::Key key_;
   const bool is_encrypted_;
   const std::string cookie_;  // the cookie's name
+
   // Signed-out sessions, as (expiry time, token id).
   std::set<std::pair<std::int64_t, std::string>> ended_;
   struct SignInLink {
     std::string code;
     std::int64_t until_ms = 0;
   };
-  std::map<std::string, SignInLink, std::less<>> links_;  // keyed by token id
+  std::map<std::string, SignInLink, std::less<>> links_;  // pending sign-in links, keyed by token id
 };
 
 // Returns true if the request came from the console's own page (CSRF check). Another site cannot make a

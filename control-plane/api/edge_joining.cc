@@ -20,7 +20,7 @@ ApiResponse invalid_token_response() {
 
 bool is_valid_join_token(const EdgeRecord* edge, const std::string& secret, const std::string& key,
                          std::int64_t now_ms) {
-  // Compare even if the edge has no token, to avoid a timing side channel.
+  // Compare against a dummy digest if the edge has no join token, to avoid a timing side channel.
   const JoinToken token =
       edge != nullptr && edge->token ? *edge->token : JoinToken{std::string(64, '0'), 0, ""};
   const bool is_it = equals_in_constant_time(sha256_hex(secret), token.digest);
@@ -123,8 +123,8 @@ void EdgeRoutes::handle_status_report(const ApiRequest& request) {
   record_status_report(request, *std::move(read), false);
 }
 
-// Records an edge's report; its applied position counts only if it belongs to this log. After a restore from
-// a backup, an edge that is ahead of the log reports that here before it resumes its event stream.
+// Records an edge's status report. If the edge is ahead of this log, which happens after a restore from a
+// backup, first starts a new log era. An edge sends this report before it resumes its event stream.
 void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatusReport report,
                                       bool refreshed) {
   const EdgeEventStreams::Position at{report.applied_seq, report.chain, report.epoch,
@@ -144,7 +144,8 @@ void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatu
                                again();
                              });
   }
-  // An edge that is still in the previous era reports entries that this log has lost: ignore them.
+  // Ignore the log position of an edge that is still in another log era: it refers to entries that this log
+  // does not have.
   if (report.era != 0 && report.era != log_.state()->era()) {
     report.applied_seq = 0;
     report.purge_hits.clear();
@@ -154,7 +155,8 @@ void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatu
   append_purge_dead_letters(request, report.widened);
 }
 
-// Appends a dead letter to the log for each widened purge, and responds once all are committed.
+// Appends a dead-letter entry to the log for each purge that the edge had to apply with a wider scope.
+// Responds once all entries are committed.
 void EdgeRoutes::append_purge_dead_letters(const ApiRequest& request,
                                            const std::vector<wire::WidenedPurge>& widened) {
   struct Letters {
@@ -235,7 +237,8 @@ void EdgeRoutes::rotate_ca(const ApiRequest& request) {
     return {"authority-key", make_ca_key_payload(*made)};
   };
   commit_log_change(request, make, [request, made](const AppendReceipt& receipt) {
-    // The new CA starts signing certificates once the leader has announced it.
+    // Respond with 202, because the new CA starts signing certificates only after the leader has announced
+    // it.
     ApiResponse answer;
     answer.status = 202;
     wire::JsonWriter writer(answer.body);

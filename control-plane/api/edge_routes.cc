@@ -85,15 +85,13 @@ void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
   }
 }
 
-// --- appending changes to the log
-
 void EdgeRoutes::commit_log_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done,
                                    int tries) {
   Change wanted = make(*log_.state());
   if (wanted.refusal) return request.respond(*wanted.refusal);
   LogCommand command =
       make_log_command_for_caller(request, std::move(wanted.kind), std::move(wanted.payload));
-  // A joining edge has no identity yet.
+  // Use "join" as the author, because a joining edge has no identity yet.
   if (command.author.empty()) command.author = "join";
   log_.append(std::move(command), [this, request, make = std::move(make), done = std::move(done),
                                    tries](const Result<AppendReceipt>& receipt) mutable {

@@ -31,6 +31,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
     // Callback that logs a message for the operator.
     Logger logger = {};
     BlockingThread* thread = nullptr;  // worker thread for region checks; see RegionValidator
+
     // Returns the live-request queries to send in the response to an edge's report, or "" if there are none.
     // See lib/live/live_query.h.
     std::function<std::string(const std::string& edge)> live_queries_for_edge = nullptr;

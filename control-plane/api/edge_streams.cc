@@ -11,7 +11,7 @@ namespace {
 
 // The pause after encoding a snapshot, as a multiple of the time that the encoding took.
 constexpr std::int64_t kEncodingPause = 4;
-// Interval at which followers waiting for a snapshot check for a free snapshot slot.
+// Retry interval for encoding a snapshot while too many older snapshots are still being read.
 constexpr std::int64_t kFullPauseMs = 200;
 
 SharedBytes encode_event(const wire::Event& event) { return SharedBytes::copy_of(serialize(event) + "\n"); }
@@ -49,11 +49,10 @@ EdgeEventStreams::~EdgeEventStreams() {
   for (auto& [call, follower] : followers_) call->set_stream_callbacks(nullptr, nullptr);
 }
 
-// --- retained events and snapshots
-
 void EdgeEventStreams::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                                           std::span<const LogEntry> entries) {
-  // A new era requires a snapshot: only a snapshot tells edges that everything they cached earlier is older.
+  // Send all edges a snapshot when a new log era begins, because they learn of a new era only from a
+  // snapshot.
   if (std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) { return entry.kind == "era"; }))
     return on_state_reloaded(state);
   for (const LogEntry& entry : entries) {
@@ -95,7 +94,8 @@ void EdgeEventStreams::evict_old_events() {
 }
 
 void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
-  // Skip one index: even an up-to-date follower has missed the entries that the new base snapshot replaces.
+  // Advance the event index by one extra, so that every follower, even an up-to-date follower, needs a new
+  // snapshot.
   first_number_ += lines_.size() + 1;
   lines_.clear();
   kept_bytes_ = 0;
@@ -107,7 +107,8 @@ void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterStat
   send_pending_to_all();
 }
 
-// Returns nullptr if no snapshot can be encoded now; `encoding_` then fires when it is time to retry.
+// Returns the cached snapshot, or encodes a new snapshot. Returns nullptr if encoding must wait; the
+// `encoding_` timer then triggers a retry.
 const EdgeEventStreams::EncodedEvent* EdgeEventStreams::get_or_encode_snapshot(std::uint64_t min_seq) {
   const ClusterState& state = *log_.state();
   // Reuse the cached snapshot while the events after it are retained, to avoid encoding one per slow edge.
@@ -165,8 +166,6 @@ void EdgeEventStreams::disconnect_slow_followers() {
     call->abort_connection();
   }
 }
-
-// --- followers
 
 // Returns the index of the event after this log position, or nullopt if that event was evicted or the
 // position is not in this log.
@@ -298,7 +297,7 @@ SharedBytes EdgeEventStreams::encode_heartbeat() const {
 void EdgeEventStreams::send_heartbeats() {
   // This node can no longer read the log; disconnect the edges so that they try another node.
   if (log_.has_fatal_error()) end_all_streams();
-  // A certificate may have expired, and expiry produces no log entry.
+  // Recheck authorization on every heartbeat, because a certificate's expiry produces no log entry.
   end_revoked_streams(*log_.state());
   const SharedBytes bytes = encode_heartbeat();
   for (auto& [call, follower] : followers_) {

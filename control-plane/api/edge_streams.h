@@ -31,7 +31,7 @@ class EdgeEventStreams final : private LogObserver {
     std::int64_t snapshot_ms = 60'000;
   };
   struct Counts {
-    std::uint64_t events = 0;     // events encoded
+    std::uint64_t events = 0;     // number of events encoded
     std::uint64_t sent = 0;       // events sent to followers
     std::uint64_t snapshots = 0;  // snapshots sent to followers
     std::uint64_t encoded_snapshots = 0;
@@ -47,14 +47,15 @@ class EdgeEventStreams final : private LogObserver {
   struct Position {
     std::uint64_t seq = 0;
     std::optional<std::uint64_t> chain;
-    std::uint64_t epoch = 0;           // the latest epoch that the follower has seen
+    std::uint64_t epoch = 0;           // latest leader epoch that the follower has seen
     std::optional<std::uint64_t> era;  // generation number of the log that the follower has read
-    // True if the follower has missed events before this position.
+
+    // True if the follower requests a full snapshot, because it has missed events before this position.
     bool wants_snapshot = false;
   };
-  // Returns true if `position` shows that this log has lost entries, as after a restore from a backup: the
-  // follower is ahead of the log, has read different entries, or has read a later era. Edges may then hold
-  // responses that count as newer than any purge that this log can append.
+  // Returns true if a follower's `position` shows that this log has lost entries, as after a restore from a
+  // backup. That is the case if the follower is ahead of the log, has read different entries, or has read a
+  // later era. New purges would then have sequence numbers too low to invalidate what edges have cached.
   bool has_log_lost_entries(const Position& position) const;
   // Responds to `call` with the event stream. The stream starts with a snapshot if there is no position, the
   // follower requests one, the next events are no longer retained, or the position is not in this log's
@@ -69,11 +70,13 @@ class EdgeEventStreams final : private LogObserver {
   const Counts& counts() const { return counts_; }
 
  private:
-  // Maximum number of event positions to remember; they outlive the encoded events.
+  // Maximum number of (seq, checksum) positions remembered for detecting a diverged log. They are retained
+  // longer than the encoded events.
   static constexpr std::size_t kMaxPositions = 100'000;
   // Maximum number of superseded snapshots that followers may still be reading.
   static constexpr std::size_t kMaxOldSnapshots = 4;
-  // Maximum time by which an era's start may be ahead of this node's clock.
+  // Tolerated clock skew. An era number encodes its start time; a follower's era that is further in the
+  // future than this is ignored.
   static constexpr std::int64_t kMaxClockErrorMs = 24 * 60 * 60 * 1000;
   struct EventPosition {
     std::uint64_t seq = 0;
@@ -88,10 +91,14 @@ class EdgeEventStreams final : private LogObserver {
   struct Follower {
     std::shared_ptr<ApiCall> call;
     StreamAuthCheck may_follow;
-    std::uint64_t number = 0;   // index of the next event to send; see `first_number_`
-    std::uint64_t min_seq = 0;  // minimum snapshot seq; an older snapshot would look like a diverged log
+    std::uint64_t number = 0;  // index of the next event to send; see `first_number_`
+
+    // Lowest seq that a snapshot for this follower may have; an older snapshot would look like a diverged
+    // log.
+    std::uint64_t min_seq = 0;
     bool wants_snapshot = false;
     bool was_sent_to = false;  // true if anything was sent since the last heartbeat
+
     // The snapshot in flight; expires once the client has read it.
     std::weak_ptr<const SharedBytes> snapshot_in_flight;
     std::int64_t snapshot_sent_ms = 0;
@@ -136,7 +143,7 @@ class EdgeEventStreams final : private LogObserver {
   std::unordered_map<ApiCall*, Follower> followers_;
   Counts counts_;
   Timer heartbeat_;
-  Timer encoding_;  // armed while followers wait for a snapshot
+  Timer encoding_;  // retries snapshot encoding; armed while followers wait for a snapshot
 };
 
 }  // namespace meridian::control

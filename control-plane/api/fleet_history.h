@@ -30,7 +30,7 @@ class FleetTrafficHistory {
 
  private:
   struct Rates {
-    float requests = 0, errors = 0, hits = 0;  // per second
+    float requests = 0, errors = 0, hits = 0;  // rates per second
   };
   struct Sample {
     std::int64_t wall_ms = 0;

@@ -49,7 +49,7 @@ ProblemLabels problem_labels(const FleetProblem& problem) {
 // The time since which a region's unreachable edges have not reported.
 struct Silence {
   std::int64_t since_ms = INT64_MAX;
-  bool has_unheard = false;  // at least one of these edges has never reported to this node
+  bool has_unheard = false;  // true if at least one unreachable edge has never reported to this node
 };
 std::map<std::string, Silence> silences(const ProblemDetectionInput& view) {
   std::map<std::string, Silence> found;

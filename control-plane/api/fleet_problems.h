@@ -19,10 +19,10 @@ namespace meridian::control {
 // A problem detected in the fleet, for display to operators.
 struct FleetProblem {
   enum class Kind : std::uint8_t {
-    kRegionDead,        // the other regions' verdict is `dead`
-    kRegionIll,         // the other regions' verdict is `ill`
+    kRegionDead,        // the fleet's health verdict on the region is `dead`
+    kRegionIll,         // the fleet's health verdict on the region is `ill`
     kEdgesUnreachable,  // some edges of a region have stopped reporting to this node
-    kNoCommands,        // this node cannot accept commands
+    kNoCommands,        // this control node cannot append to the cluster log
     kRegionErrors,      // high error rate in a region
     kSiteErrors,        // high error rate for a site
     kEdgesLate,         // edges of a region have not applied the newest purges
@@ -34,9 +34,9 @@ struct FleetProblem {
   std::uint64_t edges = 0;   // number of affected edges, out of `of` joined edges in the region
   std::uint64_t total_edges = 0;
   double share = 0;                           // error rate, or load as a fraction of an edge's capacity
-  bool is_caused_by_origin = false;           // most of the site's errors come from its origins
+  bool is_caused_by_origin = false;           // true if most of the site's errors come from its origins
   std::optional<std::int64_t> began_ms = {};  // start time, if the log or the reports provide it
-  bool predates_observation = false;          // the problem began before this node started observing
+  bool predates_observation = false;          // true if the problem began before this node started observing
   std::int64_t since_ms = 0;                  // start time to display; set by ProblemStartTimes
   bool operator==(const FleetProblem&) const = default;
 };
@@ -46,10 +46,10 @@ double problem_severity(const FleetProblem& problem);
 inline constexpr double kUrgent = 60;
 void write_problem_json(const FleetProblem& problem, wire::JsonWriter& to);
 
-// The inputs from which findings are computed.
+// The inputs from which detect_problems() finds the fleet's problems.
 struct ProblemDetectionInput {
   const ClusterState& state;
-  bool is_current = false;  // true if this node accepts commands
+  bool is_current = false;  // true if this node's cluster log is up to date, so that it accepts commands
   bool has_health = false;  // true if the fleet configuration has a `health` section
   const std::map<std::string, RegionTotals>& regions;
   const EdgeReports& reports;

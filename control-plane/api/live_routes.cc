@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint64_t kDefaultDurationMs = 10'000;
 constexpr std::uint64_t kMaxMs = 24 * 60 * 60 * 1000;
 constexpr std::uint64_t kDefaultShownKeys = 20;
-// Limits for all edges together: more output would be unreadable and would overload the node.
+// Limits on the total live-query output of all edges. More would be unreadable and would overload this node.
 constexpr std::uint64_t kMaxLinesOfFleet = 2000;
 constexpr std::uint64_t kMaxKeysOfFleet = 32'768;
 constexpr std::uint64_t kMinKeys = 8;

@@ -36,7 +36,8 @@ void LiveRequestViewer::on_edge_result(const std::string& edge, live::QueryResul
   }
 }
 
-// Drops lines for a slow client, and adds their weight to the next line that is sent.
+// Sends one request's log line. If the client is slow, drops the line and adds its sampling weight to the
+// next line sent.
 void LiveRequestViewer::send_request_log_line(const live::WeightedLogLine& line) {
   unsent_ += line.weight;
   if (call_->queued_bytes() >= http::Exchange::kHighWater) return;

@@ -18,8 +18,8 @@ namespace meridian::control {
 
 // Selects the edges to which a live-request query is sent.
 struct LiveQueryScope {
-  std::string edge;    // empty matches any edge
-  std::string region;  // empty matches any region
+  std::string edge;    // name of the edge to query; empty matches any edge
+  std::string region;  // name of the region to query; empty matches any region
   bool includes_edge(const EdgeRecord& record) const {
     return record.has_joined() && (edge.empty() || edge == record.name) &&
            (region.empty() || region == record.region);
@@ -34,6 +34,7 @@ class LiveRequestViewer {
     live::LiveQuery query;
     LiveQueryScope scope;
     std::size_t max_shown = 0;  // maximum number of keys in a top-N list
+
     // Deadline on the loop's clock; nullopt means until the client disconnects.
     std::optional<std::int64_t> until_ms;
   };
@@ -67,7 +68,7 @@ class LiveRequestViewer {
   std::set<std::string, std::less<>> responding_;  // edges that have responded
   std::map<std::string, std::string> problems_;
   std::map<std::string, live::QueryResult> tops_;
-  std::uint64_t unsent_ = 0;  // requests whose lines were dropped because the client was slow
+  std::uint64_t unsent_ = 0;  // number of requests whose log lines were dropped because the client was slow
   std::string last_status_;   // edge status JSON last sent to the client
 };
 

@@ -21,7 +21,7 @@ struct Page {
   std::function<bool()> is_wanted;
   std::function<void(Result<LogPage>)> done;
   std::string entries = {};
-  std::size_t count = 0;  // store reads so far
+  std::size_t count = 0;  // number of store reads so far
 };
 // Limits the store reads per request, so that filtering for a rare kind does not scan the whole log at once.
 constexpr std::size_t kMaxReadsOfPage = 64;
@@ -113,8 +113,6 @@ void read_log_page(LogReadQueue& reads, std::optional<std::uint64_t> after, std:
     continue_page_read(page);
   });
 }
-
-// --- LogFollower
 
 LogFollower::LogFollower(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, std::shared_ptr<ApiCall> call,
                          std::uint64_t after, LogFilter filter, StreamAuthCheck may_follow)

@@ -21,7 +21,8 @@ class LogRoutes final : public RouteHandler {
     LogStore& store;
     ClusterLog& log;
     EdgeEventStreams& streams;
-    BlockingThread* thread = nullptr;  // runs long computations; if nullptr, the event loop does
+    BlockingThread* thread = nullptr;  // thread for long computations; if nullptr, they run on the event loop
+
     // Callback that logs a message for the operator.
     Logger logger = {};
   };
@@ -43,7 +44,8 @@ class LogRoutes final : public RouteHandler {
   void handle_get_state(const ApiRequest& request);
   void handle_get_log_entries(const ApiRequest& request);
   void handle_event_stream_request(const ApiRequest& request);
-  // `refreshed` is true if the log has already been re-read for this request.
+  // Subscribes the caller to the edge event stream, starting after `from`. `refreshed` is true if the log has
+  // already been re-read for this request.
   void subscribe_to_event_stream(const ApiRequest& request,
                                  const std::optional<EdgeEventStreams::Position>& from, bool refreshed);
   StreamAuthCheck make_access_check(const ApiRequest& request) const;

@@ -9,10 +9,10 @@
 
 namespace meridian::control {
 
-// Starts a new era (log generation), because the log has lost entries and will reuse their numbers.
-// Everything that edges have cached so far then counts as older than the next purge. `author` identifies the
-// follower that has read the lost entries up to `from`; the command is appended in its name. Calls `done`
-// with an error, or once this or another follower's command has started the era.
+// Starts a new era (log generation) after the log has lost entries and will reuse their numbers. Everything
+// that edges have cached then counts as older than the next purge. `author` is the follower that had read the
+// lost entries, up to `from`; the command is appended in its name. Calls `done` on failure, or once any
+// follower's command has started the era.
 void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
                        const Logger& logger, std::function<void(Result<void>)> done);
 

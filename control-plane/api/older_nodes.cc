@@ -13,9 +13,9 @@ struct FormatRequirement {
   std::string_view block = {};
 };
 
-// Must list every section that produces new entry kinds, newest format first. `acme` is not listed: its first
-// entry waits for all nodes (edge/certificates/certificate_progress_reporter.h), which also need the cluster
-// key for it.
+// Returns the log format that the configuration requires. Must list every section that produces new entry
+// kinds, newest format first. `acme` is omitted, because its first entry waits until all nodes support it and
+// have the cluster key (edge/certificates/certificate_progress_reporter.h).
 FormatRequirement required_log_format(const config::FleetConfig& document) {
   if (document.health) return {2, "health"};
   if (document.steering) return {2, "steering"};

@@ -14,7 +14,7 @@ namespace meridian::control {
 struct SiteListing {
   std::uint64_t version = 0;
   std::vector<std::pair<std::string, std::string>> sites;  // pairs of site name and JSON object
-  std::string regions;                                     // JSON array
+  std::string regions;                                     // the regions, serialized as a JSON array
 };
 
 namespace {

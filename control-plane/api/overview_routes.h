@@ -40,8 +40,8 @@ class OverviewRoutes final : public RouteHandler {
   static constexpr std::int64_t kCheckIntervalMs = 2000;
 
   void get_overview(const ApiRequest& request);
-  // Builds the overview. Includes problems, rollout errors and region totals only if `is_fleet_wide`, because
-  // they cover all sites.
+  // Builds the overview response. Problems, rollout errors and region totals cover all sites, so they are
+  // included only if `is_fleet_wide`.
   ApiResponse build_overview(bool is_fleet_wide);
   using Regions = std::map<std::string, RegionTotals>;
   std::vector<FleetProblem> check_for_problems(const Regions& regions);

@@ -18,7 +18,7 @@ Error not_found(std::string sentence) {
 // owner.
 class PastStateReader::Replay : public std::enable_shared_from_this<Replay> {
  public:
-  // Receives nullopt if the caller no longer wants the state.
+  // Completion callback of a replay. Receives nullopt if the caller no longer wants the state.
   using Finish = std::function<void(std::optional<Result<ClusterState>>)>;
   Replay(PastStateReader& owner, std::uint64_t at, std::function<bool()> is_wanted, Finish finish)
       : owner_(owner), at_(at), is_wanted_(std::move(is_wanted)), finish_(std::move(finish)) {}

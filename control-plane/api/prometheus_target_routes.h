@@ -13,7 +13,7 @@ namespace meridian::control {
 // The endpoint at which Prometheus scrapes an edge's metrics.
 struct MetricsTarget {
   std::string scheme;
-  std::string address;  // host:port
+  std::string address;  // scrape address as host:port
   bool operator==(const MetricsTarget&) const = default;
 };
 // Returns an edge's externally reachable metrics endpoint. A wildcard address is replaced by the source

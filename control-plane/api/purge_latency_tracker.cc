@@ -20,7 +20,7 @@ void PurgeLatencyTracker::on_entries_applied(const std::shared_ptr<const Cluster
     if (entry.kind != "purge" || entry.node != log_.node() || waiting_.size() >= kMaxWaiting) continue;
     if (slowest_edge_.empty() || reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms()))
       record_completed_purges();
-    // Do not measure while no edge is reporting, even if edges return later.
+    // Measure the purge's latency only if at least one edge is currently reporting.
     if (!slowest_edge_.empty()) waiting_.push_back({entry.seq, entry.time_ms});
   }
 }

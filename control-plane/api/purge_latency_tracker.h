@@ -27,7 +27,7 @@ class PurgeLatencyTracker final : private LogObserver, private EdgeReportObserve
  private:
   struct PendingPurge {
     std::uint64_t seq = 0;
-    std::int64_t accepted_ms = 0;  // Unix time
+    std::int64_t accepted_ms = 0;  // Unix time at which this node accepted the purge
   };
   void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                           std::span<const LogEntry> entries) override;

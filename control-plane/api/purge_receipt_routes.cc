@@ -10,7 +10,8 @@
 namespace meridian::control {
 namespace {
 
-// After working this long, an update round yields the event loop for kUpdatePauseFactor times as long.
+// Maximum time spent updating clients without yielding. The update then pauses for kUpdatePauseFactor times
+// as long.
 constexpr std::int64_t kMaxUpdateMs = 5;
 constexpr std::int64_t kUpdatePauseFactor = 9;
 constexpr std::int64_t kMinUpdatePauseMs = 20;

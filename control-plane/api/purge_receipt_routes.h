@@ -56,7 +56,8 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
   EdgeProgress edge_purge_progress(const EdgeRecord& edge, std::uint64_t seq) const;
   void write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
                                 wire::JsonWriter& to) const;
-  // Sends an edge's progress to a follower if it has changed. Returns the progress as the follower knows it.
+  // Sends an edge's progress to a streaming client if it has changed. Returns the progress that the client
+  // was last sent.
   EdgeProgress send_progress_if_changed(Follower& follower, const EdgeRecord& edge);
   void update_follower(Follower& follower);
   // Sends the totals and ends the stream if all edges have applied the entry.
@@ -70,7 +71,7 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
   std::map<ApiCall*, Follower> followers_;
   ApiCall* last_ = nullptr;          // follower last updated in the current round; nullptr between rounds
   std::int64_t next_update_ms_ = 0;  // earliest start of the next update round
-  bool has_new_report_ = false;      // an edge has reported since the last update round
+  bool has_new_report_ = false;      // true if an edge has reported since the last update round
   Timer timer_;
 };
 

@@ -14,9 +14,9 @@ using wire::JsonObjectReader;
 using wire::PurgeScope;
 using wire::PurgeTarget;
 
-// Enough for 10,000 targets with the longest URLs.
+// Maximum size of a purge request body: enough for 10,000 targets with the longest URLs.
 constexpr std::size_t kMaxPurgeBytes = 256 * 1024 * 1024;
-// Enough for one target with the longest URL, if each of its bytes is escaped.
+// Maximum JSON size of one purge target: enough for the longest URL with every byte escaped.
 constexpr std::size_t kMaxTargetBytes = 8 * wire::kMaxPurgeUrlBytes;
 
 Failure invalid(std::string sentence) {
@@ -39,8 +39,8 @@ Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
     fields.report_invalid(name, "is too long in its normal form");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   target.value = *std::move(normal);
-  // Re-parse the target as the edges will: a query with a malformed escape is not normalized, and may contain
-  // bytes that a purge does not allow.
+  // Validate the normalized target by parsing it as the edges will. A query with a malformed escape is not
+  // normalized, and may contain bytes that a purge does not allow.
   std::string text;
   wire::JsonWriter writer(text);
   write(target, writer);

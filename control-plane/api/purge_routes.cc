@@ -45,7 +45,8 @@ struct PurgeBatch {
   }
 };
 
-// Larger bodies are parsed off the event loop: the largest takes about 100 ms, even if it is rejected.
+// Maximum size of a purge body that is parsed on the event loop. Larger bodies go to a thread, because the
+// largest takes about 100 ms.
 constexpr std::size_t kSmallPurgeBytes = std::size_t{16} * 1024;
 
 Expected<PurgePayloads, ApiResponse> read_purge(std::string_view body, const ApiToken& token) {

@@ -35,7 +35,8 @@ class PurgeRoutes final : public RouteHandler {
   ClusterLog& log_;
   ApiRateLimiter& rates_;
   BlockingThread* const thread_;
-  // Unbounded queue: the shared limit on request body memory already bounds it.
+  // Queue of large purges waiting to be parsed. It needs no limit, because the memory budget for request
+  // bodies bounds it.
   WorkQueue reads_{SIZE_MAX};
 };
 

@@ -27,7 +27,8 @@ void write_drain(const DrainRecord& kept, wire::JsonWriter& to) {
 void RegionRoutes::write_region_health(const RegionHealth& region, double requests_per_s,
                                        wire::JsonWriter& to) const {
   const VerdictRecord* const kept = log_.state()->verdicts().find(region.name);
-  // A region without edges is not probed, so its last verdict may be stale.
+  // Report the state as unknown for a region without edges: it is not probed, so its last verdict may be
+  // stale.
   const bool is_known =
       health_.is_enabled() && region.has_joined && (kept != nullptr || !region.count.votes.empty());
   const wire::Verdict in_force = kept == nullptr ? wire::Verdict() : kept->verdict;

@@ -30,7 +30,7 @@ void RegionValidator::check(const ApiRequest& request, const std::string& region
                     });
 }
 
-// Also accepts a region that is not configured yet but already has an edge.
+// Calls `on_valid` if the region is configured or already has an edge; otherwise responds with 422.
 void RegionValidator::accept_or_reject_region(const ApiRequest& request, const std::string& region,
                                               const std::function<void()>& on_valid) const {
   std::set<std::string> known = names_;

@@ -25,11 +25,13 @@ class RouteHandlers {
     stats::Registry& registry;
     ApiRateLimiter& rates;
     RolloutController& rollout;
-    BlockingThread* thread = nullptr;  // runs long computations; if nullptr, the event loop does
-    // Dedicated to large purges; if nullptr, the event loop parses them.
+    BlockingThread* thread = nullptr;  // thread for long computations; if nullptr, they run on the event loop
+
+    // Thread for parsing large purges; if nullptr, the event loop parses them.
     BlockingThread* purge_thread = nullptr;
     LogRoutes::Limits log_limits = {};
     std::size_t config_checks = 8;  // maximum configurations queued for validation, per queue (apply, plan)
+
     // Restricts origin addresses in the fleet configuration; nullptr allows any address.
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
     // Callback that logs a message for the operator.
@@ -37,7 +39,8 @@ class RouteHandlers {
     // Handlers owned by the caller; nullptr if this node does not serve their routes.
     RouteHandler* edges = nullptr;
     RouteHandler* receipts = nullptr;
-    LogBackupSource* copier = nullptr;  // nullptr if the store has its own backup tools
+    // Makes backups of the log; nullptr if the store has its own backup tools.
+    LogBackupSource* copier = nullptr;
     RouteHandler* regions = nullptr;
     RouteHandler* steering = nullptr;
     RouteHandler* targets = nullptr;

@@ -28,7 +28,7 @@ constexpr std::size_t kLinkBody = 1024;
 constexpr std::size_t kSmallBody = std::size_t{128} * 1024;
 constexpr std::size_t kReportBody = wire::kMaxReportBytes;
 constexpr std::size_t kAnswerBody = live::kMaxQueryResultBytes;
-// No per-route limit: only the `body` configuration parameter applies.
+// Body limit for routes with large bodies: unlimited here, so that only the configured `body` limit applies.
 constexpr std::size_t kLargeBody = std::numeric_limits<std::size_t>::max();
 
 constexpr auto kRoutes = std::to_array<Route>({

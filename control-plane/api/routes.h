@@ -45,6 +45,7 @@ inline constexpr std::size_t kRouteGroups = 17;
 struct RouteAccess {
   std::optional<TokenRole> role;  // minimum token role; nullopt if tokens are not accepted
   bool edges = false;             // true if edges may use the route with their client certificates
+
   // True if site-scoped tokens may use the route. The handler must then omit all data about other sites.
   bool site_tokens = false;
   bool is_public() const { return !role && !edges; }
@@ -58,7 +59,7 @@ struct Route {
   http::Method method;
   std::string_view path;
   RouteAccess access;
-  std::size_t max_body_bytes;  // 0 means that the request body is not read
+  std::size_t max_body_bytes;  // request body size limit; 0 means that the body is not read
   std::string_view summary;
 };
 std::span<const Route> all_routes();

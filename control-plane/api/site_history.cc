@@ -56,7 +56,7 @@ std::int64_t SiteTrafficHistory::last_complete_interval() const {
 }
 
 std::int64_t SiteTrafficHistory::oldest_interval() const {
-  // The ring buffer also holds the intervals that are still incomplete.
+  // Count back from the current interval, because incomplete intervals also occupy slots in the ring buffer.
   const std::int64_t oldest = loop_.now_ms() / kStepMs - kMaxSteps + 1;
   return std::max((began_ms_ + kStepMs - 1) / kStepMs, oldest);
 }

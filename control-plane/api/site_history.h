@@ -20,9 +20,11 @@ class SiteTrafficHistory final : private EdgeReportObserver {
  public:
   static constexpr std::int64_t kStepMs = 30'000;
   static constexpr std::int64_t kMaxSteps = 120;
-  // Edges report requests with up to this delay, so more recent intervals are incomplete.
+  // Maximum delay with which edges report their requests. Intervals that ended more recently than this are
+  // still incomplete.
   static constexpr std::int64_t kLateMs = 12'000;
-  // Further sites are aggregated under kOther, the name that edges use for sites without their own metrics.
+  // Maximum number of sites tracked separately. Further sites are aggregated under kOther, the name that
+  // edges use for sites without their own metrics.
   static constexpr std::size_t kMaxSites = 1000;
   static constexpr std::string_view kOther = "other";
 
@@ -61,7 +63,8 @@ class SiteTrafficHistory final : private EdgeReportObserver {
   IntervalRing& find_or_add_site(const std::string& site);
   // Evicts sites without traffic in the last hour. Runs at most once per interval.
   void evict_idle_sites();
-  // Return the numbers of the last complete interval and of the first available interval.
+  // last_interval() returns the number of the newest complete interval; first_interval() returns that of the
+  // oldest available interval.
   std::int64_t last_complete_interval() const;
   std::int64_t oldest_interval() const;
   static wire::SiteCounts counts_in_interval(const IntervalRing& steps, std::int64_t number);

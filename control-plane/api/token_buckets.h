@@ -36,7 +36,7 @@ class TokenBuckets {
   const RateLimit& limit() const { return limit_; }
   std::size_t caller_count() const { return buckets_.size(); }
   std::uint64_t rejected_count() const { return rejected_count_; }
-  // How often a new caller had to share a bucket, because the table was full.
+  // Returns how often a new caller had to use the shared bucket because the table was full.
   std::uint64_t shared_bucket_uses() const { return shared_count_; }
 
  private:

@@ -47,7 +47,7 @@ std::optional<double> ttfb_quantile_ms(const FirstByteHistogram& counts, double 
     left -= count;
     from_ms = to_ms;
   }
-  // The quantile is in the overflow bucket, which has no upper bound.
+  // The quantile falls in the histogram's unbounded last bucket, so return that bucket's lower bound.
   return from_ms;
 }
 

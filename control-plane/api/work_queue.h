@@ -22,7 +22,7 @@ class WorkQueue {
   template <class Result>
   using Done = std::function<void(Result)>;
 
-  // `max_waiting` does not count the running job.
+  // `max_waiting` is the maximum number of queued jobs, excluding the running job.
   explicit WorkQueue(std::size_t max_waiting) : max_waiting_(max_waiting) {}
   ~WorkQueue() { cancellation_.cancel(); }
   WorkQueue(const WorkQueue&) = delete;

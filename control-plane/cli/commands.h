@@ -89,8 +89,8 @@ struct Options {
   // Options of `meridian state` and `meridian log`.
   std::optional<std::uint64_t> at;
   std::optional<std::uint64_t> after;
-  std::optional<std::int64_t> since_ms;  // Unix time
-  std::string kind;                      // also used by `meridian names`
+  std::optional<std::int64_t> since_ms;  // show log entries from this Unix time on
+  std::string kind;                      // log entry kind to show, or the kind of names for `meridian names`
   std::string author;
   bool follow = false;
   // Options of `meridian purge`.
@@ -103,6 +103,7 @@ struct Options {
   bool verify = false;
   std::vector<std::string> verify_urls;
   std::uint64_t seq = 0;  // log entry number for `purge status`
+
   // Options of `meridian edge`.
   std::string region, peer;
   bool is_new_region = false;  // accept a region that is not in the fleet configuration yet
@@ -151,7 +152,7 @@ struct Options {
   bool cookies = false;
   // Options of `meridian dns export`, which also uses `file`, `site` and `to`.
   DnsExportOptions dns_export;
-  // Option of `meridian completion`.
+  // Shell for which `meridian completion` generates a script.
   std::string shell;
 };
 
@@ -162,10 +163,11 @@ struct Options {
 // Returns the exit status for an error, as listed in `meridian --help`.
 int exit_status_for_error(const Error& error);
 // Error codes for a purge or configuration version that was committed to the log but not confirmed.
-// Not every edge applied the change in time.
+// kNotEverywhere means that some edges did not apply it in time.
 inline constexpr ErrorCode kNotAppliedEverywhere = ErrorCode::kCancelled;
 inline constexpr ErrorCode kNotVerified =
-    ErrorCode::kNotFound;  // not every edge has proven that the change is in effect
+    ErrorCode::kNotFound;  // verification could not confirm that the change is in effect on every edge
+
 // Returns true if a failover drill failed because its impact on users exceeded the budget.
 inline bool is_drill_over_budget(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kClient;

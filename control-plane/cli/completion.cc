@@ -94,7 +94,9 @@ struct CasePatterns {
   std::vector<std::string> with_value;  // options that take a value
   std::vector<std::string> with_file;   // options whose value is a file
   std::vector<Valued> choices;          // options with a fixed set of values
-  std::vector<Valued> names;            // options whose value is a name known to the control plane
+
+  // Options whose values are names (of edges, regions, sites or tokens) fetched from the control plane.
+  std::vector<Valued> names;
 };
 CasePatterns case_patterns(const CommandDescription& program) {
   CasePatterns parts;
@@ -229,7 +231,7 @@ std::string fish(const CommandDescription& program) {
   each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
     std::string condition = "__fish_use_subcommand";
     if (!path.empty()) {
-      // Require every command of the path, and none of its subcommands.
+      // Build a fish condition that requires every command word in the path, and none of the subcommands.
       condition.clear();
       std::string_view left = path;
       while (!left.empty()) {

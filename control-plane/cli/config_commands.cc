@@ -87,7 +87,7 @@ bool is_rollout_in_progress(const wire::Json& status, std::uint64_t version) {
   if (json_member_text(status, "state") == "rolling-out") return true;
   const wire::Json* const number = status.find("version");
   const wire::Json* const edges = status.find("edges");
-  // This node may not have read the new version from the log yet.
+  // Keep waiting if the node reports an older version: it may not have read the new version from the log yet.
   if (number == nullptr || number->number().value_or(0) < version) return true;
   if (json_member_text(status, "state") == "halted" || edges == nullptr) return false;
   for (const wire::Json& edge : edges->items()) {
@@ -247,7 +247,7 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   const wire::Json& newest = all->items().back();
   const std::string number = json_member_text(newest, "version");
   const std::string restores = json_member_text(newest, "restores");
-  // An operator or the leader has already rolled back; a second rollback is rarely intended.
+  // Refuse to undo a rollback unless a version is given, because a second rollback is rarely intended.
   if (!options.version && !restores.empty())
     return user_error("version " + number + " is already a rollback to version " + restores + ", made by " +
                       json_member_text(newest, "author") + "; name the version to restore with --to");

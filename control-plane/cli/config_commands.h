@@ -7,7 +7,8 @@
 
 namespace meridian::cli {
 
-// The `meridian config` subcommands. `config check` needs no server.
+// check_config() runs `meridian config check`, which needs no server. run_config_command() runs the other
+// `meridian config` subcommands.
 [[nodiscard]] Result<void> run_config_check(const Options& options);
 [[nodiscard]] Result<void> run_config_command(ApiSession& session, const Options& options);
 

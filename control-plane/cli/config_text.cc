@@ -71,7 +71,7 @@ std::string format_config_plan(const wire::Json& plan) {
 }
 
 std::string format_rollout_status(const wire::Json& status) {
-  // A rollback is itself the active version; the version that it replaces is the rolled-back one.
+  // If the newest version is a rollback, show it as in force and name the version that it restores.
   const std::string restores = json_member_text(status, "restores");
   std::string text =
       "version " + json_member_text(status, "version") + ": " +

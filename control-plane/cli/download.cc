@@ -18,10 +18,10 @@ constexpr std::int64_t kDownloadSilenceMs = 30'000;
 struct Downloaded {
   int status = 0;
   std::string location;
-  std::string body;  // set only for status 200
+  std::string body;  // response body; set only for status 200
 };
 
-// Returns the length of "scheme://authority".
+// Returns the length of the URL's "scheme://authority" prefix.
 std::size_t origin_length(std::string_view url) {
   return http::split_url(url, http::AuthorityEnd::kSlashOrQuery).origin.size();
 }

@@ -89,7 +89,8 @@ Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
   const SteeringModel world(fleet.snapshot);
   DrainForecast forecast;
   forecast.region = region;
-  // Each map update moves one step of the clients per DNS TTL; see steering::next_steering_map().
+  // Estimate the drain's duration: the steering map moves a fixed fraction of the clients per DNS TTL; see
+  // steering::next_steering_map().
   forecast.min_duration_ms =
       fleet.snapshot.ttl_ms * (SteeringMap::kParts / control::steering::kMaxPartsPerStep);
   const std::vector<RegionClientStats> now = client_stats_by_region(fleet.map, world, std::nullopt),

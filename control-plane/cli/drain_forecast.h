@@ -15,20 +15,20 @@ struct DrainForecast {
   struct Region {
     std::string name;
     double load_before = 0, load_after = 0;                // requests/s before and after the drain
-    double capacity = 0;                                   // requests/s; 0 means no known limit
+    double capacity = 0;                                   // capacity in requests/s; 0 means no known limit
     std::map<std::string, double> gained_by_country = {};  // requests/s gained from the drain, by country
   };
   std::string region;
   std::vector<Region> regions;
-  double total_load = 0;             // requests/s of all clients
+  double total_load = 0;             // total load of all clients, in requests/s
   double moved = 0;                  // requests/s that leave the drained region
   double moved_elsewhere = 0;        // requests/s that move between other regions to free capacity
   std::int64_t min_duration_ms = 0;  // minimum time for all clients to move
-  std::vector<std::string> caveats;  // caveats to print with the forecast
+  std::vector<std::string> caveats;  // warnings about the forecast's accuracy, printed with it
 };
 
 // Predicts the effect of draining `region`. Fails if another region is down, is draining or lacks capacity.
-// `views` is the control plane's view of the regions.
+// `views` holds each region's health and drain state from the control plane.
 [[nodiscard]] Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
                                                    const std::vector<drill::DrillRegionStatus>& views,
                                                    const std::string& region);

@@ -9,7 +9,7 @@ namespace meridian::cli {
 [[nodiscard]] Result<void> run_edge_command(ApiSession& session, const Options& options);
 bool is_edge_command(Options::Command command);
 
-// Lists the dead letters: purges that an edge had to widen, so that it removed more than they named.
+// Prints the dead-letter purges: those that an edge had to apply with a wider scope than requested.
 [[nodiscard]] Result<void> show_purge_dead_letters(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

@@ -127,7 +127,8 @@ Result<void> explain_steering(const Options& options) {
       map.find_site_class(control::steering::site_region_constraint(*site)).value_or(0);
   const geo::LocatedNetwork found = locator->find(*client);
   const geo::AreaId area = geo::nearest_area(found.place.country, found.place.coordinates);
-  // While a region accepts no clients, its regional host name resolves like the site's own host.
+  // Use the region named in a regional host name, if that region accepts clients. Otherwise steer the client
+  // as for the site's normal host.
   const Region* const by_host =
       named ? find_pinned_region(now, map.site_classes()[of], named->region) : nullptr;
   const Region* const by_hand =

@@ -19,18 +19,20 @@ struct FleetSteeringMap {
   control::steering::SteeringSnapshot snapshot;
   steering::SteeringMap map;
   control::steering::ClientLoad load = {};  // client load measured by the edges; estimated if empty
+
   // Log entry number and time of the control plane's current map. `seq` is unset if the map was computed
   // locally from the configuration.
   std::optional<std::uint64_t> seq = std::nullopt;
   std::int64_t since_ms = 0;
 };
 
-// Computes the steering map for a configuration file, assuming that all regions are up. "-" means standard
-// input.
+// Computes the steering map for a configuration file, assuming that all regions are up. A `file` of "-" means
+// standard input.
 [[nodiscard]] Result<FleetSteeringMap> steering_map_from_file(const std::string& file);
 // Fetches the steering map, region health and drains from the control plane.
 [[nodiscard]] Result<FleetSteeringMap> fetch_steering_map(ApiSession& session);
-// Replaces the configuration in `map`, keeping the region health, the load and the steering map.
+// Returns `map` with its fleet configuration replaced. The region health, client load and steering map are
+// preserved.
 FleetSteeringMap with_fleet_config(FleetSteeringMap map, config::FleetConfig document);
 // Opens an API session with the saved credentials.
 [[nodiscard]] Result<std::unique_ptr<ApiSession>> open_api_session(const Options& options);

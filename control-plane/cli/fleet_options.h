@@ -9,7 +9,8 @@ namespace CLI {
 class App;
 }
 
-// Register the fleet subcommands with the parser. Each subcommand fills in `options` when it is used.
+// Each of these functions registers a group of subcommands with the command-line parser. The subcommand that
+// is used fills in `options`.
 namespace meridian::cli {
 
 void add_config_commands(CLI::App& app, Options& options);

@@ -77,7 +77,8 @@ Error with_advice(Error error, const Options& options) {
 
 // Prints the status of an edge's geolocation databases, from its /readyz response.
 Result<void> show_status(const Options& options) {
-  // A TLS admin listener presents its cluster certificate, which contains no host name.
+  // With a CA file, expect the name shared by all edges: the admin listener's cluster certificate contains no
+  // host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
   const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
   if (!session) return Failure(session.error());

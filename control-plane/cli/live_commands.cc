@@ -80,7 +80,7 @@ std::string request_table_header() {
 }
 
 std::string format_request_row(const wire::Json& request) {
-  // The time has the format "2026-11-21T18:40:07.123Z".
+  // Extract the time of day from a timestamp such as "2026-11-21T18:40:07.123Z".
   const std::string time = json_member_text(request, "time");
   const std::string error = json_member_text(request, "error");
   return format_fixed_row(

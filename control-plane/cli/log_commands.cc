@@ -29,7 +29,7 @@ Result<void> follow_log(ApiSession& session, const Options& options) {
     return is_stdout_ok();
   });
   if (!end || !is_stdout_ok()) return end;
-  // The stream is endless, so its end is always an error.
+  // Report an error, because the server never ends this stream normally.
   return fail(ErrorCode::kClosed, ErrorSource::kOperator,
               "the server has ended the stream: the server restarts, the token was revoked, or the next "
               "entry has been "
@@ -38,7 +38,7 @@ Result<void> follow_log(ApiSession& session, const Options& options) {
 }
 
 struct EntryTime {
-  std::uint64_t seq = 0;  // 0 if there is no such entry
+  std::uint64_t seq = 0;  // log entry number; 0 if there is no such entry
   std::int64_t time_ms = INT64_MAX;
 };
 Result<EntryTime> first_entry(ApiSession& session, const std::string& query) {

@@ -89,7 +89,7 @@ std::string explain_login_failure(const SavedLogin& login, const std::string& se
   const bool is_https = server.starts_with("https://");
   if (!is_https && error.code == ErrorCode::kClosed)
     return error.context + "; if the server uses TLS, write https:// in --server";
-  // These are OpenSSL's messages for an untrusted issuer; name and expiry errors have different ones.
+  // Add a CA hint only for OpenSSL's "untrusted issuer" messages, not for host name or expiry errors.
   if (!is_https || (!error_contains("self-signed certificate") && !error_contains("issuer certificate")))
     return error.context;
   if (!login.pin.empty())

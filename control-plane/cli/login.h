@@ -9,10 +9,10 @@ namespace meridian::cli {
 
 // The control nodes' addresses and the API token, saved in a file that only its owner can read.
 struct SavedLogin {
-  std::vector<std::string> servers;  // http(s)://host[:port], at least one
+  std::vector<std::string> servers;  // control node URLs, as http(s)://host[:port]; at least one
   std::string token;
   std::string ca_file = {};  // CA file for https; the system's CAs are used if this and `pin` are empty
-  std::string pin = {};      // for https: hex SHA-256 of the CA certificate
+  std::string pin = {};      // pinned CA certificate for https, as its SHA-256 fingerprint in hex
 };
 
 // Returns the default credentials file: $MERIDIAN_LOGIN, or ~/.config/meridian/login.json.

@@ -76,8 +76,9 @@ std::string region_for(const MapDiffSide& side, const SocketAddress& client, con
 
 // The clients that would move from one region to another.
 struct Moved {
-  double clients = 0;   // count from the access log, or else a fraction of the world population
-  double requests = 0;  // count from the access log
+  // Number of clients in the access log; without a log, a fraction of the world population.
+  double clients = 0;
+  double requests = 0;  // number of requests in the access log
   std::set<std::string> countries = {};
 };
 using Moves = std::map<std::pair<std::string, std::string>, Moved>;

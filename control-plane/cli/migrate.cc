@@ -29,7 +29,8 @@ class StoreMigrator {
   StoreMigrator(std::unique_ptr<EventLoop> loop, std::string ca_file)
       : loop_(std::move(loop)), resolver_(Resolver::create(*loop_, {})), ca_file_(std::move(ca_file)) {}
 
-  // `may_create` is false for the source store, which must exist.
+  // Opens the log store named by `place` ("sqlite:..." or "etcd:..."). `may_create` is false for the source
+  // store, which must exist.
   Result<std::unique_ptr<LogStore>> open(const std::string& place, bool may_create) {
     if (place.starts_with("sqlite:")) return open_sqlite(place.substr(7), may_create);
     if (place.starts_with("etcd:")) return open_etcd(place.substr(5));

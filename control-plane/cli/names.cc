@@ -11,7 +11,7 @@
 namespace meridian::cli {
 namespace {
 
-// Short timeout, because the user is waiting for tab completion.
+// Timeout for listing names. It is short, because the user is waiting for tab completion.
 constexpr std::int64_t kPromptMs = 2000;
 
 std::optional<config::FleetConfig> fetch_fleet_config(ApiSession& session) {
@@ -40,7 +40,7 @@ Result<std::vector<std::string>> fetch_names(ApiSession& session, const std::str
     return names.empty() ? listed(session, "/v1/edges", "edges", "region") : names;
   }
   if (!fleet) {
-    // A site-scoped token cannot read the fleet configuration, so list its sites instead.
+    // List the token's own sites if the fleet configuration is unreadable, as it is for a site-scoped token.
     Result<std::vector<std::string>> own = listed(session, "/v1/sites", "sites", "name");
     return own ? *std::move(own) : names;
   }

@@ -7,7 +7,8 @@
 
 namespace meridian::cli {
 
-// The options of a command; or, when there is no command to run, the text to print and the exit status.
+// Result of parsing the command line: the command's options or, if there is no command to run, a message and
+// an exit status.
 struct CommandLine {
   Options options;
   std::string print;  // text for standard output if `exit_status` is 0, otherwise for standard error

@@ -110,8 +110,8 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
   if (verifies) {
     auto urls = urls_to_verify(options);
     if (!urls) return Failure(urls.error());
-    // Derive the secret from the idempotency key and the token, so that a retry sends the same purge and
-    // nobody else can compute it.
+    // Derive the verification secret from the idempotency key and the API token, so that a retry sends the
+    // same purge and nobody else can compute the secret.
     wanted = {0, options.soft, session.derive_secret("verifier " + key), *std::move(urls)};
   }
   const auto body = build_purge_request_body(options, verifies ? sha256_hex(wanted.verifier) : "");
@@ -128,7 +128,7 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
   if (!options.json)
     print("purge " + seq->text() + " is in the log: " + targets->text() +
           (targets->text() == "1" ? " target\n" : " targets\n"));
-  // Only warn: the site may exist in an older configuration version.
+  // An unknown site is only a warning, because it may exist in an older configuration version.
   if (!options.site.empty()) warn_if_unknown_site(session, options.site);
   if (!waits) return {};
 

@@ -94,7 +94,7 @@ class PurgeCheckRunner {
   const std::shared_ptr<TlsClientContext> tls_;
   std::vector<PurgeCheck>& checks_;
   std::string fields_;
-  std::vector<PendingRequest> requests_;  // same indexes as `checks_`
+  std::vector<PendingRequest> requests_;  // one request per entry of `checks_`, at the same index
   std::size_t next_ = 0;
   std::size_t left_ = 0;
 };

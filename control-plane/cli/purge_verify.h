@@ -17,15 +17,16 @@ namespace meridian::cli {
 struct PurgeToVerify {
   std::uint64_t seq = 0;
   bool is_soft = false;
-  std::string verifier;  // secret whose SHA-256 is the purge's challenge
+  // Secret that authorizes the verification requests; the purge carries its SHA-256 as `challenge`.
+  std::string verifier;
   std::vector<std::string> urls;
 };
 
 enum class PurgeCheckOutcome : std::uint8_t {
-  kRefetched,    // fetched after the purge
-  kStale,        // fetched before a soft purge, and served stale during revalidation
-  kNotPurged,    // fetched before the purge, and still served as fresh
-  kUnproven,     // the response does not report its age
+  kRefetched,    // the edge served a response fetched after the purge
+  kStale,        // the edge served a response fetched before a soft purge, as stale during revalidation
+  kNotPurged,    // the edge still serves, as fresh, a response fetched before the purge
+  kUnproven,     // the edge did not report when its response was fetched
   kUnreachable,  // the edge did not respond
 };
 std::string_view name_of(PurgeCheckOutcome served);
@@ -37,11 +38,11 @@ constexpr bool confirms_purge(PurgeCheckOutcome served) {
 // The result of requesting one URL from one edge.
 struct PurgeCheck {
   std::string edge, region, url;
-  std::string address = {};  // "" if the edge has no address for the URL's scheme
+  std::string address = {};  // edge address to connect to; "" if the edge has none for the URL's scheme
   PurgeCheckOutcome served = PurgeCheckOutcome::kUnreachable;
   int status = 0;
   std::uint64_t fill_seq = 0;
-  std::string why = {};  // reason why the response proves nothing
+  std::string why = {};  // reason why the check is inconclusive, if it is
 };
 
 // Classifies a response relative to the purge. `fill` is the edge's report of the response's age, or nullopt

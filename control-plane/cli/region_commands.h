@@ -6,7 +6,8 @@
 
 namespace meridian::cli {
 
-// The `meridian region` subcommands and `meridian why REGION`.
+// These functions run `meridian region list`, `region drain`, `region restore` and `meridian why REGION`, in
+// that order.
 [[nodiscard]] Result<void> list_regions(ApiSession& session, const Options& options);
 [[nodiscard]] Result<void> drain_region(ApiSession& session, const Options& options);
 [[nodiscard]] Result<void> restore_region(ApiSession& session, const Options& options);

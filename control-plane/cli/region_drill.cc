@@ -17,7 +17,7 @@
 namespace meridian::cli {
 namespace {
 
-// Short request timeout, because the injected fault may affect the control node.
+// API request timeout during a drill. It is short, because the injected fault may affect the control node.
 constexpr std::int64_t kNodeAnswerMs = 5000;
 
 Result<drill::ApiRequestFn> open_fleet(const std::string& login_file) {

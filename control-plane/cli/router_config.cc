@@ -82,7 +82,7 @@ std::string session(const config::AnnounceConfig& announce, const BgpRouterConfi
   add("error wait time 2, 10");
   add("error forget time 60");
   if (bgp.bfd_ms != 0 && (router.hops == 1 || source != nullptr)) add("bfd on");
-  // Routers must withdraw the route when BIRD or the machine goes down.
+  // Disable graceful restart, because routers must withdraw the route when BIRD or the machine goes down.
   add("graceful restart off");
   const std::string filter =
       "services" + std::string(family.number) + (router.as_number == bgp.own_as ? "_inside" : "");

@@ -29,7 +29,8 @@ std::string signing_key_file(const Options& options) {
 
 // Returns the first private key or secret in the file.
 Result<signing::Key> read_signing_key(const std::string& path) {
-  constexpr std::size_t kMaxKeyFileBytes = std::size_t{16} * 1024 * 1024;  // same limit as on an edge
+  // Same size limit as edges apply to key files.
+  constexpr std::size_t kMaxKeyFileBytes = std::size_t{16} * 1024 * 1024;
   const Result<std::string> text = read_bounded_file(path, kMaxKeyFileBytes);
   if (!text && text.error().code == ErrorCode::kTooLarge) return user_error(text.error().context);
   if (!text) return user_error("cannot read the key " + path + "; name its file with --key");

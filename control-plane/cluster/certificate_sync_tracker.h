@@ -11,11 +11,11 @@
 namespace meridian::control {
 
 // Tracks how far each edge has read the certificate stream. Edges report their progress to every control node
-// while the fleet configuration has an `acme` section. Kept in memory only; `now_ms` is monotonic time. Not
-// thread-safe.
+// while the fleet configuration has an `acme` section. The state is kept in memory only. All `now_ms`
+// parameters are monotonic time. Not thread-safe.
 class CertificateSyncTracker {
  public:
-  // A node that has run for this long has received a report from every subscribed edge.
+  // Time after startup by which a control node has received a report from every subscribed edge.
   static constexpr std::int64_t kSettleMs = 10'000;
 
   explicit CertificateSyncTracker(std::int64_t now_ms) : settled_ms_(now_ms + kSettleMs) {}

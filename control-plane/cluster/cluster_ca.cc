@@ -82,7 +82,7 @@ Result<ClusterCa::IssuedCertificate> ClusterCa::issue_node_certificate(
     const Membership& members, const std::string& node, const std::vector<std::string>& names,
     std::string_view request, std::int64_t now_ms, std::int64_t life_ms) {
   CertificateProfile purpose;
-  // The space in this name prevents a collision with any edge name.
+  // The space in "node <name>" keeps this common name distinct from every edge's name.
   purpose.common_name = ("node " + node).substr(0, 64);
   purpose.names = names;
   purpose.validity = {now_ms - kBackdateMs, now_ms + life_ms};

@@ -14,14 +14,15 @@
 
 namespace meridian::control {
 
-// A control node's access to the cluster's internal CA. The log holds the CA's private key, encrypted with
-// the cluster key, which only control nodes have, each in a file. This class decrypts the private key for
-// signing, caches it in memory and never exposes it. Not thread-safe.
+// Gives a control node access to the cluster's internal CA. The log holds the CA's private key, encrypted
+// with the cluster key. Only control nodes have the cluster key, in a local file. This class decrypts the
+// private key for signing, caches it in memory and never exposes it. Not thread-safe.
 class ClusterCa {
  public:
   explicit ClusterCa(const Aes256Gcm::Key& cluster_key);
 
-  // Lifetime of a CA, and how far certificates are backdated to tolerate clock skew.
+  // kLifeMs is the lifetime of a CA certificate. kBackdateMs is how far certificates are backdated to
+  // tolerate clock skew.
   static constexpr std::int64_t kLifeMs = 10LL * 365 * 86'400'000;
   static constexpr std::int64_t kBackdateMs = 3'600'000;
 

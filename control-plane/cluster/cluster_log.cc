@@ -68,8 +68,6 @@ void ClusterLog::publish_state(ClusterState state, std::span<const LogEntry> ent
   }
 }
 
-// --- Reading the log
-
 void ClusterLog::poll_store() {
   if (!fatal_error_.empty()) return;
   if (polling_ || appending_) {
@@ -81,7 +79,7 @@ void ClusterLog::poll_store() {
   backoff_shortened_ = false;
   refreshes_running_ = std::exchange(refreshes_, {});
   empty_reads_ = 0;
-  // After a failure, alternate with local reads, which work without a quorum.
+  // After a failed poll, make every second read a local read, which works without a quorum.
   read_next_entries(failures_ % 2 == 1 ? ReadConsistency::kLocal : ReadConsistency::kLatest);
 }
 
@@ -97,7 +95,7 @@ void ClusterLog::refresh(std::function<void()> done) {
 }
 
 void ClusterLog::poll_for_pending_refreshes() {
-  // Another poll may already have served the callbacks.
+  // Another poll may already have run the waiting refresh() callbacks.
   if (refreshes_.empty()) return;
   refreshed_ms_ = loop_.clock().mono_ms();
   poll_store();
@@ -144,7 +142,7 @@ void ClusterLog::load_snapshot(ReadConsistency freshness) {
 
 void ClusterLog::on_snapshot_loaded(ReadConsistency freshness, Result<std::optional<LogSnapshot>> base) {
   if (!base) return on_store_error(base.error());
-  // A lagging store server may have compacted the entries without having the snapshot yet.
+  // A lagging etcd member may have compacted the entries but not yet have the snapshot that replaces them.
   if (!*base || (*base)->seq <= state_->seq())
     return on_store_error(make_log_error(ErrorCode::kUnavailable, "the log's base is missing"));
   Result<ClusterState> state = ClusterState::parse((*base)->state);
@@ -163,7 +161,7 @@ void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
       return on_store_error(make_log_error(ErrorCode::kUnavailable,
                                            "the store reports newer log entries, but does not return them"));
     }
-    // Ignore the older head that a lagging store server reports.
+    // Update the log head only if it matches our state; a lagging etcd member may report an older head.
     if (head->seq == state_->seq()) head_ = *head;
     has_loaded_state_ = true;
     if (freshness == ReadConsistency::kLatest) {
@@ -204,8 +202,6 @@ void ClusterLog::set_fatal_error(std::string why) {
   finish_poll();
   expire_commands();
 }
-
-// --- Appending to the log
 
 void ClusterLog::append(LogCommand command, AppendCallback done) {
   QueuedCommand waiting;
@@ -253,7 +249,8 @@ bool ClusterLog::try_add_to_batch(Batch& batch, QueuedCommand& waiting) {
       complete_command(waiting, Failure(make_log_error(ErrorCode::kInvalid,
                                                        "this idempotency key was used for another command")));
     } else if (use->seq > state_->seq()) {
-      // The command is a duplicate within this batch; it completes when the original is appended.
+      // An earlier command in this batch has the same idempotency key. This duplicate completes when that
+      // command is appended.
       return true;
     } else {
       complete_command(waiting, AppendReceipt{use->seq, !waiting.was_tried});
@@ -305,7 +302,8 @@ void ClusterLog::append_next_batch() {
   if (queue_.front().command.epoch > head_.epoch) return poll_store();
   auto batch = std::make_shared<Batch>();
   batch->state = *state_;
-  // Set the flag early: completion callbacks run while the batch is built, and may submit more commands.
+  // Set `appending_` before building the batch: completion callbacks can run meanwhile, and may submit more
+  // commands.
   appending_ = true;
   std::size_t bytes = 0;
   while (!queue_.empty() && batch->entries.size() < LogStore::kMaxAppend) {
@@ -365,8 +363,8 @@ void ClusterLog::on_appended(std::shared_ptr<Batch> batch, AppendResult appended
   }
   if (appended.status == AppendStatus::kUnavailable) {
     ++counts_.unavailable;
-    // The commands may have been written. After a conflict they never are, so a matching key then belongs to
-    // another request.
+    // The append's outcome is unknown, so mark its commands as possibly written. This is not done after a
+    // conflict, which never writes anything.
     for (QueuedCommand& waiting : batch->commands) waiting.was_tried = true;
     requeue_batch(*batch);
     return on_store_error(make_log_error(ErrorCode::kUnavailable, appended.why));

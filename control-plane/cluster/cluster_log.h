@@ -39,7 +39,8 @@ struct LogCommand {
 
 struct AppendReceipt {
   std::uint64_t seq = 0;
-  bool repeated = false;  // true if this command was already appended under the same idempotency key
+  // True if the command was a duplicate: it had already been appended under the same idempotency key.
+  bool repeated = false;
 };
 
 // Receives every change of the log, in order, on the log's event loop.
@@ -60,9 +61,9 @@ using StreamAuthCheck = std::function<bool(const ClusterState&)>;
 // Returns true if the entry may revoke a client's authorization. Purges, which are frequent, never do.
 inline bool may_revoke_access(const LogEntry& entry) { return entry.kind != "purge"; }
 
-// One control node's view of the replicated log. Reads the entries of all nodes, applies them to the state,
-// publishes the state, and appends commands in batches. After a conflict or a lost response, a command is
-// searched for in the new entries and retried until its deadline.
+// One control node's access to the replicated log. Reads the entries of all nodes, applies them to the
+// ClusterState and publishes that state. Appends commands in batches. After a conflict or a lost response, it
+// looks for the command among the new entries, and retries until the command's deadline.
 //
 // Runs on one event loop and does not own the store. A published ClusterState may be held by any thread.
 class ClusterLog {
@@ -93,10 +94,10 @@ class ClusterLog {
 
   const std::string& node() const { return node_; }
   const std::shared_ptr<const ClusterState>& state() const { return state_; }
-  // Returns the store's log head, as this node last read it.
+  // Returns the position of the newest log entry, as this node last read it from the store.
   const LogHead& head() const { return head_; }
-  // Returns true once the log has been read to the end known to some store server. Until then the state is
-  // stale and may still accept revoked tokens.
+  // Returns true once this node has read the log to its end at least once, possibly from a lagging etcd
+  // member. Until then the state is stale and may still accept revoked tokens.
   bool has_loaded_state() const { return has_loaded_state_; }
   // Returns true if, as far as this node knows, the state covers the whole log and appends succeed. Otherwise
   // not_current_reason() returns the reason.
@@ -120,8 +121,8 @@ class ClusterLog {
   // - kUnavailable: the outcome is unknown; retry with the same key to find out.
   void append(LogCommand command, AppendCallback done);
 
-  // Minimum interval between polls triggered by refresh(), which polls for new entries and calls `done` when
-  // the poll has finished or failed.
+  // kRefreshMs is the minimum interval between the polls that refresh() triggers. refresh() polls the store
+  // for new entries, and calls `done` when that poll has finished or failed.
   static constexpr std::int64_t kRefreshMs = 100;
   void refresh(std::function<void()> done);
 
@@ -134,7 +135,8 @@ class ClusterLog {
     std::uint64_t digest = 0;
     std::int64_t deadline_ms = 0;
     AppendCallback done;
-    // An earlier append may have succeeded, so a log entry with this key is not a duplicate.
+    // True if an earlier append of this command had an unknown outcome. A log entry with the same idempotency
+    // key is then our own, not a duplicate.
     bool was_tried = false;
   };
   struct Batch {
@@ -181,6 +183,7 @@ class ClusterLog {
   std::deque<QueuedCommand> queue_;
   std::size_t queued_bytes_ = 0;
   std::vector<std::function<void()>> refreshes_;  // refresh() callbacks waiting for the next poll
+
   // refresh() callbacks waiting for the poll in progress.
   std::vector<std::function<void()>> refreshes_running_;
   std::int64_t refreshed_ms_ = -kRefreshMs;  // start time of the last poll triggered by refresh()

@@ -33,7 +33,8 @@ class EdgeReports {
   };
   explicit EdgeReports(const Limits& limits) : limits_(limits) {}
 
-  // Per-edge limits on the stored progress records and purge hit counts.
+  // Per-edge limits: kMaxSteps on the stored ProgressRecords, kMaxHits on the stored counts of purged
+  // objects.
   static constexpr std::size_t kMaxSteps = 512;
   static constexpr std::size_t kMaxHits = 512;
   static constexpr std::int64_t kWindowMs = 10'000;
@@ -48,13 +49,15 @@ class EdgeReports {
     std::uint64_t requests = 0, hits = 0, errors = 0;
   };
   struct EdgeStatus {
-    // The latest report; its `sites` are cleared after observers have been notified.
+    // The edge's latest report. Its per-site statistics (`sites`) are cleared after the observers have been
+    // notified.
     wire::EdgeStatusReport report;
     std::int64_t received_ms = 0;
     std::int64_t received_wall_ms = 0;
-    std::string from;                     // the address that the report came from
-    std::uint64_t first_seq = 0;          // `applied_seq` of the edge's first report
+    std::string from;             // the address that the report came from
+    std::uint64_t first_seq = 0;  // log position that the edge had already applied at its first report
     std::deque<ProgressRecord> progress;  // history of the edge's log position, oldest first
+
     // Number of purged objects, keyed by the purge's sequence number.
     std::map<std::uint64_t, std::uint64_t> purged_objects;
     std::deque<CounterSample> samples;  // counter samples from the last kWindowMs
@@ -82,8 +85,8 @@ class EdgeReports {
 
   enum class Liveness : std::uint8_t {
     kNotJoined,    // the edge has never joined, or has not rejoined since it was revoked
-    kUnreachable,  // this node receives no reports from the edge
-    kLate,         // the edge reports, but has not applied an entry in time
+    kUnreachable,  // this control node receives no reports from the edge
+    kLate,         // the edge sends reports, but has not applied a log entry in time
     kDraining,
     kUp,
   };
@@ -102,7 +105,8 @@ class EdgeReports {
     std::int64_t now_ms = 0;
     std::uint64_t seq = 0;
   };
-  // Recent log positions: the newest that is at least `late_ms` old, and all later positions.
+  // Recent positions of the log's end, with their times: the newest that is at least `late_ms` old, and all
+  // later ones.
   std::deque<LogPosition> log_;
   std::vector<EdgeReportObserver*> observers_;
 };

@@ -14,6 +14,7 @@ namespace meridian::control {
 struct RegionTotals {
   static constexpr std::size_t kPresences = 5;
   std::array<std::uint64_t, kPresences> edges = {};  // edge counts, indexed by EdgeReports::Liveness
+
   // Lowest applied log position among the reporting edges; nullopt if no edge reports.
   std::optional<std::uint64_t> min_applied_seq;
   std::uint64_t highest_load_permille = 0;

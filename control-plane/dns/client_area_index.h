@@ -17,8 +17,8 @@ namespace meridian::name_server {
 class ClientAreaIndex {
  public:
   struct Placement {
-    // Geographic area, or private_area() for a private network, whose clients are located by their resolver's
-    // address.
+    // The network's geographic area. A private network has private_area() instead; its clients are located by
+    // their resolver's address.
     geo::AreaId area = 0;
     // Index into pinned_regions() plus 1 if the configuration pins the network to a region; otherwise 0.
     std::uint16_t pin = 0;
@@ -32,8 +32,8 @@ class ClientAreaIndex {
 
   explicit ClientAreaIndex(const geo::Locator& locator);
 
-  // Looks up the client's Placement::area (find_pinned_region(): Placement::pin). The result's scope is the
-  // widest network with the same value.
+  // find_area() looks up the client's Placement::area, and find_pinned_region() its Placement::pin. The
+  // result's `scope` is the prefix length of the widest enclosing network with the same value.
   ClientPrefixTable::LookupResult find_area(const dns::IpBytes& client) const {
     return area_table_.find(client);
   }

@@ -9,8 +9,8 @@
 
 namespace meridian::name_server {
 
-// The answer index for client networks from `first` up to the next range. Networks are numbered in units of
-// /24 (IPv4) and /56 (IPv6), because resolvers never send longer prefixes.
+// A range of client networks that all get the same DNS answer, from `first` up to the next range. Networks
+// are numbered in units of /24 (IPv4) and /56 (IPv6), because resolvers never send longer prefixes.
 struct AnswerRange {
   std::uint64_t first = 0;
   std::uint16_t answer = 0;
@@ -21,9 +21,9 @@ inline constexpr unsigned kV6Bits = 56;
 // Returns the number of the /24 (IPv4) or /56 (IPv6) network that contains the address.
 std::uint64_t client_network_number(const dns::IpBytes& ip);
 
-// Maps a client address to an answer index, and to the widest network whose clients all get that answer.
-// These networks never overlap. An IPv4 lookup costs one or two memory reads; each /16 with mixed answers
-// uses two bytes per /24. Immutable.
+// An immutable prefix table that maps a client address to the index of its DNS answer. A lookup also returns
+// the widest network whose clients all get that answer; these networks never overlap. An IPv4 lookup costs
+// one or two memory reads. Each /16 with mixed answers uses two bytes per /24.
 class ClientPrefixTable {
  public:
   static constexpr std::uint16_t kMaxAnswers = 2048;
@@ -55,6 +55,7 @@ class ClientPrefixTable {
   std::vector<std::uint16_t> v4_blocks_;
   std::size_t v4_networks_ = 0;
   std::vector<Network> v6_;  // IPv6 networks in ascending order, starting at 0
+
   // Index in `v6_` of the first network of each /16, plus an end sentinel.
   std::vector<std::uint32_t> v6_begin_;
 };

@@ -51,8 +51,9 @@ ClientPrefixTable::LookupResult ClientRouter::find_in_split_area(geo::AreaId are
           std::max(scope, client.size == 4 ? steering::kV4NetworkBits : steering::kV6NetworkBits)};
 }
 
-// The returned scope covers only networks without a location, which all get the same answer from this
-// resolver. The scope is never 0, because resolvers would apply that to the other address family too.
+// Routes a client subnet without GeoIP data by its resolver's location. The returned ECS scope covers only
+// such unlocated networks. It is never 0, because resolvers would then apply the answer to the other address
+// family too.
 ClientPrefixTable::LookupResult ClientRouter::find_by_resolver(const dns::IpBytes& subnet,
                                                                const dns::IpBytes& resolver,
                                                                std::uint8_t scope) const {

@@ -18,9 +18,9 @@ namespace meridian::name_server {
 inline constexpr std::uint16_t kUseResolverLocation = 0;
 inline constexpr std::uint16_t kFirstRegion = 1;
 
-// Maps a client network to its serving region, for one class of sites. Construction time is proportional to
-// the number of areas, not to the size of the GeoIP data: each query looks up the client's area and then
-// chooses among that area's regions. Thread-safe.
+// Maps a client network to its serving region, for all sites that share one steering class. Each query looks
+// up the client's geographic area and then chooses among that area's regions. Construction time therefore
+// depends on the number of areas, not on the size of the GeoIP data. Thread-safe.
 class ClientRouter {
  public:
   // `may_pin` indicates, for each region of the map, whether networks pinned to that region may be routed
@@ -50,17 +50,18 @@ class ClientRouter {
   void widen_ecs_scopes() const;
   // Returns the table built by widen_ecs_scopes(), or nullptr if it has not been built yet.
   const ClientPrefixTable* merged_table() const { return merged_table_.load(std::memory_order_acquire); }
-  // Returns nullptr if the router was created from a lookup table only.
+  // Returns the index of client areas, or nullptr if the router was created from a lookup table only.
   const ClientAreaIndex* areas() const { return areas_.get(); }
 
  private:
   // Sentinel answer index: the GeoIP data has no location for the network.
   static constexpr std::uint16_t kUnlocated = kFirstRegion + steering::kMaxRegions;
-  // Sentinel base: kFirstSplitArea plus an area ID means that the area's clients are split among several
-  // regions.
+  // Answer indexes from here on stand for areas whose clients are split among several regions:
+  // kFirstSplitArea plus the area ID.
   static constexpr std::uint16_t kFirstSplitArea = kUnlocated + 1;
 
-  // Like find(), but may return kUnlocated.
+  // Looks up the client's answer index. Unlike find(), returns kUnlocated if the client's location is
+  // unknown.
   ClientPrefixTable::LookupResult find_answer_or_unlocated(const dns::IpBytes& client) const {
     const ClientPrefixTable* const merged = merged_table_.load(std::memory_order_acquire);
     return resolve_split_area(merged != nullptr ? merged->find(client) : find_by_area(client), client);

@@ -248,7 +248,7 @@ void FleetEventStream::notify_config_changed() {
 void FleetEventStream::disconnect_and_retry(const std::string& why) {
   stream_.reset();
   is_connected_ = false;
-  // Log once per reason, not once per attempt.
+  // Log only when the error changes, not at every reconnection attempt.
   if (why != last_logged_error_)
     logger_.warning("no event stream, so the last document stays in use: " + why);
   last_logged_error_ = why;

@@ -22,8 +22,8 @@
 namespace meridian::name_server {
 
 // Subscribes to the control plane's event stream for the fleet configuration and region health (see
-// lib/wire/event.h). Fails over to the next control node on silence; until a node responds, the owner keeps
-// using the last state. Runs on one event loop.
+// lib/wire/event.h). Fails over to the next control node if the current one goes silent. Until a node
+// responds, the name server keeps using the last state. Runs on one event loop.
 class FleetEventStream {
  public:
   struct Callbacks {
@@ -86,7 +86,9 @@ class FleetEventStream {
   std::string last_logged_error_;
   bool is_connected_ = false;
   bool is_current_ = true;  // whether the control node last reported being up to date with its store
-  // Position in the log, and the state at that position. Every stream starts with a snapshot.
+
+  // `seq_` and `chain_` hold the log position and its checksum; they are valid once `has_position_` is set by
+  // the snapshot that starts every stream.
   bool has_position_ = false;
   std::uint64_t seq_ = 0;
   std::uint64_t chain_ = 0;

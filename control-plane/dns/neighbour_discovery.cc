@@ -26,7 +26,7 @@ Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop
   Result<std::string> saved = read_observer_group(self->config_.data_folder);
   if (!saved) return Failure(saved.error());
   self->saved_ = *std::move(saved);
-  // Ignore a missing or corrupt file; the next round rewrites it.
+  // Ignore a missing or corrupt saved group; the next registration round rewrites the file.
   Result<probe::ObserverGroup> group = probe::parse_observer_group(self->saved_);
   if (group && !group->secret.empty()) self->apply_observer_group(*std::move(group));
   return self;
@@ -73,9 +73,9 @@ void NeighbourDiscovery::begin_registration_round() {
   for (ControlNode& node : nodes_) send_registration(node);
 }
 
-// Sends a registration request. The control node admits by source address. A multihomed host may have to bind
-// the listed address, but that address may have no route to a control node on a private network, so both are
-// tried.
+// Registers this name server with a control node, which accepts it by its source address. A multihomed host
+// may have to bind to its address in `steering.name_servers`. That address may have no route to a control
+// node on a private network, so requests are tried with and without binding.
 void NeighbourDiscovery::send_registration(ControlNode& node) {
   node.request.reset();
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
@@ -123,8 +123,8 @@ void NeighbourDiscovery::end_registration_round() {
   }
   if (admissions.empty()) {
     if (refusal == nullptr) return;
-    // A rejection of the host's default source address does not imply that the listed address would be
-    // rejected.
+    // Leave the group only if the address in `steering.name_servers` was rejected. A rejection of the host's
+    // default source address proves nothing.
     if (refusal->binds_source || !source_.valid()) apply_observer_group({});
     return log_no_neighbours(refusal->answer.value_or(probe::ObserverGroup()).refusal);
   }
@@ -173,9 +173,9 @@ void NeighbourDiscovery::apply_observer_group(probe::ObserverGroup group) {
     logger_.error("cannot save the neighbours for the next start: " + kept.error().context);
 }
 
-// Opens the UDP socket, preferably on the port that the neighbours already know. Falls back to the wildcard
-// address, as the listed address is not local behind one-to-one NAT, and to any port, as another node on this
-// host may use the default port.
+// Opens the UDP socket for the neighbours, preferably on the port that they already know. Falls back to the
+// wildcard address, because the public address is not local behind one-to-one NAT. Falls back to any port,
+// because another node on this host may use the default port.
 Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverGroup& group) {
   const Result<probe::MessageCipher> seal = probe::MessageCipher::parse(group.secret);
   if (!seal) return Failure(seal.error());

@@ -14,9 +14,10 @@
 
 namespace meridian::name_server {
 
-// Discovers the other name servers for a name server that has no `observe` block. Registers with every
-// control node, passes the group that they return to the observer, and saves it for a start without the
-// control plane. Runs on the main loop.
+// Finds the other name servers with which this name server shares health probe results, if the configuration
+// has no `observe` block. Registers with every control node, and passes the returned group of name servers to
+// the NodeObserver. Saves the group, so that the server can start without the control plane. Runs on the main
+// loop.
 class NeighbourDiscovery {
  public:
   static constexpr std::int64_t kRoundMs = 2000;
@@ -32,14 +33,15 @@ class NeighbourDiscovery {
 
   // Applies a fleet configuration. Registration runs only while the configuration has `health`.
   void set_fleet_config(const config::FleetConfig& fleet);
-  // Returns true if a control node responded in the last few rounds. Detects a partition from the control
-  // plane sooner than the event stream does.
+  // Returns true if a control node answered one of the last few registration requests. This detects a
+  // partition from the control plane sooner than the event stream does.
   bool is_control_plane_reachable() const;
 
  private:
   struct ControlNode {
     http::ServerEndpoint server;
-    // Whether to bind to `source_`; toggled each round until the control node admits this name server.
+    // Whether requests to this control node are sent from `source_`. Toggled each round until the control
+    // node accepts this name server.
     bool binds_source = true;
     std::unique_ptr<http::Client> client = nullptr;
     std::unique_ptr<Operation> request = nullptr;
@@ -64,8 +66,10 @@ class NeighbourDiscovery {
   std::vector<ControlNode> nodes_;
   SocketAddress source_;  // a `listen` address that also appears in `steering.name_servers`; may be invalid
   std::string fields_;
-  std::size_t pending_ = 0;     // outstanding requests in the current round
-  probe::ObserverGroup group_;  // the active group; without a secret, this node probes alone
+  std::size_t pending_ = 0;  // outstanding requests in the current round
+
+  // The current group of name servers; if its secret is empty, this node probes alone.
+  probe::ObserverGroup group_;
   std::string saved_;
   std::optional<std::int64_t> answered_ms_;
   bool has_reported_alone_ = false;

@@ -20,7 +20,7 @@
 namespace meridian::name_server {
 namespace {
 
-// Attempts to find an ephemeral port that is free for both TCP and UDP.
+// Maximum number of attempts to find an ephemeral port that is free for both TCP and UDP.
 constexpr int kPortTries = 16;
 
 std::string serial_folder(const config::DnsConfig& config) {
@@ -58,7 +58,7 @@ DnsServerProgram::~DnsServerProgram() = default;
 
 Result<void> DnsServerProgram::init_zone() {
   if (Result<void> read = load_cookie_secret(); !read) return read;
-  publish_zone();  // Queries with a cookie need the secret before there is a zone.
+  publish_zone();  // Publish the cookie secret now: queries need it before there is a zone.
   zones_ = std::make_unique<ZoneUpdater>(*loop_, [this](std::shared_ptr<const Zone> zone) {
     ++zones_accepted_;
     zone_ = std::move(zone);
@@ -206,8 +206,8 @@ std::uint32_t DnsServerProgram::advance_soa_serial(std::uint32_t checksum) {
   std::int64_t changed_ms = loop_->wall_ms();
   if (stream_ != nullptr) changed_ms = stream_->current_entry_time_ms().value_or(changed_ms);
   if (!config_.control) {
-    // Sleeps for at most one serial tick, at startup or right after another reload. Queries are answered on
-    // other threads.
+    // Wait until the clock yields an unused SOA serial. This blocks for at most one SoaSerial::kTickMs, but
+    // queries are answered on other threads.
     const std::int64_t delay_ms = serial_.delay_until_unused_tick_ms(changed_ms);
     std::this_thread::sleep_for(std::chrono::milliseconds(delay_ms));
     changed_ms += delay_ms;
@@ -262,8 +262,8 @@ Result<void> DnsServerProgram::open_listeners() {
   return {};
 }
 
-// Opens the TCP socket first: its bind fails if another program uses the address, whereas the UDP sockets
-// would silently share it.
+// Opens the TCP and UDP sockets for one address. TCP comes first: its bind fails if another program uses the
+// address, whereas the UDP sockets would silently share it.
 Result<void> DnsServerProgram::open_tcp_and_udp_sockets(const SocketAddress& address) {
   Error last;
   for (int tries = address.port() == 0 ? kPortTries : 1; tries > 0; --tries) {

@@ -20,7 +20,8 @@ struct ZoneSnapshot {
 // reader one atomic load.
 class PublishedZone {
  public:
-  // Must always be called from the same thread.
+  // Makes a new zone and cookie secret visible to the query threads. Must always be called from the same
+  // thread.
   void publish(ZoneSnapshot served) EXCLUDES(mutex_);
 
   // One thread's cached view of the published data. The result of current() stays valid until the next call.

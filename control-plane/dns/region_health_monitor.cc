@@ -21,8 +21,9 @@ std::string state_folder(const config::DnsConfig& config) {
   return config.control ? config.control->data_folder : std::string();
 }
 
-// By default the name server counts as a separate region. As a member of a real region it could not vote on
-// that region, and so could not declare it dead when its edges and the control plane fail together.
+// Returns the default health observer settings, in which the name server counts as a region of its own. As a
+// member of a real region it could not vote on that region. It then could not declare the region dead when
+// its edges and the control plane fail together.
 config::DnsObserveConfig default_observe_config() {
   constexpr std::size_t kMaxHostBytes = 40;
   config::DnsObserveConfig config;
@@ -134,8 +135,8 @@ void RegionHealthMonitor::wait_for_first_probes() {
 }
 
 void RegionHealthMonitor::set_leader_verdicts(std::vector<wire::Verdict> verdicts) {
-  // Every new event stream repeats all verdicts. Only changed verdicts override what this node has found
-  // since.
+  // Import only the verdicts that have changed. Every new event stream repeats all verdicts, and the old ones
+  // must not override this node's newer findings.
   std::vector<wire::Verdict> changed_verdicts;
   std::copy_if(verdicts.begin(), verdicts.end(), std::back_inserter(changed_verdicts),
                [this](const wire::Verdict& each) {
@@ -190,8 +191,9 @@ void RegionHealthMonitor::persist_reached_regions() {
                        kept.error().context);
 }
 
-// Returns true if the leader's verdicts take precedence. By default a lone name server does not overrule the
-// edges' votes, provided that at least two regions are alive, as edges vote only on other regions.
+// Returns true if the leader's health verdicts take precedence over this name server's. By default, a name
+// server without neighbours does not overrule the edges' votes. This requires at least two live regions,
+// because edges vote only on other regions.
 bool RegionHealthMonitor::should_defer_to_leader() const {
   const auto dead = static_cast<std::size_t>(
       std::count_if(leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::Verdict& each) {

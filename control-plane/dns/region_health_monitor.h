@@ -64,19 +64,21 @@ class RegionHealthMonitor {
   const Dependencies deps_;
   std::unique_ptr<probe::NodeObserver> observer_;
   std::unique_ptr<NeighbourDiscovery> discovery_;  // nullptr if `observe` lists the neighbours statically
+
   // Region names from the fleet configuration; empty if it has no `health`.
   std::vector<std::string> regions_;
   control::RegionAddresses addresses_;
   std::vector<wire::Verdict> leader_verdicts_;
   control::LocalHealthVerdicts own_;
-  // Regions expected to respond to this node's probes: with `control`, those that ever have; otherwise all
-  // that have addresses.
+  // Regions expected to respond to this node's probes. With a control plane, these are the regions that have
+  // ever responded; otherwise all regions that have addresses.
   std::set<std::string> expected_;
   health::StartupHealthCheck startup_;
   bool has_started_ = false;
   bool is_waiting_ = false;  // true while wait_for_first_probes() runs the loop
   bool is_alone_ = true;     // true if no neighbour took part in the last vote count
-  // Regions for which this node's own verdict has taken effect. That verdict stays in effect when the leader
+
+  // Regions whose health this name server has decided itself. Those verdicts stay in effect when the leader
   // becomes reachable again.
   std::set<std::string> decided_;
   std::vector<wire::Verdict> published_verdicts_;

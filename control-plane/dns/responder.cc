@@ -15,7 +15,7 @@ using stats::DnsResult;
 
 constexpr std::size_t kWildcardLabelBytes = 2;
 
-// Returns nullptr if the name has no record of this type.
+// Returns the name's static answer for this record type, or its CNAME. Returns nullptr if it has neither.
 const Answer* static_answer(const Zone::Entry& entry, std::uint16_t type) {
   if (entry.alias) return &*entry.alias;
   for (const auto& [own_type, answer] : entry.answers) {

@@ -21,7 +21,8 @@ class ResponseRateLimiter {
   static constexpr std::size_t kCounters = 65536;
   const unsigned per_second_;
   const std::uint64_t seed_;
-  // High 32 bits: the current second; low 32 bits: responses in that second.
+  // Per-network counters. The high 32 bits hold the current second, the low 32 bits the responses in that
+  // second.
   std::vector<std::atomic<std::uint64_t>> counters_;
 };
 

@@ -10,11 +10,15 @@ namespace meridian::name_server {
 namespace {
 
 constexpr std::string_view kFleetConfigFile = "/fleet.yaml";
-constexpr std::string_view kVerdicts = "/verdicts.json";         // one verdict per line
-constexpr std::string_view kOwnVerdicts = "/own-verdicts.json";  // one verdict per line
-constexpr std::string_view kDraining = "/draining";              // one region per line
-constexpr std::string_view kEdges = "/edges.json";               // one edge per line
-constexpr std::string_view kReached = "/reached";                // one region per line
+// File with the leader's health verdicts, one per line.
+constexpr std::string_view kVerdicts = "/verdicts.json";
+// File with this node's own health verdicts, one per line.
+constexpr std::string_view kOwnVerdicts = "/own-verdicts.json";
+constexpr std::string_view kDraining = "/draining";  // file with the draining regions, one per line
+constexpr std::string_view kEdges = "/edges.json";   // file with the edges to probe, one per line
+
+// File with the regions that have answered probes, one per line.
+constexpr std::string_view kReached = "/reached";
 constexpr std::string_view kObserverGroup = "/observers.json";
 constexpr std::string_view kMap = "/map.json";
 constexpr std::size_t kMaxLinesBytes = 16 * 1024 * 1024;

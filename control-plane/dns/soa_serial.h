@@ -8,9 +8,9 @@
 
 namespace meridian::name_server {
 
-// Generates SOA serials for versions of the fleet configuration. A serial is the change time in ticks, modulo
-// 2^32, so it increases even across a restart without saved state. If the clock is behind, the serial is the
-// previous serial plus one. Comparisons follow RFC 1982.
+// Generates SOA serials for versions of the fleet configuration. A serial is the time of the change in units
+// of kTickMs, modulo 2^32, so it increases even across a restart without saved state. If the clock is behind,
+// the serial is the previous serial plus one. Comparisons follow RFC 1982.
 class SoaSerial {
  public:
   static constexpr std::int64_t kTickMs = 100;
@@ -21,9 +21,9 @@ class SoaSerial {
   // Returns the serial for the configuration with this checksum. The serial changes only if the checksum
   // does.
   std::uint32_t advance_if_changed(std::uint32_t checksum, std::int64_t changed_ms);
-  // Returns how long to delay a change so that it gets an unused clock tick. Without saved state, a serial
-  // ahead of the clock could decrease after a restart, and the previous process may have used the current
-  // tick.
+  // Returns how long to delay a change so that its serial comes from an unused clock tick. Without saved
+  // state, the previous process may have used the current tick, and a serial ahead of the clock could
+  // decrease after a restart.
   std::int64_t delay_until_unused_tick_ms(std::int64_t now_ms) const;
   // Writes the serial to the folder if it has changed.
   [[nodiscard]] Result<void> save();

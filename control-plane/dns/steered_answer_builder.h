@@ -39,6 +39,7 @@ class GeoDnsAnswerBuilder {
  private:
   using Region = control::steering::Region;
   using Excluded = std::vector<bool>;  // one flag per region of the steering map
+
   // The properties of a site that determine its DNS answers.
   struct AnswerKey {
     steering::SteeringMap::ClassId class_id = 0;
@@ -64,9 +65,10 @@ class GeoDnsAnswerBuilder {
   std::set<std::string, std::less<>> sites_with_faults_;
   std::map<Excluded, std::shared_ptr<const steering::SteeringMap>> maps_;
   std::map<std::pair<steering::SteeringMap::ClassId, Excluded>, std::shared_ptr<const ClientRouter>> routers_;
-  // Index into `all_`; a null region stands for the site's main name.
+  // Maps a site's key and region to the index of its answers in `all_`. A null region stands for the site's
+  // main DNS name.
   std::map<std::pair<AnswerKey, const Region*>, std::size_t> indices_;
-  // Router that gives every client the first answer.
+  // Router for region-specific names, which gives every client the same answer.
   std::shared_ptr<const ClientRouter> single_answer_router_;
   std::vector<SteeredAddresses> all_;
 };

@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::size_t kLengthBytes = 2;     // size of the length prefix of each message
 constexpr std::size_t kMaxQueryTcp = 4096;  // far above the size of any real query with EDNS options
+
 // Limit on buffered responses per connection. Above it, no more queries are read or answered.
 constexpr std::size_t kMaxWaitingBytes = 64 * 1024;
 

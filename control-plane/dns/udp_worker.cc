@@ -19,6 +19,7 @@ namespace {
 constexpr unsigned kBatch = 32;
 constexpr std::size_t kMaxQueryBytes = 1500;
 constexpr int kReceiveBufferBytes = 4 * 1024 * 1024;  // the kernel may cap this size
+
 // Receive timeout, so that an idle thread still passes the liveness check.
 constexpr timeval kLongestWait{1, 0};
 
@@ -27,7 +28,8 @@ bool set_option(int fd, int level, int option, const Value& value) {
   return ::setsockopt(fd, level, option, &value, sizeof value) == 0;
 }
 
-// Enables packet info on a wildcard socket, which must reply from the address that the query was sent to.
+// Enables IP_PKTINFO on a wildcard socket, so that each reply can be sent from the address that the query was
+// sent to.
 bool enable_packet_info(int fd, const SocketAddress& address) {
   if (!address.is_unspecified()) return true;
   return address.family() == AF_INET ? set_option(fd, IPPROTO_IP, IP_PKTINFO, 1)
@@ -131,8 +133,8 @@ void UdpWorker::run() {
   while (!is_ending_.load(std::memory_order_relaxed)) {
     has_made_progress_.store(true, std::memory_order_relaxed);
     const int count = ::recvmmsg(fd_, messages->received.data(), kBatch, MSG_WAITFORONE, nullptr);
-    // Either the receive timed out, or the error concerns a single datagram or an undeliverable earlier
-    // response.
+    // Ignore errors: the receive timed out, or the error concerns only one datagram or an undeliverable
+    // earlier response.
     if (count <= 0) continue;
     responder_.begin_batch(static_cast<std::uint32_t>(std::time(nullptr)));
     send_responses(*messages, answer_batch(*messages, static_cast<unsigned>(count)));

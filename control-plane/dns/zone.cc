@@ -88,7 +88,8 @@ void Zone::add_referrals(const RecordsByName& addresses) {
   for (const auto& [name, servers] : delegations) {
     AnswerBuilder builder(servers.front()->owner);
     for (const Record* server : servers) builder.add_authority(*server);
-    // Glue that does not fit makes the client retry over TCP (RFC 9471).
+    // Add the glue records as mandatory: if they do not fit, the response is truncated and the client retries
+    // over TCP (RFC 9471).
     for (const Record* glue : addresses_of_targets(servers, addresses)) builder.add_additional(*glue);
     referrals_[std::string(name)] = {builder.finish(), name.size()};
   }
@@ -118,7 +119,8 @@ void Zone::add_static_records(const RecordsByName& addresses) {
     if (own.referral != nullptr) continue;
     AnswerBuilder builder(records.front()->owner);
     for (const Record* record : records) builder.add_answer(*record);
-    // Add only static addresses: steered addresses would make the whole answer depend on the client.
+    // For MX and SRV targets, add only static addresses to the additional section. Geo-steered addresses
+    // would make the whole answer depend on the client.
     if (type == Type::kMx || type == Type::kSrv) {
       for (const Record* address : addresses_of_targets(records, addresses)) {
         if (find_or_create_entry(address->owner.wire_format()).referral == nullptr)

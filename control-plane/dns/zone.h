@@ -22,8 +22,8 @@ struct AddressFamilyAnswers {
   std::shared_ptr<const ClientRouter> clients;
   // Answer index used when the query comes from a private address and has no usable Client Subnet.
   std::uint16_t fallback_answer = 0;
-  // Answers, indexed by the router's result. Empty means that no client gets an address of this family,
-  // because resolvers cache a negative answer for all their clients.
+  // Answers, indexed by the router's result. If empty, no client gets an address of this family. A negative
+  // answer cannot be limited to some clients, because resolvers cache it for all of them.
   std::vector<dns::Answer> answers;
 };
 
@@ -73,9 +73,11 @@ class Zone {
     std::vector<std::pair<std::uint16_t, dns::Answer>> answers;  // precomputed answer per record type
     std::optional<dns::Answer> alias;  // CNAME answer, returned for every query type
     const SteeredAddresses* steered = nullptr;
-    const SubtreeAnswer* negative = nullptr;  // the SOA record of the name's zone
-    const SubtreeAnswer* referral = nullptr;  // set at and below a delegation
-    const Entry* wildcard = nullptr;          // the entry of this name's wildcard child ("*"), if any
+    // Negative answer, which holds the SOA record of the name's zone.
+    const SubtreeAnswer* negative = nullptr;
+    // Referral answer if the name is at or below a delegation; otherwise nullptr.
+    const SubtreeAnswer* referral = nullptr;
+    const Entry* wildcard = nullptr;  // the entry of this name's wildcard child ("*"), if any
   };
   // The longest existing suffix of a query name: the name itself, or its closest encloser (RFC 4592).
   struct ClosestMatch {
@@ -99,7 +101,7 @@ class Zone {
   }
   ClosestMatch find_closest_encloser(std::string_view name) const {
     for (;; name = dns::parent_domain(name)) {
-      // The length check saves hashing for queries with many labels.
+      // Skip the hash lookup for names that are longer than any name in the zone.
       const Entry* const entry = name.size() <= longest_name_bytes_ ? find(name) : nullptr;
       if (entry != nullptr || name.size() == 1) return {entry, name.size()};
     }

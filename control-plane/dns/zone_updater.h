@@ -78,7 +78,8 @@ class ZoneUpdater {
   bool rebuild_pending_ = false;  // an input changed during the current build, so another build must follow
   Timer step_;
   std::unique_ptr<BlockingThread> thread_;  // nullptr if zones are built on the event loop
-  // Pending work for the GeoIP thread. Newer work replaces older work of the same kind.
+
+  // New GeoIP data that waits to be indexed on the GeoIP thread. Newer data replaces it.
   std::shared_ptr<const geo::Locator> new_locator_;
   std::shared_ptr<const Zone> narrow_zone_;  // zone whose ECS scopes have not been widened yet
   bool is_geo_thread_busy_ = false;

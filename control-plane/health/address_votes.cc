@@ -32,7 +32,8 @@ const AddressFault* find_fault(const AttributedObservation& statement, const std
   return found == faults.end() ? nullptr : &*found;
 }
 
-// Returns the fault, with the least severe state that any voter reported, or nullopt if it has no majority.
+// Counts the votes on one address. If a majority reports a fault, returns it with the least severe state
+// reported; otherwise returns nullopt.
 std::optional<AddressFault> vote_on(const std::string& site, const std::string& address,
                                     std::span<const AttributedObservation> statements) {
   std::map<std::string_view, int> lead_by_region;  // observers that see the fault minus those that do not

@@ -22,9 +22,10 @@ struct AddressVoteResult {
   std::vector<std::string> undecided;      // addresses on which every observer abstains; sorted
 };
 
-// Counts the votes on individual addresses. Each region has one vote, decided by the majority of its
-// observers that probed the address, and a fault needs a majority of those votes. The region's own observers
-// vote only if no others do, as in a single-region fleet. Returns nullopt if no observer reaches the region.
+// Counts the health votes on the individual addresses of one region. `others` are observations from other
+// regions, and `own` those from the region itself. Each region has one vote, decided by the majority of its
+// observers that probed the address. A fault needs a majority of those votes. `own` counts only if no other
+// region votes, as in a single-region fleet. Returns nullopt if no observer reaches the region.
 std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedObservation> others,
                                                      std::span<const AttributedObservation> own);
 

@@ -16,8 +16,8 @@ using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 // edges' votes are unreliable:
 //
 // - Only one region is alive. No edge probes it, so the leader's faults never change.
-// - No live region has an address of some family left. Two regions report each other as faulty when one of
-//   them loses that family in both directions.
+// - No live region has an IPv4 address left, or none has an IPv6 address. A region that loses an
+//   address family reports the others as faulty too.
 //
 // `in_force` is the result of LocalHealthVerdicts::merged_with_leader(), and `own` that of
 // LocalHealthVerdicts::local_verdicts().

@@ -5,8 +5,8 @@
 namespace meridian::control {
 namespace {
 
-// Returns a key that identifies the change that the votes call for, or "" if there is none. A state change
-// keeps its key while `unreachable_from` fluctuates.
+// Returns a key that identifies the change that the votes call for, or "" if there is none. For a change of
+// state, the key ignores `unreachable_from`, so that fluctuations there do not restart the hold time.
 std::string pending_change_key(const wire::Verdict& in_force, const VoteTally& count) {
   std::string text(name_of(count.state));
   if (count.state != in_force.state) return text;

@@ -12,10 +12,12 @@
 
 namespace meridian::control {
 
-// Applies hysteresis to vote tallies to produce region health verdicts. A region is declared down at once. A
-// recovery, or a change that affects only some locations, must persist for a hold time that grows with each
-// relapse, so that a flapping region stays out. The current verdicts live in the log; this class only tracks
-// since when the votes have differed from them. The caller supplies monotonic time.
+// Turns vote tallies into region health verdicts, with hysteresis. A region is declared down at once. A
+// recovery, or a change that affects only some locations, must first persist for a hold time. The hold time
+// grows with each relapse, so that a flapping region gets no clients.
+//
+// The current verdicts are stored in the log; this class only tracks how long the votes have differed from
+// them. The caller supplies monotonic time.
 class HealthHysteresis {
  public:
   // A region whose health worsens within this time after improving counts as flapping (a relapse), whatever
@@ -33,9 +35,9 @@ class HealthHysteresis {
   // Restarts the warm-up period, during which no verdict changes. Call after this node was partitioned.
   void restart_warmup() { warmup_start_ms_.reset(); }
 
-  // Returns the region's new verdict, or nullopt if it is unchanged. `in_force` is the current verdict, or
-  // nullptr if the region has never had one. `age_ms` is its age according to the log, as this node may have
-  // started since. Call regularly, even when no verdict will be written.
+  // Returns the region's new health verdict, or nullopt if it is unchanged. `in_force` is the current
+  // verdict, or nullptr if the region has never had one. `age_ms` is that verdict's age according to the log,
+  // because it may predate this process. Call regularly, even when no verdict will be written.
   std::optional<wire::Verdict> verdict_if_changed(const std::string& region, const wire::Verdict* in_force,
                                                   std::int64_t age_ms, const VoteTally& count,
                                                   std::int64_t now_ms);

@@ -164,9 +164,9 @@ bool HealthVoteCounter::has_reported_region_dead(std::string_view region, std::s
   });
 }
 
-// Decides whether a single vote is conclusive. Two regions that both still report and find each other dead
-// have only lost the path between them. While the suspected region still reports, its vote may yet arrive,
-// unless its own nodes cannot reach its edges either.
+// Decides whether a single vote against `region` is conclusive. If both regions still report and find each
+// other dead, only the network path between them has failed. While `region` still reports, its own vote may
+// yet arrive, unless its own nodes cannot reach its edges either.
 void HealthVoteCounter::evaluate_single_vote(std::string_view region, bool sees_outside,
                                              VoteTally& count) const {
   count.is_inconclusive = !sees_outside;

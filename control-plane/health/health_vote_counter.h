@@ -19,28 +19,31 @@ struct VoteTally {
   // True if the vote is inconclusive, so the previous verdict stands: no region voted, or only one that may
   // not decide alone.
   bool is_inconclusive = true;
-  // True if no further votes are needed: several regions voted, or the region in question has stopped
+  // True if no further votes are needed: several regions voted, or the probed region has itself stopped
   // reporting.
   bool is_conclusive = false;
   wire::RegionHealthState state = wire::RegionHealthState::kUp;
-  std::vector<std::string> unreachable_from;  // regions that cannot reach this region; empty while it is dead
+  // Regions that cannot reach the probed region; empty if that region is dead.
+  std::vector<std::string> unreachable_from;
   std::vector<wire::RegionHealthVote> votes;  // one vote per voting region
   std::vector<std::string> abstain;           // observers that abstain because their own connectivity is poor
-  std::optional<AddressVoteResult> addresses;  // nullopt if no observer reaches the region
+
+  // Result of the vote on individual addresses; nullopt if no observer reaches the region.
+  std::optional<AddressVoteResult> addresses;
 };
 
 // Tallies the observers' probe results. Each region has one vote, decided by the majority of its observers. A
 // region is down if a majority of at least two votes agrees.
 //
-// A single vote, as in a two-region fleet, does not decide while the voter's edges fail to reach anything
-// outside the two regions. It does decide if they have not tried, as in an idle standby region; a region
-// without edges must have reached something.
+// A single vote, as in a two-region fleet, decides only if the voter's own connectivity is not in doubt. Its
+// edges must have reached something outside the two regions, or not have tried, as in an idle standby region.
+// A voter without edges must have reached something.
 //
-// An observer that reaches fewer than half of the other regions known to be alive is isolated, and abstains.
-// An "ill" or "dead" vote from a region that is itself dead counts only if no other region votes, because
-// after a partition its observers need time to find the others alive.
+// An observer that reaches fewer than half of the other live regions is isolated, and abstains. An "ill" or
+// "dead" vote from a region that is itself dead counts only if no other region votes. After a partition, its
+// observers need time to find the others alive.
 //
-// Must not outlive the observer reports passed to it.
+// This object must not outlive the observer reports passed to it.
 class HealthVoteCounter {
  public:
   using Regions = std::set<std::string, std::less<>>;

@@ -18,8 +18,8 @@ VoteTally reduce_to_dead_or_alive(VoteTally count) {
   return count;
 }
 
-// Merges local faults into `in_force`. They include the faults imported from the leader, and replace the
-// leader's while it is unreachable.
+// Merges this node's address faults for one region into `in_force`. While the leader is unreachable, they
+// replace the leader's faults; they already include those imported from it.
 void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
                   std::map<std::string, wire::Verdict, std::less<>>& in_force) {
   if (own.faults.empty() && !in_force.contains(own.region)) return;
@@ -44,7 +44,7 @@ void LocalHealthVerdicts::import_faults(const wire::Verdict& verdict) {
   sort_and_dedup_faults(own.faults);
 }
 
-// Drops the faults that no name server can vote on, and that the leader does not have.
+// Removes the address faults that no name server votes on and that the leader's verdict does not contain.
 void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::Verdict> leaders,
                                                   RegionRecord& known) {
   const auto leader = std::find_if(leaders.begin(), leaders.end(), [&](const wire::Verdict& each) {

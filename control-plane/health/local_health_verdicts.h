@@ -27,8 +27,8 @@ class LocalHealthVerdicts {
   // Imports dead regions and address faults from the leader, or from this node's previous run. They stay in
   // effect until the votes contradict them.
   void import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms);
-  // Applies the verdicts of a reachable leader to regions without local votes. They stay in effect if the
-  // leader becomes unreachable again.
+  // For regions on which no name server votes, applies the verdicts of a reachable leader. They stay in
+  // effect if the leader becomes unreachable again.
   void apply_leader_verdicts(std::span<const wire::Verdict> leaders);
   // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. Returns true if
   // anything changed.
@@ -51,7 +51,8 @@ class LocalHealthVerdicts {
     std::int64_t since_ms = kLongAgoMs;
     bool has_votes = false;
     bool is_overruled = false;  // the leader has since found the region alive, and there are no local votes
-    // Addresses that have no votes; nullopt means all addresses.
+
+    // Addresses of the region on which no name server has voted; nullopt means all addresses.
     std::optional<std::vector<std::string>> undecided = {};
   };
   void import_faults(const wire::Verdict& verdict);

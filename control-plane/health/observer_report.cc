@@ -13,8 +13,8 @@ std::optional<ObserverReport> make_observer_report(std::string observer, std::st
   ObserverReport report;
   report.observer = std::move(observer);
   report.region = std::move(region);
-  // Reaching only this node proves little if origin requests fail, because the node may be colocated with the
-  // edge.
+  // Treat the edge as connected if it reaches several control nodes or an origin. A single control node
+  // proves little, because it may be colocated with the edge.
   report.has_external_connectivity = health_view.nodes > 1 ? std::optional(true) : health_view.reaches_origin;
   report.is_late = age_ms > again_ms + kGraceMs;
   report.observations = health_view.regions;

@@ -31,7 +31,8 @@ class AdminTokenBootstrap final : private LogObserver {
   ClusterLog& log_;
   LeaderElection& leadership_;
   const std::string token_file_;
-  // Every attempt uses the same token, because an attempt whose response was lost may have succeeded.
+  // The admin token to create. All attempts use the same token, because an attempt whose response was lost
+  // may have succeeded.
   const NewToken new_token_;
   bool running_ = false;
   bool has_logged_error_ = false;

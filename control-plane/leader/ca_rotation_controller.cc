@@ -26,9 +26,9 @@ CaRotationController::CaRotationController(EventLoop& loop, ClusterLog& log, Lea
 
 CaRotationController::~CaRotationController() { log_.remove_observer(*this); }
 
-// A CA signs nothing after its successor is created, so all its certificates have expired one certificate
-// lifetime later, plus a quarter for clock skew. `until_ms` covers older edge certificates that were issued
-// with a longer lifetime.
+// Keeps each CA until all its certificates have expired. A CA signs nothing once its successor exists, so
+// that is one certificate lifetime later, plus a quarter for clock skew. `until_ms` covers older edge
+// certificates that were issued with a longer lifetime.
 std::vector<CaRecord> CaRotationController::unexpired_cas(const Membership& members) const {
   const std::vector<CaRecord>& all = members.ca_records();
   std::vector<CaRecord> kept;

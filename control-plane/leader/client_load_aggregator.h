@@ -27,12 +27,13 @@ class ClientLoadAggregator final : private EdgeReportObserver {
   ClientLoadAggregator& operator=(const ClientLoadAggregator&) = delete;
 
   const steering::ClientLoad& load() const { return load_; }
-  // Returns a counter that increases whenever client_load_json() is updated.
+  // Returns a counter that increases whenever load() is updated.
   std::uint64_t update_count() const { return update_count_; }
 
  private:
   struct EdgeCounters {
-    std::int64_t started_ms = 0;  // start time of the edge process, from which its counters run
+    // Start time of the edge process; a change means that its counters were reset.
+    std::int64_t started_ms = 0;
     std::map<std::string, wire::AreaTraffic> areas;
   };
   void on_report(const std::string& edge) override;

@@ -33,7 +33,8 @@ void FleetCertificateController::reconcile() {
   if (settings_ == nullptr) return;
   timer_.arm(kLeaseCheckMs);
   if (deps_.leadership.epoch() != epoch_) acme_controller_.reset();
-  // Only when this node may write does its state include everything that earlier leaders wrote.
+  // Wait until this node may write as the leader. Only then does its state include everything that earlier
+  // leaders wrote.
   if (!deps_.leadership.can_write_as_leader()) return;
   epoch_ = deps_.leadership.epoch();
   const Result<void> done = deps_.log.state()->certificates().thumbprint().empty() ? create_acme_account()
@@ -44,8 +45,8 @@ void FleetCertificateController::reconcile() {
 }
 
 Result<void> FleetCertificateController::create_acme_account() {
-  // Older nodes cannot apply the account entry, so wait for the first requested host: an edge requests one
-  // only after it has seen that no node is older.
+  // Create the ACME account only after an edge has requested a certificate. Control nodes of older releases
+  // cannot apply the account entry, and an edge sends a request only once no such node is left.
   if (is_creating_account_ || deps_.log.state()->certificates().records_by_name().empty()) return {};
   const Result<std::string> pem = make_private_key();
   const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());

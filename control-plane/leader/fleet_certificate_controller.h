@@ -12,9 +12,10 @@
 
 namespace meridian::control {
 
-// Manages the certificates of the fleet's hosts while this node is the leader: creates the ACME account and
-// runs an acme::RenewalController backed by the log. Every step that a later leader needs is logged under
-// this leader's epoch, so a deposed leader cannot start an order. Runs on the log's event loop.
+// Manages the TLS certificates of the fleet's hosts while this node is the leader. Creates the ACME account
+// and runs an acme::RenewalController that stores its records in the log. Every step is logged under this
+// leader's epoch, so a later leader can continue and a deposed leader cannot start an order. Runs on the
+// log's event loop.
 class FleetCertificateController final : private LogObserver, private acme::CertificateRecordStore {
  public:
   struct Dependencies {

@@ -10,8 +10,8 @@
 namespace meridian::control {
 namespace {
 
-// A node that loses the store for longer than this may have been partitioned together with its region. By
-// then the other regions' reports have expired, and its own region's reports show all others as dead.
+// If this node loses the store for longer than this, the verdict warm-up restarts. The node may have been
+// partitioned together with its region, and would then hold only reports that show all other regions as dead.
 constexpr std::int64_t kCutOffMs = 3000;
 
 // Maps each region with joined edges to whether any of them is serving (not draining).

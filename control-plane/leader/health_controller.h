@@ -21,11 +21,13 @@ namespace meridian::control {
 // The health of a region, as reported to this node by its own edges and by other regions.
 struct RegionHealth {
   std::string name;
-  bool has_joined = false;             // at least one edge has joined, even if it is draining
-  std::size_t edges = 0;               // edges that have joined and are not draining
-  std::size_t reporting_edges = 0;     // how many of `edges` have reported recently
-  std::optional<bool> reaches_origin;  // nullopt if no edge has contacted an origin recently
-  VoteTally count;                     // current tally of the health votes
+  bool has_joined = false;          // at least one edge has joined, even if it is draining
+  std::size_t edges = 0;            // number of edges that have joined and are not draining
+  std::size_t reporting_edges = 0;  // number of serving edges that have reported recently
+
+  // Whether the region's edges reach an origin; nullopt if none has tried recently.
+  std::optional<bool> reaches_origin;
+  VoteTally count;  // current tally of the health votes
 };
 
 // Tallies the regions' health votes on each other, several times a second on every node. While this node is

@@ -91,7 +91,7 @@ void LeaderElection::renew_lease() {
   store_.renew_lease(*lease_, [this, sent_ms, epoch = lease_->epoch](Result<void> kept) {
     if (epoch != this->epoch()) return;
     if (kept) {
-      // Responses may arrive out of order.
+      // Keep the latest renewal time, because responses may arrive out of order.
       renewed_ms_ = std::max(renewed_ms_, sent_ms);
     } else if (kept.error().code == ErrorCode::kRefused) {
       step_down();
@@ -114,10 +114,8 @@ void LeaderElection::resign(std::function<void()> done) {
   store_.release_lease(lease, [done = std::move(done)](Result<void>) { done(); });
 }
 
-// --- Log compaction
-
-// Runs on every node: a future leader must know the log's size, and the previous leader may have failed to
-// compact it.
+// Tracks the log's growth and starts a compaction when one is due. Every node tracks it, because a future
+// leader must know the log's size, and the previous leader may have failed to compact it.
 void LeaderElection::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                                         std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) bytes_ += entry.payload.size();

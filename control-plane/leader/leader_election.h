@@ -12,12 +12,12 @@
 namespace meridian::control {
 
 // Runs leader election on the store's lease, and records each change of leader in the log. The leader's
-// entries carry its epoch, and the store rejects them once a later epoch exists; this fencing, not a clock,
-// prevents two active leaders. A leader that cannot renew its lease in time steps down.
+// entries carry its epoch, and the store rejects them once a later epoch exists. This fencing token, not a
+// clock, prevents two active leaders. A leader that cannot renew its lease in time steps down.
 //
 // The leader also compacts the log: a window of recent entries is retained, and a snapshot replaces the older
-// entries. RolloutController, CaRotationController and Bootstrap query this class for leadership. Runs on the
-// log's event loop; owns neither the log nor the store.
+// entries. The leader-only controllers query this class for leadership. Runs on the log's event loop; owns
+// neither the log nor the store.
 class LeaderElection final : private LogObserver {
  public:
   struct Options {
@@ -44,7 +44,7 @@ class LeaderElection final : private LogObserver {
   void resign(std::function<void()> done);
 
   bool is_leader() const { return lease_.has_value(); }
-  // Whether the log accepts leader-only entries from this node, as far as this node knows.
+  // Returns true if, as far as this node knows, the log accepts leader-only entries from it.
   bool can_write_as_leader() const {
     return is_leader() && log_.is_current() && log_.state()->epoch() == epoch();
   }
@@ -78,7 +78,7 @@ class LeaderElection final : private LogObserver {
   std::optional<Lease> lease_;
   std::int64_t renewed_ms_ = 0;  // send time of the last successful lease renewal
   bool resigned_ = false;
-  bool announced_ = false;  // the log records this node as the leader
+  bool announced_ = false;  // true once the log records this node as the leader
   bool announcing_ = false;
   std::uint64_t times_elected_ = 0;
   std::uint64_t compactions_ = 0;

@@ -114,7 +114,7 @@ void RolloutController::append_rollout_entry(wire::RolloutLogEntry entry) {
   command.author = log_.node();
   command.epoch = leadership_.epoch();
   appending_ = true;
-  // After a failed append, the next tick decides again.
+  // Ignore a failed append; the rollout is evaluated again at the next timer tick.
   log_.append(std::move(command), [this](const Result<AppendReceipt>&) { appending_ = false; });
 }
 

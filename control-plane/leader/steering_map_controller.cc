@@ -42,7 +42,7 @@ std::vector<std::string> draining_regions(const ClusterState& state) {
 SteeringMap current_steering_map(const std::shared_ptr<const std::string>& logged,
                                  const SteeringSnapshot& now) {
   if (logged != nullptr) {
-    // The fleet configuration may be newer than the logged map.
+    // Remove dead regions from the logged map, because the current inputs may be newer than the map.
     if (const Result<SteeringMap> read = meridian::steering::parse_steering_map(*logged))
       return steering::remove_dead_regions(*read, now);
   }
@@ -151,7 +151,7 @@ void SteeringMapController::append_map_entries(std::vector<std::string> entries)
     command.author = log_.node();
     command.epoch = leadership_.epoch();
     log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
-      // The next check finds the map missing from the log and writes it again.
+      // If the append failed, mark the map as changed, so that the next check writes it again.
       if (!receipt) has_changed_ = true;
       if (--entries_in_flight_ > 0) return;
       is_busy_ = false;

@@ -38,7 +38,7 @@ class SteeringMapController final : private LogObserver {
   // The steering inputs from one version of the fleet configuration.
   struct FleetInputs {
     std::uint64_t version = 0;
-    // Regions and sites; nullptr disables map computation.
+    // Steering data of the regions and sites; nullptr disables map computation.
     std::shared_ptr<const steering::SteeringSnapshot> regions;
     bool has_health = false;  // true if region health verdicts apply
   };
@@ -54,7 +54,7 @@ class SteeringMapController final : private LogObserver {
 
  private:
   using SharedMap = std::shared_ptr<const steering::SteeringMap>;
-  // The steering map in the log, with its cached parsed form.
+  // The steering map stored in the log: its text, and the cached result of parsing it.
   struct CachedLogMap {
     std::shared_ptr<const std::string> text;
     SharedMap map;
@@ -62,8 +62,9 @@ class SteeringMapController final : private LogObserver {
   struct ComputeResult {
     CachedLogMap logged;
     SharedMap map;
-    std::vector<std::string> entries;  // log payloads to append; empty if the logged map routes identically
-    bool is_settled = false;           // true if the map no longer changes over time
+    // Log payloads of the new map; empty if it routes exactly like the map in the log.
+    std::vector<std::string> entries;
+    bool is_settled = false;  // true if the map no longer changes over time
   };
   static ComputeResult compute_map(CachedLogMap logged, const SharedMap& before,
                                    const steering::SteeringSnapshot& now);

@@ -13,20 +13,23 @@
 
 namespace meridian::control {
 
-// The fleet's ACME account and host certificates, with all private keys encrypted. Part of State, derived
-// from log entries that nodes write only while the fleet configuration has `acme`. These entries are not sent
-// on the purge stream. Copies are cheap, as they share the records.
+// The fleet's ACME account and host certificates, with all private keys encrypted. Part of ClusterState. It
+// is derived from log entries that nodes write only while the fleet configuration has `acme`. These entries
+// are not sent on the purge stream. Copies are cheap, as they share the records.
 class CertificateState {
  public:
-  static constexpr std::string_view kAccountKind = "acme-account";  // written once, by the leader
-  // Written by any node on behalf of an edge.
+  // Log entry that creates the ACME account; written once, by the leader.
+  static constexpr std::string_view kAccountKind = "acme-account";
+  // Kind of the log entry that requests certificates. Any control node writes it on behalf of an edge.
   static constexpr std::string_view kWantedKind = "certificate-wanted";
-  static constexpr std::string_view kRecordKind = "certificate";  // written by the leader
+  // Log entry with one host's certificate record; written by the leader.
+  static constexpr std::string_view kRecordKind = "certificate";
   static constexpr std::string_view kRemovedKind = "certificate-removed";
-  static constexpr std::size_t kMaxRequestedHosts = 500;  // maximum number of hosts in one entry
+  // Maximum number of hosts in one certificate request.
+  static constexpr std::size_t kMaxRequestedHosts = 500;
 
-  // The hosts for which an edge requests certificates. Both the body of its request and the payload of the
-  // log entry.
+  // The hosts for which an edge requests certificates. Used as the body of the edge's API request and as the
+  // payload of the log entry.
   struct CertificateRequest {
     std::vector<std::string> hosts;
     bool is_on_demand = false;

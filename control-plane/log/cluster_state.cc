@@ -12,8 +12,8 @@ namespace meridian::control {
 
 namespace {
 
-// Returns the entry's time in microseconds, a unit fine enough that one era's sequence numbers end before the
-// next era's begin.
+// Returns the number of an era that begins with this entry: the entry's time in microseconds. That unit is
+// fine enough that one era's sequence numbers end before the next era's begin.
 std::uint64_t era_starting_at(const LogEntry& entry) {
   return static_cast<std::uint64_t>(entry.time_ms) * 1000;
 }
@@ -144,7 +144,8 @@ bool ClusterState::apply_token_created_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   Result<ApiToken> token = json ? parse_api_token(*json) : Failure(json.error());
   if (!token || this->token(token->id) != nullptr) return false;
-  // Check here as well as in the API, which cannot see commands that are still queued for the store.
+  // Check the token's name and the size limits here as well as in the API, which cannot see commands that are
+  // still queued.
   if (has_token_named(token->name) || !can_add_token(*token)) return false;
   token->seq = entry.seq;
   token_bytes_ += serialize(*token).size();

@@ -50,7 +50,7 @@ class ClusterState {
   const std::string& leader() const { return leader_; }
 
   const std::map<std::string, ApiToken, std::less<>>& tokens() const { return *tokens_; }
-  // Returns nullptr if there is no such token, or it was revoked.
+  // Returns the API token with this ID, or nullptr if it does not exist or was revoked.
   const ApiToken* token(std::string_view id) const;
   bool has_admin_token() const { return admin_token_count() > 0; }
   // Returns true if this is the only admin token, which cannot be revoked.
@@ -65,19 +65,21 @@ class ClusterState {
   std::uint64_t last_seq_sent_to_edges() const { return last_seq_sent_to_edges_; }
   std::uint64_t chain_checksum() const { return chain_checksum_; }
   const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }
-  // Returns the log's generation number: the Unix time in microseconds, by the writer's clock, at which the
-  // log started or resumed after losing entries. Edges add it to sequence numbers, so that everything cached
-  // earlier is older than any later purge.
+  // Returns the log's era (generation number): the Unix time in microseconds, by the writer's clock, at which
+  // the log started or resumed after losing entries. Edges add the era to sequence numbers, so that purges in
+  // a new era apply to everything cached before.
   std::uint64_t era() const { return era_; }
-  // Returns the sequence number above which every purge is in purges(), either itself or covered by a
-  // summary.
+  // Returns the highest sequence number of a discarded purge. Every later purge is in purges(), either itself
+  // or merged into a broader purge.
   std::uint64_t last_discarded_purge_seq() const { return retention_.discarded_through_seq(); }
-  // Returns nullptr if the entry is not a purge, or is no longer retained.
+  // Returns the purge with this sequence number, or nullptr if that entry is not a purge or is no longer
+  // retained.
   const wire::RetainedPurge* find_purge(std::uint64_t seq) const;
 
   // Returns the fleet configuration, with its version history and rollout state.
   const ConfigHistory& config() const { return *config_; }
-  // Returns the edges, the CAs that sign their certificates, and the purges that edges had to widen.
+  // Returns the cluster membership: the edges, the CAs that sign their certificates, and the purges that an
+  // edge could apply only in a broader form.
   const Membership& members() const { return members_; }
 
   // Returns the current health verdicts: which regions are degraded, dead or partly unreachable.
@@ -92,9 +94,9 @@ class ClusterState {
   // Applies the next log entry. Returns nullopt on success; otherwise returns the reason and leaves the state
   // unchanged. kDuplicate is not an error.
   [[nodiscard]] std::optional<ApplyError> apply(const LogEntry& entry);
-  // Builds the payload of an "era" entry, which starts a new log generation after era `was`. Needed when an
-  // edge has read era `seen`, possibly a later one, up to an entry `seq` that this log lacks. Only the first
-  // such entry for a given `was` is applied.
+  // Builds the payload of an "era" log entry, which starts a new log generation after era `was`. This is
+  // needed when the log has lost entries: an edge has read up to entry `seq` of era `seen`, and this log
+  // lacks that entry. Only the first such entry for a given `was` is applied.
   static std::string new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
   // Returns the hash of a command's kind and payload that is stored with its idempotency key.
   static std::uint64_t command_digest(std::string_view kind, std::string_view payload);
@@ -119,8 +121,8 @@ class ClusterState {
  private:
   using Tokens = std::map<std::string, ApiToken, std::less<>>;
   std::size_t admin_token_count() const;
-  // Each entry kind has one apply function, which returns false if the payload is malformed or contradicts
-  // the state.
+  // Describes one kind of log entry and its apply function. Each apply function returns false if the payload
+  // is malformed or contradicts the state.
   struct EntryKind;
   static const EntryKind* find_entry_kind(std::string_view name);
   bool apply_purge_entry(const LogEntry& entry);

@@ -166,7 +166,8 @@ std::string ClusterState::snapshot_for_edges() const {
     }
     writer.end_array();
   };
-  // Edges of earlier releases ignore "older", and expect every purge above "floor" unchanged.
+  // List the summarized purges separately under "older". Edges of earlier releases ignore that member, and
+  // expect every purge above "floor" to be listed unchanged.
   write_purges(retention_.complete_after_seq(), UINT64_MAX);
   if (retention_.complete_after_seq() > last_discarded_purge_seq()) {
     writer.key("older").begin_object();

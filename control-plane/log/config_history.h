@@ -21,21 +21,23 @@ std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan);
 struct ConfigVersion {
   std::uint64_t number = 0;
   std::string digest;
-  std::shared_ptr<const std::string> text;  // nullptr if the text was evicted to stay within kMaxTextBytes
-  std::uint64_t seq = 0;                    // sequence number of the log entry that created this version
+  // Configuration text; nullptr if it was evicted to stay within kMaxTextBytes.
+  std::shared_ptr<const std::string> text;
+  std::uint64_t seq = 0;  // sequence number of the log entry that created this version
   std::int64_t time_ms = 0;
   std::string author;
   std::string message;
   std::uint64_t restores = 0;  // if nonzero, this version is a rollback to that version number
-  std::uint64_t plan = 0;      // rollout_plan_digest() this version's rollout plan
+  std::uint64_t plan = 0;      // digest of this version's rollout plan; see rollout_plan_digest()
   ConfigRolloutStatus outcome = ConfigRolloutStatus::kRollingOut;
   // True if a rollback replaced this configuration text, possibly under another version number. Such a
   // version is restored only if requested by number.
   bool was_rolled_back = false;
 };
 
-// The versions of the fleet configuration, and which of them the edges should run. Part of State: derived
-// deterministically from the log, so its limits are constants. Copies share the texts.
+// The versions of the fleet configuration, and which of them the edges should run. Part of ClusterState. It
+// is derived deterministically from the log, so its limits are constants. Copies share the configuration
+// texts.
 class ConfigHistory {
  public:
   static constexpr std::size_t kMaxVersions = 200;
@@ -44,7 +46,7 @@ class ConfigHistory {
   const wire::FleetConfig& fleet() const { return fleet_; }
   // Returns the retained versions, oldest first.
   const std::vector<std::shared_ptr<const ConfigVersion>>& versions() const { return versions_; }
-  // Returns nullptr if the version never existed or has been evicted.
+  // Returns the configuration version with this number, or nullptr if it never existed or has been evicted.
   const ConfigVersion* version(std::uint64_t number) const;
   const ConfigVersion* newest() const { return versions_.empty() ? nullptr : versions_.back().get(); }
 

@@ -47,7 +47,7 @@ class CowMap {
 
  private:
   using Chunk = std::vector<Item>;
-  using Chunks = std::vector<std::shared_ptr<const Chunk>>;  // chunks are never empty
+  using Chunks = std::vector<std::shared_ptr<const Chunk>>;  // sorted chunks of items; no chunk is empty
 
   template <class IsBefore>
   const Item* first_not_before(IsBefore is_before) const {

@@ -50,11 +50,12 @@ inline constexpr std::size_t kMaxEdgeLabels = 32;
 inline constexpr std::size_t kMaxLabelBytes = 63;
 inline constexpr std::size_t kMaxAddressBytes = 255;
 inline constexpr std::uint64_t kMaxEdgeWeight = 1000;
-// An edge has at most two valid certificates: the current one, and the previous one that it was requested
-// with.
+// Maximum number of valid certificates per edge: the current certificate, and the previous one, which
+// authenticated its renewal.
 inline constexpr std::size_t kMaxSerials = 2;
 
-// In API paths, refers to the edge named in the client certificate. No edge may therefore have this name.
+// The edge name that, in API paths, stands for the edge identified by the client certificate. No real edge
+// may have this name.
 inline constexpr std::string_view kSelfEdgeName = "self";
 
 // Validates an operator's edge declaration. Returns an error message, or "" if it is valid.

@@ -19,15 +19,17 @@ struct IdempotencyRecord {
   bool operator==(const IdempotencyRecord&) const = default;
 };
 
-// The most recent idempotency keys, in generations of maps that copies share: a young map, cloned on first
-// write; a middle map, which absorbs each full young map; and old maps, of which the oldest is dropped whole.
+// Remembers the most recent idempotency keys, in three generations of maps that copies of this object share.
+// New keys go into a small young map, which is cloned on first write. A full young map is merged into the
+// middle map, and a full middle map becomes an old map. The oldest map is dropped whole.
+//
 // Eviction is thus deterministic: two instances given the same keys in the same order retain the same keys.
 // Copy only an instance that no longer changes; see CowList.
 class IdempotencyKeyCache {
  public:
   static constexpr std::size_t kYoung = 512;
   static constexpr std::size_t kOld = 32 * kYoung;
-  // With this many old maps, at least the newest 98,000 keys are retained.
+  // Maximum number of old-generation maps. With this limit, at least the newest 98,000 keys are retained.
   static constexpr std::size_t kMaxOld = 6;
 
   IdempotencyKeyCache() = default;
@@ -52,7 +54,7 @@ class IdempotencyKeyCache {
 
   std::shared_ptr<Map> young_;
   std::shared_ptr<const Map> middle_;
-  std::vector<std::shared_ptr<const Map>> old_;  // each map holds kOld keys
+  std::vector<std::shared_ptr<const Map>> old_;  // old-generation maps, oldest first; each holds kOld keys
   bool owns_young_ = false;
 };
 

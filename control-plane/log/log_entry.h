@@ -20,7 +20,7 @@ struct LogEntry {
   std::string from;    // the caller's address; may be empty
   std::string key;     // idempotency key; may be empty
   std::string kind;
-  std::string payload;  // a JSON object
+  std::string payload;  // the entry's content, as a JSON object
   bool operator==(const LogEntry&) const = default;
 };
 

@@ -54,11 +54,11 @@ struct Lease {
 // The consistency level of a read.
 enum class ReadConsistency : std::uint8_t {
   kLatest,  // includes every acknowledged append; needs a quorum
-  kLocal,   // may be stale; works as long as any store server responds
+  kLocal,   // may be stale; works as long as any etcd member responds
 };
 
-// The error message for a full store: the problem and its remedy, each without a final period. They contain
-// no paths or addresses, because every API client may see them.
+// The error message for a full log store. `what` states the problem and `remedy` the fix, each without a
+// final period. Neither contains paths or addresses, because every API client may see them.
 struct StoreFullMessage {
   std::string_view what;
   std::string_view remedy;
@@ -79,9 +79,9 @@ class LogStore {
 
   virtual ~LogStore() = default;
 
-  // Atomically appends the entries if the log still ends at `after` and the epoch is `after.epoch`. Their
-  // sequence numbers must follow `after.seq` without a gap. At most kMaxAppend entries, totalling at most
-  // kMaxAppendBytes.
+  // Atomically appends the entries, provided that the log still ends at `after.seq` and the leader epoch is
+  // still `after.epoch`. The entries' sequence numbers must follow `after.seq` without a gap. The limits are
+  // kMaxAppend entries and kMaxAppendBytes in total.
   virtual void append(const LogHead& after, std::vector<LogEntry> entries,
                       std::function<void(AppendResult)> done) = 0;
   static constexpr std::size_t kMaxAppend = 64;

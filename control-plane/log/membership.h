@@ -21,16 +21,19 @@ namespace meridian::control {
 struct CaRecord {
   std::uint64_t number = 0;
   std::string certificate;  // self-signed CA certificate in PEM
+
   // The same certificate cross-signed by the previous CA, in PEM; empty for the first CA.
   std::string cross_signed_certificate;
   std::string encrypted_key;  // encrypted private key in base64
+
   // Expiry time of the last edge certificate that this CA may have signed; 0 while it is still the signing
   // CA.
   std::int64_t until_ms = 0;
   bool operator==(const CaRecord&) const = default;
 };
 
-// A purge that an edge could not parse, and therefore applied to a wider scope than requested.
+// A purge that an edge could not parse. The edge purged a wider scope instead, and reported that to the
+// control plane.
 struct DeadLetterPurge {
   std::uint64_t entry = 0;   // sequence number of the log entry that reports this
   std::int64_t time_ms = 0;  // timestamp of the reporting log entry
@@ -39,8 +42,9 @@ struct DeadLetterPurge {
   bool operator==(const DeadLetterPurge&) const = default;
 };
 
-// Cluster membership: the edges, the CAs that sign their certificates, and the purges that edges had to
-// widen. Part of State, derived deterministically from the log; copies share the large parts. Entry kinds:
+// Cluster membership: the edges, the CAs that sign their certificates, and the purges that edges could not
+// parse. Part of ClusterState, derived deterministically from the log; copies share the large parts. Entry
+// kinds:
 //
 //   edge-added      {"edge": {...}, "token": {"digest", "expires_ms"}}            not sent to edges
 //   edge-token      {"name", "was", "digest", "expires_ms"}                       not sent to edges
@@ -66,15 +70,17 @@ class Membership {
   const Edges& edges() const { return *edges_; }
   const EdgeRecord* edge(std::string_view name) const;
 
-  // Returns the CAs, oldest first. signing_ca_number() is the number of the signing CA, or 0 if there is none
-  // yet. A final CA with a higher number has been created but not yet announced.
+  // cas() returns the CAs, oldest first. signing_ca_number() identifies the CA that signs new certificates,
+  // or is 0 if there is none yet. If the last CA has a higher number, it has been created but not yet
+  // announced to the edges.
   const std::vector<CaRecord>& ca_records() const { return *ca_records_; }
   std::uint64_t signing_ca_number() const { return signing_ca_number_; }
   const CaRecord* signing_ca() const;
   const CaRecord* unannounced_ca() const;
   // Returns the concatenated PEM certificates of all announced CAs.
   std::string trusted_ca_pem() const;
-  // Returns the version of the list of announced CAs, for the "was" member of the next change.
+  // Returns the version of the list of announced CAs. The next change to the list must name this version in
+  // its "was" member (compare-and-swap).
   std::uint64_t ca_list_version() const { return ca_list_version_; }
 
   const CowList<std::shared_ptr<const DeadLetterPurge>>& dead_letter_purges() const {
@@ -104,8 +110,9 @@ class Membership {
   void store_dead_letter_purge(DeadLetterPurge letter);
 
   CowValue<Edges> edges_;
-  // When each edge started or stopped owning cache keys in its region, according to the entries that this
-  // node has read. Only the last half hour matters. Not stored in the snapshot, which older nodes also read.
+  // For each edge, the time at which it started or stopped owning cache keys in its region, according to the
+  // log entries that this node has read. Only the last half hour matters. Not stored in the snapshot, because
+  // nodes of older releases read the snapshot too.
   CowValue<std::map<std::string, std::int64_t, std::less<>>> since_ms_;
   std::shared_ptr<const std::vector<CaRecord>> ca_records_;
   std::uint64_t signing_ca_number_ = 0;
@@ -113,7 +120,7 @@ class Membership {
   CowList<std::shared_ptr<const DeadLetterPurge>> dead_letter_purges_;
 };
 
-// These functions build log entry payloads in the format that apply() reads.
+// These functions build the payloads of membership log entries, in the format that Membership::apply() reads.
 std::string make_edge_added_payload(const EdgeRecord& edge);
 std::string make_join_token_payload(const EdgeRecord& edge, const JoinToken& token);
 enum class EdgeChangeKind : std::uint8_t { kChange, kJoin, kRevoke };

@@ -21,17 +21,18 @@ struct VerdictRecord {
   std::int64_t since_ms = 0;
 };
 
-// The latest health verdict for each region that has ever been unhealthy. Part of State, derived from the
-// "verdict" log entries (lib/wire/verdict.h), which only the leader writes, and only while the fleet
-// configuration has `health`. Copies share the map.
+// The latest health verdict for each region that has ever been unhealthy. Part of ClusterState. It is derived
+// from the "verdict" log entries (lib/wire/verdict.h), which the leader writes while the fleet configuration
+// has `health`. Copies share the map.
 class RegionVerdicts {
  public:
-  // Equals the maximum number of regions in a fleet configuration. The oldest verdict is evicted first.
+  // Maximum number of stored verdicts, equal to the maximum number of regions in a fleet configuration. The
+  // oldest verdict is evicted first.
   static constexpr std::size_t kMaxRegions = 1000;
 
   bool empty() const { return regions_->empty(); }
   const std::map<std::string, VerdictRecord, std::less<>>& regions() const { return *regions_; }
-  // Returns nullptr if the region has never been unhealthy.
+  // Returns the region's latest health verdict, or nullptr if the region has never been unhealthy.
   const VerdictRecord* find(std::string_view region) const;
 
   // Applies a log entry. Returns false if its payload is malformed.

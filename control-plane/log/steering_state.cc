@@ -20,7 +20,8 @@ bool SteeringState::apply_region_drain_entry(const LogEntry& entry) {
   if (!drain) return false;
   const auto known = drains_->find(drain->region);
   const bool is_known = known != drains_->end();
-  // If two callers end the same drain concurrently, only the first entry is applied.
+  // Reject ending a drain that does not exist, as when two callers end it concurrently, and starting one
+  // beyond kMaxDrains.
   if (!drain->draining ? !is_known : !is_known && drains_->size() >= kMaxDrains) return false;
   if (!drain->draining) {
     if (drain->until_ms && known->second.drain.until_ms != drain->until_ms) return false;

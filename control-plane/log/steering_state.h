@@ -24,12 +24,12 @@ struct DrainRecord {
 };
 
 // The traffic steering state: the leader's latest steering map, the client load that it was computed from,
-// and the draining regions. Part of State, derived from the "map", "client-load" and "region-drain" log
-// entries, which are written only while the fleet configuration has `steering`. Only the latest values are
-// kept. Copies share the large parts.
+// and the draining regions. Part of ClusterState. It is derived from the "map", "client-load" and
+// "region-drain" log entries, which are written only while the fleet configuration has `steering`. Only the
+// latest values are kept. Copies share the large parts.
 class SteeringState {
  public:
-  // Equals the maximum number of regions in a fleet configuration.
+  // Maximum number of active drains, equal to the maximum number of regions in a fleet configuration.
   static constexpr std::size_t kMaxDrains = 1000;
   static constexpr std::string_view kLoadKind = "client-load";
   using Drains = std::map<std::string, DrainRecord, std::less<>>;
@@ -44,7 +44,8 @@ class SteeringState {
   // Returns the active drains, keyed by region name.
   const Drains& drains() const { return *drains_; }
 
-  // These return false if the payload is malformed or inconsistent with earlier entries.
+  // Each of these applies one log entry of its kind. Returns false if the payload is malformed or
+  // inconsistent with earlier entries.
   [[nodiscard]] bool apply_steering_map_entry(const LogEntry& entry);
   [[nodiscard]] bool apply_region_drain_entry(const LogEntry& entry);
   [[nodiscard]] bool apply_client_load_entry(const LogEntry& entry) {

@@ -38,7 +38,8 @@ struct ApiToken {
 };
 
 inline constexpr std::size_t kMaxTokens = 10'000;
-inline constexpr std::size_t kMaxTokenBytes = 8 * 1024 * 1024;  // total JSON size of all tokens
+// Limit on the total JSON size of all API tokens.
+inline constexpr std::size_t kMaxTokenBytes = 8 * 1024 * 1024;
 inline constexpr std::size_t kMaxTokenSites = 64;
 
 // A newly created token: the secret text for its holder, and the record for the log. The text is "mer_", the

@@ -8,7 +8,7 @@
 namespace meridian::control {
 namespace {
 
-// Enough origins to detect whether this node is cut off from the network.
+// Number of origins to probe; enough to detect whether this node is cut off from the network.
 constexpr std::size_t kMaxOrigins = 16;
 
 std::vector<std::string> some_origins(const config::FleetConfig& fleet) {

@@ -17,7 +17,7 @@ namespace meridian::control {
     std::string program, const config::ObserveConfig& config, const std::string& secret_file,
     bool trusts_regions, probe::NodeObserver::Dependencies parts);
 
-// Returns the probe results of this node, first, and of the neighbours that have reported recently.
+// Returns this node's own probe results, followed by those of the neighbours that have reported recently.
 std::vector<ObserverReport> collect_node_observer_reports(probe::NodeObserver& observer);
 
 }  // namespace meridian::control

@@ -5,7 +5,7 @@
 namespace meridian::control {
 
 const SocketAddress* ObserverRegistry::find_allowed_address(const SocketAddress& peer) const {
-  // Cidr also matches the IPv4-mapped peers of a dual-stack listener.
+  // Compare through Cidr, which also matches the IPv4-mapped peer addresses of a dual-stack listener.
   const auto found = std::find_if(allowed_.begin(), allowed_.end(), [&](const SocketAddress& each) {
     return Cidr::containing(each, each.family() == AF_INET6 ? 128 : 32).contains(peer);
   });

@@ -11,8 +11,9 @@
 namespace meridian::control {
 
 // The name servers that have registered with this control node as health observers. Only callers from an
-// address in `steering.name_servers` may register and receive the secret, so a viewer token alone grants no
-// vote. Kept in memory, as name servers re-register every few seconds. The caller supplies monotonic time.
+// address in `steering.name_servers` may register and receive the observers' shared secret, so an API token
+// alone grants no health vote. The registry is kept in memory, because name servers re-register every few
+// seconds. The caller supplies monotonic time.
 class ObserverRegistry {
  public:
   static constexpr std::int64_t kExpiryMs = 30'000;
@@ -20,7 +21,8 @@ class ObserverRegistry {
   static constexpr std::int64_t kCompleteMs = 10'000;
   static constexpr std::size_t kMaxPerAddress = 4;
 
-  // `secret` is empty if the node has no cluster key.
+  // `secret` is the shared secret that registered observers receive; it is empty if the node has no cluster
+  // key.
   ObserverRegistry(std::string secret, std::int64_t now_ms)
       : secret_(std::move(secret)), complete_ms_(now_ms + kCompleteMs) {}
 

@@ -26,7 +26,7 @@ struct ObservedEdge {
   std::string name;
   std::string region;
   std::vector<wire::Label> labels;
-  // Unset if the edge has not reported since this node started.
+  // The edge's latest report; nullopt if it has not reported since this node started.
   std::optional<ObservedReport> report;
   std::int64_t last_report_ms = 0;  // arrival time of the report, by this node's monotonic clock
 };

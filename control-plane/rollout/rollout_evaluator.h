@@ -23,15 +23,16 @@ struct RolloutDecision {
   };
   Kind kind = Kind::kNone;
   std::string why;  // reason for kHalt and kRollBack
+
   // For kStage: current error rate of the edges that the stage adds.
   std::optional<std::uint64_t> baseline_ppm;
 };
 
 // The progress of the current rollout stage.
 struct StageProgress {
-  std::size_t edges = 0;                 // edges in this stage or an earlier stage
-  std::size_t silent = 0;                // how many of `edges` have no recent report
-  std::size_t running = 0;               // how many of `edges` run the new version
+  std::size_t edges = 0;                 // number of edges in this rollout stage or an earlier stage
+  std::size_t silent = 0;                // number of the stage's edges without a recent report
+  std::size_t running = 0;               // number of the stage's edges that run the new version
   std::vector<std::string> waiting_for;  // names of the edges that the stage waits for, at most kMaxNamed
   static constexpr std::size_t kMaxNamed = 20;
   std::string refused_by;  // an edge that rejected the version, or ""; `refusal` holds its reason
@@ -39,7 +40,7 @@ struct StageProgress {
   std::uint64_t crashes = 0;     // total crashes of the edges that run the new version
   std::string max_crashes_edge;  // name of the edge with the most crashes
   std::uint64_t max_crashes = 0;
-  ErrorCounts errors;                         // totals over the edges that run the new version
+  ErrorCounts errors;  // request and error totals of the edges that run the new version
   std::optional<std::uint64_t> compared_ppm;  // baseline error rate to compare with; nullopt if unknown
 };
 
@@ -86,7 +87,7 @@ class RolloutEvaluator {
   const std::int64_t silent_ms_;
   EdgeErrorRateTracker rates_;
   std::optional<std::int64_t> warmup_start_ms_;
-  // State of the most recently evaluated stage.
+  // The configuration version and stage that were evaluated last, and when that stage began on this node.
   std::uint64_t version_ = 0;
   std::uint64_t stage_ = 0;
   bool was_halted_ = false;

@@ -27,7 +27,7 @@ constexpr std::size_t kMaxTextBytes = 96 * 1024;
 void ClientLoad::add_traffic(std::string_view region, std::span<const wire::AreaTraffic> counted) {
   for (const wire::AreaTraffic& each : counted) {
     const auto area = geo::find_area(each.area);
-    if (!area) continue;  // unknown area name from another release
+    if (!area) continue;  // Skip an area name that this release does not know.
     loads_[*area].counted += static_cast<double>(each.requests);
     if (each.round_trips == 0) continue;
     auto rtts = rtts_.find(region);
@@ -73,9 +73,9 @@ void ClientLoad::apply_to_snapshot(SteeringSnapshot& to) const {
   to.latencies = compute_area_rtts(to);
 }
 
-// Returns the RTT from each measured area to each region. Measured RTTs include the client's access network,
-// which estimates lack, so the same offset is added to the area's estimated RTTs. Otherwise a region would
-// look slower as soon as it served clients.
+// Returns the RTT from each measured geographic area to each region. A measured RTT includes the client's
+// access network, but an estimated RTT does not. The difference is therefore added to the area's estimated
+// RTTs. Otherwise a region would look slower as soon as it served clients.
 std::vector<MeasuredLatency> ClientLoad::compute_area_rtts(const SteeringSnapshot& to) const {
   const SteeringModel world(to);
   std::vector<MeasuredLatency> all;
@@ -105,7 +105,7 @@ std::vector<MeasuredLatency> ClientLoad::compute_area_rtts(const SteeringSnapsho
 std::string ClientLoad::to_text() const {
   std::string text;
   wire::JsonWriter to(text);
-  // Store thousandths, because this JSON format has only integers.
+  // Store values multiplied by 1000, because this JSON format has only integers.
   const auto whole = [](double number) { return static_cast<std::uint64_t>(std::llround(number * 1000)); };
   std::vector<wire::AreaTraffic> loads;
   for (std::size_t i = 0; i < loads_.size(); ++i) {

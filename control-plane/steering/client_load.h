@@ -36,7 +36,7 @@ class ClientLoad {
 
  private:
   struct AreaLoad {
-    double counted = 0;   // requests since the last call of update_averages()
+    double counted = 0;   // requests counted since the last call of update_averages()
     double smoothed = 0;  // moving average in requests/s
     double held = 0;      // slowly decaying peak of `smoothed`, which steering uses
   };

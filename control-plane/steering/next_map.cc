@@ -26,7 +26,8 @@ std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, c
     SteeringMap::Region next = known ? before.regions()[*known] : SteeringMap::Region{region->name};
     const bool is_out = region->health != RegionHealthState::kUp;
     const std::int64_t back_ms = now.now_ms + wait_ms(*region, now.ttl_ms);
-    // Cap `back_ms`, so that a clock set backwards cannot keep the region out forever.
+    // Cap the time at which the region gets clients again, so that a clock set backwards cannot exclude it
+    // forever.
     next.back_ms = next.is_excluded && !is_out ? back_ms : std::min(next.back_ms, back_ms);
     next.is_excluded = is_out;
     regions.push_back(std::move(next));

@@ -35,8 +35,9 @@ bool has_map_converged(const SteeringMap& before, const SteeringMap& after, cons
 // is out of service.
 bool have_same_routing(const SteeringMap& a, const SteeringMap& b);
 
-// Returns `before` with clients moved only off dead regions. For nodes that use the leader's map, which may
-// lack the latest health verdicts or the regions and site classes of a new configuration.
+// Returns a copy of the map `before` in which only the clients of dead regions are reassigned. Nodes apply
+// this to the leader's map, which may lack the latest health verdicts, or the regions and site classes of a
+// new configuration.
 SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now);
 
 // Returns the region to which an operator has pinned some clients (geo::Place::region). Returns nullptr,
@@ -45,7 +46,8 @@ SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapsho
 const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstraint& constraint,
                                  std::string_view name);
 
-// Returns an error, with the figures, if the other regions lack the capacity for this region's clients.
+// Checks whether `region` can be drained. Returns an error, with the load figures, if the other regions lack
+// the capacity for its clients.
 [[nodiscard]] Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot& now,
                                                 std::string_view region);
 

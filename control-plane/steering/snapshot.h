@@ -31,13 +31,14 @@ struct Region {
 
   RegionHealthState health = RegionHealthState::kUp;
   std::uint64_t relapses = 0;  // number of times the region failed again soon after recovering
+
   // Names of the regions that cannot reach this region, although others can.
   std::vector<std::string> unreachable_from;
   bool draining = false;
   std::vector<wire::AddressFault> faults = {};  // address faults; `capacity` already accounts for them
 };
 
-// The sites that share one region constraint.
+// A group of sites that may be served from the same set of regions.
 struct SiteClass {
   RegionConstraint region_constraint;
   std::vector<double> demand;  // requests/s per area; missing entries count as 0
@@ -54,7 +55,8 @@ struct SteeringSnapshot {
   std::int64_t now_ms = 0;       // Unix time
   std::int64_t ttl_ms = 30'000;  // DNS TTL: how long clients cache an answer
   std::vector<Region> regions;   // region names must be unique
-  // Each class must allow at least one region.
+
+  // Site classes with their demand. Each class must allow at least one region.
   std::vector<SiteClass> classes;
   std::vector<MeasuredLatency> latencies;
 };

@@ -22,7 +22,8 @@ double estimated_ms(const std::optional<geo::Coordinates>& region, const geo::Co
   return region ? geo::distance_km(*region, area) / kKilometresPerMs : kNowhereMs;
 }
 
-// Returns a cost that falls with capacity, so that clients without a known location go to the largest region.
+// Returns a pseudo-RTT that falls as the region's capacity grows, so that clients without a known location go
+// to the largest region.
 double capacity_based_cost_ms(const Region& region) {
   return region.capacity <= 0 ? 0 : kNowhereMs / (1 + std::log1p(region.capacity));
 }
@@ -59,7 +60,8 @@ void SteeringModel::init_site_classes(const SteeringSnapshot& snapshot) {
     each.region_constraint.normalize();
     each.demand.resize(area_count_);
   }
-  // Sort by demand too, because floating-point sums depend on the order.
+  // Sort by constraint and then by demand, so that the floating-point sums below do not depend on the input
+  // order.
   std::sort(classes.begin(), classes.end(), [](const SiteClass& a, const SiteClass& b) {
     return a.region_constraint != b.region_constraint ? a.region_constraint < b.region_constraint
                                                       : a.demand < b.demand;
@@ -102,7 +104,7 @@ void SteeringModel::init_rtt_matrix(const SteeringSnapshot& snapshot) {
       if (area < area_count_) costs_[area * count + i] = kFirstMs;
     }
   }
-  // Round, because trigonometric results may differ between machines in the last digits.
+  // Round the RTTs, because trigonometric results may differ between machines in the last digits.
   for (double& cost : costs_) cost = std::round(cost * 100) / 100;
 
   regions_by_rtt_.resize(area_count_ * count);

@@ -21,7 +21,7 @@ class SteeringModel {
 
   struct SiteClassInfo {
     RegionConstraint region_constraint;
-    std::vector<double> demand;  // requests/s of one part, per area
+    std::vector<double> demand;  // per area, the requests/s of one of its SteeringMap::kParts equal parts
     std::vector<bool> allows;    // whether each region may serve this class
   };
 

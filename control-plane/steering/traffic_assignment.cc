@@ -17,7 +17,7 @@ constexpr double kRefillUtilization = 0.9;
 // Minimum RTT improvement, relative and absolute, for which clients move to a nearer region.
 constexpr double kMinGain = 0.2;
 constexpr double kMinGainMs = 5;
-// Parts of an area that return to a nearer region per TTL.
+// Number of an area's traffic parts (out of SteeringMap::kParts) that may return to a nearer region per TTL.
 constexpr unsigned kReturnStep = 10;
 constexpr double kAllOfThem = -std::numeric_limits<double>::infinity();
 
@@ -163,8 +163,8 @@ unsigned TrafficAssignment::move_traffic_parts(std::size_t cell, RegionId from, 
   return sent;
 }
 
-// Returns the cells with unassigned clients, starting with those that would lose most by not getting their
-// nearest region.
+// Returns the cells (area and site class) that have unassigned clients. Cells whose RTT would suffer most
+// without their nearest region come first.
 std::vector<std::size_t> TrafficAssignment::cells_with_unassigned_traffic(
     const SearchCriteria& search) const {
   std::vector<std::pair<double, std::size_t>> found;

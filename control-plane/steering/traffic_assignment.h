@@ -10,8 +10,9 @@
 
 namespace meridian::control::steering {
 
-// The working assignment of each area's clients to regions, while the next steering map is computed. The
-// World must outlive this object.
+// The working assignment of each geographic area's clients to regions, while the next steering map is
+// computed. Each area's traffic is divided into SteeringMap::kParts equal parts. The SteeringModel must
+// outlive this object.
 class TrafficAssignment {
  public:
   using RegionId = SteeringModel::RegionId;
@@ -31,8 +32,8 @@ class TrafficAssignment {
   double drain_region(RegionId region);
 
   double region_load(RegionId region) const { return loads_[region]; }
-  // Returns the assignment in the steering map's format, keeping as many clients as possible in their
-  // previous positions.
+  // Returns the assignment in the steering map's format. As many parts of each area as possible keep their
+  // previous region, so that few clients move.
   std::vector<std::vector<SteeringShare>> shares() const;
 
  private:
@@ -45,11 +46,12 @@ class TrafficAssignment {
   };
   // The assignment of one area's clients for one class of sites.
   struct Cell {
-    // Previous shares in their old order; kNowhere marks a removed region.
+    // The area's shares in the previous map, in their old order. kNowhere marks a region that no longer
+    // exists.
     std::vector<SteeringShare> previous;
     std::vector<SteeringShare> current;  // current shares, one per region, unordered
     unsigned unassigned = 0;
-    unsigned moved = 0;  // parts moved in the current step
+    unsigned moved = 0;  // number of the area's traffic parts moved in the current step
   };
   // Selects which regions are candidates for receiving clients.
   enum class Candidates : std::uint8_t { kWithinWeight, kHealthy, kAll };
@@ -82,13 +84,14 @@ class TrafficAssignment {
     return model_.classes()[cell / model_.area_count()].demand[cell_area(cell)];
   }
   bool can_region_serve_cell(std::size_t cell, RegionId region) const;
-  // Returns how many more parts of the cell the region can accept.
+  // Returns how many more traffic parts of the cell (one area and site class) the region can accept.
   unsigned free_capacity_in_parts(std::size_t cell, RegionId region, const SearchCriteria& search) const;
   std::optional<RegionId> nearest_available_region(std::size_t cell, RegionId except,
                                                    const SearchCriteria& search) const;
 
   void assign_traffic_parts(std::size_t cell, RegionId region, unsigned parts);
-  // Moves up to `parts` parts to the nearest regions that accept them. Returns the number of parts moved.
+  // Moves up to `parts` traffic parts of a cell from region `from` to the nearest regions that accept them.
+  // Returns the number of parts moved.
   unsigned move_traffic_parts(std::size_t cell, RegionId from, unsigned parts, const SearchCriteria& search);
   void spread_overload(std::size_t cell);
 
@@ -105,7 +108,7 @@ class TrafficAssignment {
 
   const SteeringModel& model_;
   std::vector<RegionLimits> rules_;
-  std::vector<Cell> cells_;  // indexed by site class, then by area
+  std::vector<Cell> cells_;  // one cell per site class and area, indexed by site class first
   std::vector<double> loads_;
 };
 

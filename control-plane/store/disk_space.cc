@@ -13,7 +13,8 @@ std::string check_free_space(const std::string& path, std::uint64_t bytes, bool 
   const std::string sentence = path + ": the disk has no room for more: ";
   const std::string trial = path + "-room";
   struct statvfs disk {};
-  // Blocks reserved for root count only when running as root. Some file systems do not report their size.
+  // Count the blocks reserved for root only when running as root. Skip file systems that do not report their
+  // size.
   if (::statvfs(path.c_str(), &disk) == 0 && disk.f_blocks > 0) {
     const std::uint64_t free = ::geteuid() == 0 ? disk.f_bfree : disk.f_bavail;
     if (free * disk.f_frsize < bytes) return sentence + std::strerror(ENOSPC);

@@ -12,6 +12,7 @@ namespace meridian::control {
 namespace {
 
 constexpr std::int64_t kPauseMs = 50;  // delay after every server has been tried once
+
 // A watch that is silent for this long is recreated, because its server may be partitioned.
 constexpr std::int64_t kMaxSilenceMs = 10'000;
 constexpr std::size_t kMaxAnswerBytes = 64 * 1024 * 1024;
@@ -46,7 +47,7 @@ EtcdError parse_etcd_error(const http::ClientResponse& response) {
   // etcd 3.6 reports this server-specific error with status 400.
   if (why.find("not supported for learner") != std::string::npos)
     return {"the server is a learner, which answers no requests before `etcdctl member promote`", true};
-  // An exhausted quota on one server blocks writes on all servers.
+  // Do not try other etcd members: an exhausted quota on one member blocks writes on all.
   if (why.find("database space exceeded") != std::string::npos) return {why, false, ErrorCode::kTooLarge};
   // A 4xx error is caused by the request, so other servers would return it too.
   return {why, response.status < 400 || response.status >= 500};
@@ -157,7 +158,8 @@ class EtcdClient::Watch {
     operation_ = client.send_streaming(std::move(request), std::move(handlers));
   }
   void on_end() {
-    // A server that went silent after confirming the watch may be healthy, so it is retried first.
+    // Switch to another etcd member only if this one never confirmed the watch. A member that went silent
+    // afterwards may be healthy.
     if (!is_confirmed_) owner_.on_server_failed(server_);
     again_.arm(with_jitter(4 * kPauseMs));
   }
@@ -203,8 +205,8 @@ void EtcdClient::send_request(std::string path, std::string body, std::int64_t a
 
 void EtcdClient::finish_request(PendingRequest& pending, Result<wire::Json> answer) {
   const auto found = pending_requests_.find(&pending);
-  // Defer destruction to the end of the event loop iteration, because the request's own operation is the
-  // caller.
+  // Defer the request's destruction to the end of the event loop iteration, because this function is called
+  // from the request's own callback.
   std::shared_ptr<PendingRequest> last = std::move(found->second);
   pending_requests_.erase(found);
   loop_.at_end_of_iteration([last] {});

@@ -16,17 +16,18 @@ namespace meridian::control {
 struct EtcdOptions {
   std::vector<http::ServerEndpoint> endpoints;  // must not be empty
   std::string prefix = "/meridian/";  // prefix of all keys; EtcdStore appends a trailing `/` if missing
-  // Timeout per server before the next one is tried. Short, because a server whose leader has died cannot
-  // respond.
+
+  // Timeout for one etcd member, after which the next member is tried. It is short, because a member that has
+  // lost its leader cannot respond.
   std::int64_t attempt_ms = 300;
   // Total timeout for all attempts. Longer than an etcd leader election (default election timeout: 1 s).
   std::int64_t budget_ms = 4000;
   std::int64_t lease_ms = 5000;
 };
 
-// A client for an etcd cluster, using its JSON gateway. Each request goes to the server that last responded.
-// If that server fails or times out, the next one is tried until the total timeout expires. A request may
-// therefore execute twice, so callers must make it idempotent.
+// A client for an etcd cluster, using its JSON gateway. Each request goes to the etcd member that last
+// responded. If that member fails or times out, the next member is tried until the total timeout expires. A
+// request may therefore execute twice, so callers must make it idempotent.
 //
 // Runs on one event loop. Destroying the client cancels all requests.
 class EtcdClient {

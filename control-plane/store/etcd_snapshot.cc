@@ -12,8 +12,9 @@ namespace {
 
 // Chunk size. Even in base64, it stays well below etcd's request limit of 1.5 MiB.
 constexpr std::size_t kPieceBytes = 768 * 1024;
-// Each chunk needs one comparison in the transaction, and etcd allows 128 by default. The total of 90 MiB
-// exceeds the state's size limits (docs/internals/control-log.md).
+// Maximum number of chunks in a snapshot. Each chunk needs one comparison in the commit transaction, and etcd
+// allows 128 by default. The total of 90 MiB exceeds the size limits of the state
+// (docs/internals/control-log.md).
 constexpr std::size_t kMaxPieces = 120;
 // Timeout for requests that transfer a megabyte or delete a hundred thousand keys.
 constexpr std::int64_t kLongAttemptMs = 5000;
@@ -63,8 +64,8 @@ class EtcdStore::SnapshotWriter {
           fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "the state is too large for etcd"));
     put_piece(self, 0);
   }
-  // Returns the transaction that deletes the written chunks, unless this snapshot was committed after all and
-  // only the response was lost.
+  // Returns the transaction that deletes the chunks of a failed snapshot. It does nothing if the snapshot was
+  // in fact committed and only the response was lost.
   std::string rollback_transaction() const {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
     return etcd::transaction_body(
@@ -145,7 +146,8 @@ void EtcdStore::compact(LogSnapshot base, Done<void> done) {
     auto remains = std::make_shared<Remains>();
     const auto writing = std::make_shared<SnapshotWriter>(
         *this, std::move(base), std::move(place), [this, remains, done](const Result<bool>& written) {
-          // Losing to another node's snapshot counts as success, because that snapshot is not older.
+          // If another node committed its snapshot first, report success anyway, because that snapshot is not
+          // older.
           const bool is_base = written && *written;
           Result<void> result;
           if (!written) result = Failure(written.error());

@@ -8,7 +8,8 @@
 namespace meridian::control {
 namespace {
 
-// This many entries of maximum size stay below gRPC's default message limit of 4 MiB.
+// Number of log entries that always fit in one response: even at maximum size, they stay below gRPC's default
+// message limit of 4 MiB.
 constexpr std::size_t kSafeReadBatchSize = 30;
 constexpr std::size_t kWantedAnswerBytes = 1 << 20;
 // Timeout multiplier for reads, because returning many entries takes longer than other requests.
@@ -72,7 +73,7 @@ EtcdStore::EtcdStore(EventLoop& loop, Resolver& resolver, const EtcdOptions& opt
   quota_timer_.arm(kAlarmsMs);
 }
 
-// Querying any one server is enough, because each knows the alarms of the whole cluster.
+// Queries any one etcd member, because each member knows the alarms of the whole cluster.
 void EtcdStore::poll_quota_alarm() {
   client_.send_request("/v3/maintenance/status", "{}", [this](const Result<wire::Json>& status) {
     quota_timer_.arm(kAlarmsMs);
@@ -133,7 +134,8 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
     }
     const Result<LogHead> head = parse_head(answer.results[0], answer.results[1]);
     if (!head) return {AppendStatus::kUnavailable, {}, head.error().context};
-    // An earlier attempt of this same append succeeded, but its response was lost.
+    // If the log already has our first entry, an earlier attempt of this append succeeded and only its
+    // response was lost.
     const Found& there = answer.results[2];
     if (!there.empty() && there[0].value == first_line)
       return {AppendStatus::kAppended, {last, after.epoch, head->first}, ""};
@@ -289,7 +291,8 @@ class EtcdStore::LeaseAcquisition {
       self->give_up(held_by(answer->results[0][0].value).error());
     });
   }
-  // Includes the lease ID, so that a retry recognizes its own earlier attempt if the response was lost.
+  // Returns the value of the "lease" key. It includes the lease ID, so that a retry recognizes its own
+  // earlier attempt if the response was lost.
   std::string value() const { return node_ + " " + std::to_string(lease_.id); }
   void give_up(const Error& why) {
     store_.release_lease(lease_, [](Result<void>) {});

@@ -36,7 +36,7 @@ struct KeyValue {
 };
 struct TransactionResponse {
   bool succeeded = false;
-  // One list per operation of the executed branch; empty for a put or a delete.
+  // The key-value pairs returned by each operation of the executed branch; empty for a put or a delete.
   std::vector<std::vector<KeyValue>> results;
 };
 [[nodiscard]] Result<TransactionResponse> parse_transaction_response(const wire::Json& json);

@@ -160,7 +160,8 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
     ::unlink(copy.c_str());
     return Failure(prepared.error());
   }
-  // If a crash prevents this removal, the next start detects that these files belong to another log.
+  // Remove the old log's WAL files. If a crash prevents this, the next start detects that they belong to
+  // another log.
   ::unlink((path + "-wal").c_str());
   ::unlink((path + "-shm").c_str());
   if (!sync_directory(folder.empty() ? "." : folder)) return io_error("cannot sync the folder of " + path);

@@ -154,7 +154,7 @@ Result<void> SqliteLogFile::configure_pragmas() {
   if (*mode != "wal")
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
                 path_ + ": this file system does not support SQLite's write-ahead log; use a local one");
-  // Replace SQLite's automatic checkpoints, whose errors are not reported.
+  // Install a WAL hook, which disables SQLite's automatic checkpoints: their errors are not reported.
   sqlite3_wal_hook(
       database_.get(),
       [](void* self, sqlite3*, const char*, int pages) {
@@ -170,8 +170,8 @@ bool SqliteLogFile::checkpoint() {
   int moved = 0;
   const int done =
       sqlite3_wal_checkpoint_v2(database_.get(), nullptr, SQLITE_CHECKPOINT_PASSIVE, &pages, &moved);
-  // Committed data stays safe in the write-ahead log. After a full disk the next commit retries the
-  // checkpoint; an I/O error makes the file unusable.
+  // Record a failed checkpoint; committed data stays safe in the write-ahead log. After a full disk, the next
+  // commit retries the checkpoint. An I/O error makes the file unusable.
   if (done != SQLITE_OK) (void)record_sqlite_error("a checkpoint");
   return done == SQLITE_OK && pages == moved;
 }

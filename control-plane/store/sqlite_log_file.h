@@ -17,7 +17,9 @@ struct SqliteOptions {
   std::string vfs = {};         // name of an SQLite VFS; empty means the default
   bool may_create = true;       // whether to create a missing file
   int checkpoint_pages = 1000;  // write-ahead log size that triggers a checkpoint
-  // Opens an unused copy read-only, without modifying it and ignoring any write-ahead log next to it.
+
+  // If true, opens a backup file read-only, ignoring any write-ahead log next to it. The file must not be in
+  // use.
   bool is_read_only_backup = false;
 };
 
@@ -38,7 +40,7 @@ class SqliteLogFile {
   SqliteLogFile(const SqliteLogFile&) = delete;
   SqliteLogFile& operator=(const SqliteLogFile&) = delete;
 
-  // Blocking equivalents of the functions of LogStore.
+  // These functions are the blocking equivalents of those in LogStore.
   AppendResult append(const LogHead& after, const std::vector<LogEntry>& entries);
   [[nodiscard]] Result<std::vector<LogEntry>> read(std::uint64_t after, std::size_t max_entries);
   [[nodiscard]] Result<LogHead> head() const;
@@ -49,8 +51,8 @@ class SqliteLogFile {
   // always free.
   [[nodiscard]] Result<std::uint64_t> increment_epoch();
 
-  // Returns true if this file replaced another log, whose sequence numbers it would reuse
-  // (sqlite_replaced.h), and no new era has started yet.
+  // Returns true if this file has replaced another log, as after a restore, and no new era has started yet.
+  // The file would then reuse that log's sequence numbers; see sqlite_replaced.h.
   bool has_replaced_another_log() const { return has_replaced_another_log_; }
   void on_new_era();
   // Starts an online copy to `path`. This object must outlive the copy operation.

@@ -71,7 +71,7 @@ bool remove_if_there(const std::string& path) { return ::unlink(path.c_str()) ==
 }  // namespace
 
 std::string immutable_sqlite_uri(const std::string& path) {
-  // In a URI, two slashes introduce a host name, which is empty here.
+  // Prefix an absolute path with "file://": in a URI, two slashes introduce a host name, which is empty here.
   std::string name = path.starts_with('/') ? "file://" : "file:";
   for (const char c : path) {
     if (c == '%' || c == '?' || c == '#') {
@@ -107,7 +107,8 @@ Result<bool> detect_replaced_log(const std::string& path) {
 void clear_replacement_marker(const std::string& path) { (void)remove_if_there(epoch_marker_path(path)); }
 
 void write_epoch_marker(const std::string& path, std::uint64_t epoch) {
-  // Ignore failures: without the marker, only the edges detect a replacement.
+  // Ignore a failure to write the marker. Without it, a replaced log is still detected, but only by the
+  // edges.
   (void)write_private_file(epoch_marker_path(path), std::to_string(epoch));
 }
 

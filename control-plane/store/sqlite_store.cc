@@ -33,7 +33,8 @@ SqliteStore::SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, s
 }
 
 void SqliteStore::poll_free_space() {
-  // Once the disk was found full, only a successful test allocation clears that state.
+  // While the disk counts as full, check it with a test allocation; only a successful allocation clears that
+  // state.
   const auto check_space = [path = path_, tries = !full_.empty()] {
     return std::pair(tries, check_free_space(path, kMinFreeBytes, tries));
   };

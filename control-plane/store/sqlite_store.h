@@ -37,14 +37,15 @@ class SqliteStore final : public LogStore, public LogBackupSource {
   void poll_free_space();
   void copy_next_backup_pages(Copied done);
 
-  // The process keeps the file locked, so no other node waits for a lease to expire.
+  // Nominal lease duration. Its value hardly matters: this process keeps the file locked, so no other node
+  // waits for the lease to expire.
   static constexpr std::int64_t kLeaseMs = 10'000;
 
   const std::string path_;
   const std::unique_ptr<SqliteLogFile> file_;
   std::function<void()> changed_;
   std::string full_;
-  bool held_ = false;             // the lease is held or being acquired
+  bool held_ = false;             // true while the leader lease is held or being acquired
   std::uint64_t held_epoch_ = 0;  // epoch of the held lease; 0 if none is held
   Timer free_space_timer_;
   std::unique_ptr<SqliteCopy> copy_;  // set while a copy is in progress; accessed only on `thread_`

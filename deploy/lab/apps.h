@@ -10,7 +10,7 @@
 namespace meridian::lab {
 
 struct OriginOption {
-  std::string region;  // empty lets the lab choose the region
+  std::string region;  // region to place the origin in; empty lets the lab choose
   UserApp app;
 };
 

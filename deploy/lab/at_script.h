@@ -7,8 +7,8 @@
 
 namespace meridian::lab {
 
-// Writes DIR/at, a script that runs a command inside a lab network namespace, with that network's first
-// resolver and the fleet's credentials.
+// Writes the script "at" into the lab's state directory. The script runs a command inside a lab network
+// namespace, with that network's first resolver and the fleet's credentials.
 [[nodiscard]] Result<void> write_at_script(const LabLayout& layout, const LabPaths& folders,
                                            const std::vector<LabNetwork>& networks);
 

@@ -14,7 +14,8 @@ std::string as_number(const LabService& service) {
   return std::to_string(kFirstPrivateAsn + service.network_index);
 }
 
-// Local preference is this value minus the link delay in microseconds, which is at most one minute.
+// Base of the BGP local preference. A route's preference is this value minus the link delay in microseconds,
+// which is at most one minute.
 constexpr std::int64_t kMaxPreference = 60'000'000;
 
 // Returns the import filter for a region's routes. Routes with the GRACEFUL_SHUTDOWN community (RFC 8326) get

@@ -9,8 +9,8 @@
 // addresses by BGP.
 namespace meridian::lab {
 
-// A pair of anycast addresses, outside all lab networks. The n-th edge of every announcing region uses the
-// n-th pair.
+// An IPv4 and an IPv6 anycast address, outside all lab networks. The n-th edge of every announcing region
+// uses the same pair.
 struct AnycastAddresses {
   std::string v4, v6;
 };

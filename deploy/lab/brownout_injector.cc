@@ -17,7 +17,8 @@ void BrownoutInjector::process_inbound(std::span<char> packet) {
   std::optional<TcpSegment> segment = TcpSegment::from_packet(packet);
   if (!segment || segment->destination_port() != port_) return;
   const std::uint64_t client = segment->source_hash();
-  // Decide by the client's port, so that a retransmitted SYN gets the same treatment.
+  // Select the diverted half by a hash of the client's address and port, so that a retransmitted SYN gets the
+  // same treatment.
   const bool is_unlucky = (client & 1U) != 0;
   if (segment->is_initial_syn()) {
     recent_.erase(client);

@@ -33,7 +33,8 @@ class BrownoutInjector {
   std::string pop_delayed_packet();
 
  private:
-  // Size of one generation of diverted connections. When it is full, the older generation is discarded.
+  // Maximum number of diverted connections in `recent_`. When it is full, it replaces `older_`, whose
+  // connections are forgotten.
   static constexpr std::size_t kMaxClients = 50'000;
   bool has_any_effect() const { return is_on_ || !recent_.empty(); }
   bool is_diverted(std::uint64_t client) const { return recent_.contains(client) || older_.contains(client); }

@@ -64,7 +64,8 @@ Result<std::unique_ptr<ChildProcesses>> ChildProcesses::create() {
   if (programs->init_pid_ < 0) return cannot("start a process", error);
   programs->child_pid_namespace_fd_ = open("/proc/self/ns/pid_for_children", O_RDONLY | O_CLOEXEC);
   if (programs->child_pid_namespace_fd_ < 0) return cannot("open the PID namespace of the programs", errno);
-  // Switch back, because a process whose children go to another PID namespace cannot create threads.
+  // Switch back to the lab's own PID namespace, because a process whose children go to another one cannot
+  // create threads.
   if (setns(programs->own_pid_namespace_fd_, CLONE_NEWPID) != 0)
     return cannot("return to the lab's own PID namespace", errno);
   return programs;

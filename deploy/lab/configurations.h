@@ -33,7 +33,7 @@ struct LabPaths {
   std::string admin_token_file(const LabLayout& layout) const;
 };
 
-// Service ports, identical in every region.
+// Ports of the lab's services, identical in every region.
 inline constexpr unsigned kControlPort = 7400, kEtcdPort = 2379, kEtcdPeerPort = 2380, kOriginPort = 8000,
                           kOriginAdminPort = 8001, kEdgePort = 80, kEdgeAdminPort = 9180,
                           kEdgePeerPort = 7443, kNameServerAdminPort = 9153, kDnsPort = 53;

@@ -85,7 +85,7 @@ Result<std::string> FaultInjector::inject_fault(std::string_view line, int clien
   if (done) done = services_.write_world_json();
   if (done) return "";
   if (kind != FaultKind::kDnsRestart) faults_.pop_back();
-  // Undo the failed fault, except for a rejected drain, which changed nothing.
+  // Undo the partial effect of the failed fault. A rejected edge drain changed nothing, so it needs no undo.
   if (kind != FaultKind::kEdgeDrain) {
     [[maybe_unused]] const Result<void> undone = set_fault_effect(kind, region, false);
   }
@@ -201,7 +201,8 @@ Result<void> FaultInjector::set_first_edge_drained(std::size_t region, bool on) 
   const std::vector<std::string> words = {"edge", on ? "drain" : "undrain",
                                           first_edge_in_region(region).name};
   if (!on) {
-    // Retry, because the same `heal_region` may have just restarted the control node.
+    // Retry until the command succeeds, because the same "heal" command may have just restarted the control
+    // node.
     return services_.wait_until_ready(
         beside, [&] { return services_.run_cli_commands(beside, {words}).has_value(); });
   }
@@ -252,7 +253,7 @@ Result<void> FaultInjector::end_faults(const std::function<bool(const Fault&)>& 
   std::copy_if(faults_.begin(), faults_.end(), std::back_inserter(ended), matches);
   if (ended.empty()) return {};
   std::erase_if(faults_, matches);
-  // Drains end last, because that needs a reachable control node.
+  // End edge drains last, because that needs a reachable control node.
   std::stable_partition(ended.begin(), ended.end(),
                         [](const Fault& each) { return each.kind != FaultKind::kEdgeDrain; });
   Result<void> result;
@@ -264,7 +265,8 @@ Result<void> FaultInjector::end_faults(const std::function<bool(const Fault&)>& 
 }
 
 Result<void> FaultInjector::heal_region(std::size_t region) {
-  // Healing also undoes `cut` and restarts programs that exited on their own.
+  // End the region's faults. Also restore links that the "cut" command broke, and restart programs that
+  // exited on their own.
   Result<void> ended = end_faults([&](const Fault& each) { return each.region == region; });
   apply_partition_faults(region);
   if (auto updated = sync_processes_with_faults(region); !updated) return updated;

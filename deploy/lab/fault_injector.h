@@ -20,8 +20,8 @@ class FaultInjector {
                 const SiteCertificates& certificates)
       : layout_(layout), router_(router), services_(services), certificates_(certificates) {}
 
-  // Runs `fault KIND REGION`, `heal REGION` or a router command. `client` identifies the caller; its faults
-  // end when on_client_disconnected() is called with the same ID.
+  // Runs a console command: "fault KIND REGION", "heal REGION" or a PacketRouter command. `client` identifies
+  // the caller; its faults end when on_client_disconnected() is called with the same ID.
   [[nodiscard]] Result<std::string> run_command(std::string_view line, int client);
   void on_client_disconnected(int client);
 

@@ -48,8 +48,8 @@ void merge_defaults(const YamlTree& defaults, YamlTree& to) {
 // Moves the keys that the lab may rewrite from `site_defaults` into each site, so that they can be changed
 // per site.
 void expand_defaults(YamlTree& defaults, std::vector<YamlTree>& sites) {
-  // The first four keys are merged recursively. For the others, a site's own value replaces the default
-  // entirely.
+  // Site keys that the lab may rewrite. The first four are merged recursively with their defaults; for the
+  // others, a site's own value replaces the default entirely.
   constexpr std::string_view kKeys[] = {"upstream", "error_pages", "https", "client_certificate",
                                         "origins",  "require",     "grpc",  "health_check",
                                         "rules",    "serve_from"};
@@ -283,8 +283,8 @@ class FleetAdapter {
     steering.set("zone", YamlTree::scalar(std::string(kLabDnsZone)));
     YamlTree servers = YamlTree::list();
     for (const LabService* server : layout_.find_services(ServiceRole::kNameServer)) {
-      // The control plane identifies name servers by these addresses, so omit them if the user's
-      // configuration does.
+      // Omit a name server's addresses if the user's configuration omits them, because the control plane
+      // admits name servers by these addresses.
       const std::size_t i = servers.items.size();
       const bool lacks_addresses = fleet_.steering && i < fleet_.steering->name_servers.size() &&
                                    fleet_.steering->name_servers[i].addresses.empty();

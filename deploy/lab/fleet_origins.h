@@ -9,7 +9,8 @@
 // Decides which lab server replaces each origin of the user's fleet, and in which region it runs.
 namespace meridian::lab {
 
-// Limited because the origins' host numbers must stay below those of the edges.
+// Maximum number of origins in a lab. It is limited because the origins' host numbers must stay below those
+// of the edges.
 inline constexpr std::size_t kMaxFleetOrigins = 20;
 
 struct OriginPlacement {
@@ -19,9 +20,9 @@ struct OriginPlacement {
   OriginRole role;
 };
 
-// Returns one entry per distinct origin URL, in the order of the sites and their rules. `apps` and
-// `world.origins` are assigned in that order. The first site never mixes user apps with meridian-origin
-// instances.
+// Returns one placement per distinct origin URL, in the order of the sites and their rules. The entries of
+// `apps` and `world.origins` are assigned in that order. If there are user apps, they replace all origins of
+// the first site.
 [[nodiscard]] Result<std::vector<OriginPlacement>> assign_origin_placements(
     const std::vector<config::SiteConfig>& sites, const config::LabTopologyConfig& world,
     const std::vector<OriginOption>& apps, std::vector<std::string>& notes);

@@ -87,7 +87,7 @@ class LabStartup {
       };
       if (auto ready = services_.wait_until_ready(first, has_leader); !ready) return ready;
     }
-    // The first node becomes the first leader and creates the admin token.
+    // Start only the first control node, so that it becomes the first leader and creates the admin token.
     if (auto started = services_.start(control_); !started) return started;
     return services_.wait_until_ready(control_, [&] {
       return std::filesystem::exists(folders_.admin_token_file(layout_)) &&
@@ -143,7 +143,7 @@ class LabStartup {
     return {};
   }
 
-  // Applies the link delays. Until now there were none, so that etcd elects its leader faster. Edges start
+  // Applies the link delays. They were off until now, so that etcd elects its leader faster. Edges start
   // afterwards, so they measure realistic RTTs from the beginning.
   Result<void> apply_link_delays() {
     for (std::size_t a = 0; a < layout_.network_names.size(); ++a) {
@@ -225,7 +225,7 @@ class LabStartup {
           case ServiceRole::kRouter:
             return reaches_all_anycasts(network);
           case ServiceRole::kBird:
-            return true;  // covered by the routers' check
+            return true;  // BIRD is verified by the routers' anycast check.
           case ServiceRole::kResolver:
           case ServiceRole::kErrors:
             break;

@@ -11,8 +11,8 @@ namespace {
 // First host number of each service type, so that an address identifies the type.
 constexpr unsigned kBirdHost = 1, kFirstControl = 2, kFirstNameServer = 53, kFirstResolver = 53,
                    kFirstOrigin = 80;
-// At client locations, name servers start here, because resolvers use host numbers from 53 and clients use
-// 10.
+// First host number of name servers at a client location, where resolvers use the numbers from 53 and clients
+// use 10.
 constexpr unsigned kFirstNameServerOfPlace = 40;
 
 // Kilometres per millisecond of one-way delay, allowing for cable detours. The minimum delay below covers the

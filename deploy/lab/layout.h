@@ -21,8 +21,8 @@ inline constexpr std::string_view kSiteName = "shop.cdn.lab.test";
 // Host name that resolves to the anycast addresses that regions announce by BGP.
 inline constexpr std::string_view kAnycastHost = "anycast.lab.test";
 
-// The role of a lab service. BIRD has two: kBird announces routes for a region's edges, and kRouter learns
-// them at a client location.
+// The role of a lab service. The BGP daemon BIRD runs in two roles: kBird announces routes for a region's
+// edges, and kRouter learns them at a client location.
 enum class ServiceRole : std::uint8_t {
   kEtcd,
   kControl,
@@ -44,10 +44,12 @@ struct LabService {
   unsigned host;              // host number: the last component of its IP addresses
   std::string kind;           // resolver type, or "v4" or "v6" for a kErrors service
 
-  std::string ipv4() const;                                       // for example "198.18.1.10"
-  std::string ipv6() const;                                       // for example "2001:db8:1::10"
-  std::string endpoint(unsigned port) const;                      // for example "198.18.1.10:80"
-  std::string url(std::string_view scheme, unsigned port) const;  // for example "http://198.18.1.10:80"
+  std::string ipv4() const;                   // Returns the IPv4 address, such as "198.18.1.10".
+  std::string ipv6() const;                   // Returns the IPv6 address, such as "2001:db8:1::10".
+  std::string endpoint(unsigned port) const;  // Returns the IPv4 address and port, such as "198.18.1.10:80".
+
+  // Returns a URL such as "http://198.18.1.10:80".
+  std::string url(std::string_view scheme, unsigned port) const;
 };
 
 // Host numbers (last address component) of a location's clients and of a region's first edge.
@@ -90,8 +92,9 @@ struct LabLayout {
   config::LabTopologyConfig world;
   std::vector<Site> sites;
   std::vector<CnameAlias> aliases;
-  std::vector<OriginRole> origins;            // one entry per element of `world.origins`
-  std::vector<AddressFamilyCounts> families;  // one entry per region
+  std::vector<OriginRole> origins;            // role of each origin, in the order of `world.origins`
+  std::vector<AddressFamilyCounts> families;  // number of IPv4 and IPv6 edge addresses in each region
+
   // Name servers whose names are outside the zone. The fleet configuration lists no addresses for them.
   std::set<std::string> out_of_zone;
   std::string fleet;             // the user's fleet configuration, adapted to the lab; empty if there is none

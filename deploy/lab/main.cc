@@ -12,7 +12,7 @@ namespace {
 
 using namespace meridian;
 
-// One /24 per region, from 198.18.1.0/24 to 198.18.254.0/24.
+// Maximum number of regions: each needs one /24, from 198.18.1.0/24 to 198.18.254.0/24.
 constexpr std::size_t kMaxRegions = 254;
 
 int refuse(const std::string& why) {

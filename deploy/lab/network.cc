@@ -48,8 +48,8 @@ FILE* begin_setup(const LabNetwork& network, const std::string& commands) {
 
 bool end_setup(FILE* ip) { return ip != nullptr && pclose(ip) == 0; }
 
-// One route makes the whole /24 local. The other lab networks are on-link, so that BIRD can peer with their
-// routers.
+// Returns the "ip" commands that set up IPv4. One route makes the whole /24 local. The other lab networks are
+// on-link, so that BIRD can peer with their routers.
 std::string v4_commands(std::size_t network_index) {
   const std::string own = lab_ipv4_address(network_index, 1);
   return "link set lo up\n"

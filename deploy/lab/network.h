@@ -12,8 +12,8 @@ namespace meridian::lab {
 // 2544, RFC 3849), so they cannot refer to real hosts.
 std::string lab_ipv4_address(std::size_t network_index, unsigned host);
 std::string lab_ipv6_address(std::size_t network_index, unsigned host);
-std::string lab_ipv4_prefix(std::size_t network_index);  // for example 198.18.3.0/24
-std::string lab_ipv6_prefix(std::size_t network_index);  // for example 2001:db8:3::/48
+std::string lab_ipv4_prefix(std::size_t network_index);  // Returns a prefix such as "198.18.3.0/24".
+std::string lab_ipv6_prefix(std::size_t network_index);  // Returns a prefix such as "2001:db8:3::/48".
 
 // An anonymous network namespace for a region or a client location. It exists while the lab or a program in
 // it runs, and leaves nothing behind. All its addresses are local, so any number of programs can listen

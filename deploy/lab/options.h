@@ -11,6 +11,7 @@ namespace meridian::lab {
 struct LabOptions {
   std::vector<std::string> regions;
   std::vector<std::string> links;  // --link values, such as "eu:us=40ms,jitter=5ms"
+
   // With --world or --fleet, `regions` and `links` are empty.
   std::optional<std::string> world;  // path of the world file; empty means the built-in example
   std::string fleet;                 // path of the user's fleet configuration; empty if there is none

@@ -132,7 +132,8 @@ void OriginRelay::accept_clients() {
         accept4(listener_, reinterpret_cast<sockaddr*>(&peer), &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd < 0 && (errno == EMFILE || errno == ENFILE)) poll(nullptr, 0, kOutOfDescriptorsPause_ms);
     if (fd < 0) return;
-    // The connection may have waited in the backlog with an older filter.
+    // Attach the current packet filter: the connection may have inherited an older one while it waited in the
+    // backlog.
     drop_packets_from(fd, faults_.cut);
     Connection& connection = connections_.emplace_back();
     connection.client.fd = fd;

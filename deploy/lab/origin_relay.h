@@ -19,22 +19,23 @@ namespace meridian::lab {
 struct OriginFaults {
   std::set<std::size_t> cut;     // regions whose packets are dropped
   std::set<std::size_t> errors;  // regions whose requests get status 500
-  bool is_unavailable = false;   // if true, requests from all other regions get status 503
+  bool is_unavailable = false;   // if true, requests from regions not in `cut` or `errors` get status 503
 
   bool operator==(const OriginFaults&) const = default;
 };
 
 // A TCP proxy listening at an origin's address. It connects the user's app on the host to a region, and
-// injects faults that depend on the requesting region. The Router cannot do that, because packets within a
-// region bypass it. Runs its own thread; destruction closes all connections.
+// injects faults that depend on the requesting region. The PacketRouter cannot do that, because packets
+// within a region bypass it. Runs its own thread; destruction closes all connections.
 class OriginRelay {
  public:
   struct Target {
     std::vector<SocketAddress> addresses;  // upstream addresses, tried in order
+
     // True if the upstream is in the host's network namespace rather than the relay's.
     bool is_on_host = false;
   };
-  // The network must outlive the relay.
+  // Starts a relay that listens at `address` in `network`. The network must outlive the relay.
   [[nodiscard]] static Result<std::unique_ptr<OriginRelay>> open(const LabNetwork& network,
                                                                  const SocketAddress& address, Target target,
                                                                  const OriginFaults& faults);
@@ -73,7 +74,7 @@ class OriginRelay {
   std::vector<pollfd> build_poll_set() REQUIRES(mutex_);
   void accept_clients() REQUIRES(mutex_);
   unsigned injected_http_status(std::size_t region) const REQUIRES(mutex_);
-  // These return false if the connection is finished.
+  // Each of these functions returns false if the connection is finished and must be closed.
   bool connect_next_address(Connection& connection) const;
   bool process_connection(Connection& connection) const;
   static bool send_error_response(Connection& connection);

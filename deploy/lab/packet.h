@@ -20,15 +20,17 @@ inline std::size_t destination_network_index(std::string_view packet, std::size_
 // A view of a packet's TCP segment. Skips IPv4 options; does not support IPv6 extension headers.
 class TcpSegment {
  public:
-  // Returns nullopt if the packet is not TCP, or is fragmented or truncated.
+  // Returns a view of the packet's TCP segment, or nullopt if the packet is not TCP, or is fragmented or
+  // truncated.
   static std::optional<TcpSegment> from_packet(std::span<char> packet);
 
   std::uint16_t source_port() const { return read_u16(tcp_); }
   std::uint16_t destination_port() const { return read_u16(tcp_ + 2); }
-  // These also update the TCP checksum.
+  // Both port setters also update the TCP checksum.
   void set_source_port(std::uint16_t port) { replace_u16_with_checksum(tcp_, port); }
   void set_destination_port(std::uint16_t port) { replace_u16_with_checksum(tcp_ + 2, port); }
-  // Return a hash of the source or destination address and port.
+  // source_hash() returns a hash of the source address and port; destination_hash() does the same for the
+  // destination.
   std::uint64_t source_hash() const { return endpoint_hash(false); }
   std::uint64_t destination_hash() const { return endpoint_hash(true); }
 

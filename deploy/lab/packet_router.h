@@ -28,8 +28,8 @@ class PacketRouter {
   PacketRouter(const PacketRouter&) = delete;
   PacketRouter& operator=(const PacketRouter&) = delete;
 
-  // Runs one of the commands `link WAYS SHAPE`, `cut WAYS`, `heal WAYS` and `format_link_stats`. Returns the
-  // output of `format_link_stats`, otherwise "".
+  // Runs one of the console commands "link LINKS SHAPE", "cut LINKS", "heal LINKS" and "show". Returns the
+  // link statistics for "show", otherwise "".
   [[nodiscard]] Result<std::string> run_command(std::string_view line) EXCLUDES(mutex_);
   void set_link_shape(const DirectedLinks& links, const LinkShape& shape) EXCLUDES(mutex_);
   void set_link_cut(const DirectedLinks& links, bool cut) EXCLUDES(mutex_);
@@ -49,16 +49,18 @@ class PacketRouter {
 
   const std::vector<LabNetwork>& networks_;
   std::vector<std::string> names_;
-  std::deque<BgpRouteTable> learned_;  // one per network; accessed only by the router thread
+  std::deque<BgpRouteTable> learned_;  // BGP routes of each network; accessed only by the router thread
+
   // Guards the links that packets pass through. Held for one event loop iteration: up to a few hundred
   // packets per network.
   Mutex mutex_;
   std::vector<EmulatedLink> links_
       GUARDED_BY(mutex_);  // one directed link per (from, to) pair; links from a network to itself are unused
+
   // Indexes into `links_` of the links with packets in flight.
   std::vector<std::size_t> busy_ GUARDED_BY(mutex_);
-  std::vector<BrownoutInjector> brownouts_ GUARDED_BY(mutex_);  // one entry per network
-  std::vector<AddressFamilyOutage> losses_ GUARDED_BY(mutex_);  // one entry per network
+  std::vector<BrownoutInjector> brownouts_ GUARDED_BY(mutex_);  // brownout state of each network
+  std::vector<AddressFamilyOutage> losses_ GUARDED_BY(mutex_);  // IPv4 and IPv6 outage state of each network
   int end_fd_;
   std::thread thread_;
 };

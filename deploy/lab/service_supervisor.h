@@ -28,11 +28,11 @@ class ServiceSupervisor {
   }
   // Kills those of the services that are running, all at once.
   void kill(const std::vector<const LabService*>& services);
-  // Does nothing if the service has no process.
+  // Sends a signal to the service's process. Does nothing if the service has no process.
   void send_signal(const LabService& service, int signal) const;
   // Sets an origin's injected faults, which persist across restarts of the origin.
   void set_origin_faults(const LabService& origin, const OriginFaults& faults);
-  // Runs `run_ip_command` with these arguments in a network.
+  // Runs the iproute2 program "ip" with these arguments in the network with index `place`.
   [[nodiscard]] Result<void> run_ip_command(std::size_t place, std::vector<std::string> words);
 
   // Polls until `is_ready` returns true. Fails if a program exits meanwhile, or after 30 seconds (five
@@ -47,7 +47,7 @@ class ServiceSupervisor {
   // Returns a message about the programs that exited unexpectedly since the last call, with the tail of their
   // logs, or "" if there are none.
   std::string collect_exit_reports();
-  // Writes DIR/world.json.
+  // Writes world.json, which describes the running lab, into the state directory.
   [[nodiscard]] Result<void> write_world_json() const;
 
   const LabNetwork& service_network(const LabService& service) const {
@@ -64,6 +64,7 @@ class ServiceSupervisor {
   const std::vector<LabNetwork>& networks_;
   ChildProcesses& programs_;
   std::map<std::string, pid_t> pids_;  // running processes, keyed by service name
+
   // Relays of the running origins, keyed by service name.
   std::map<std::string, std::unique_ptr<OriginRelay>> relays_;
   std::map<std::string, OriginFaults> origin_faults_;

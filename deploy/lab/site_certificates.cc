@@ -10,7 +10,7 @@ namespace meridian::lab {
 namespace {
 
 constexpr std::int64_t kCertificateDay_ms = 86'400'000;
-// Keeps the certificate below kMaxPemBytes, also with long names.
+// Limit on the total size of the host names in the certificate, so that it stays below kMaxPemBytes.
 constexpr std::size_t kMaxCertificateNameBytes = 40'000;
 
 // Returns the names for the certificate. Each site's main host comes first, in case not all names fit.

@@ -36,8 +36,9 @@ std::vector<std::string_view> table_lines(std::string_view text) {
   return lines;
 }
 
-// Returns a sentence that replaces the `table` and the nested `sections` of a mapping, or nullopt unless the
-// section `name` of `edge_page` has them all. tests/released/offers.py parses the sentence.
+// Returns a sentence that links to the section `name` of `edge_page`, for use instead of a mapping's `table`
+// and nested `sections`. Returns nullopt if that section does not document all of them.
+// tests/released/offers.py parses the sentence.
 std::optional<std::string> link_to_edge_keys(std::string_view edge_page, const std::string& name,
                                              std::string_view table, std::string_view sections) {
   const std::size_t heading = edge_page.find("\n## `" + name + "`\n");
@@ -56,8 +57,8 @@ std::optional<std::string> link_to_edge_keys(std::string_view edge_page, const s
   return text + (edge_only.empty() ? "\n" : ".\n");
 }
 
-// Writes one section for each mapping, the outer ones first. A mapping whose keys are already on `edge_page`
-// gets a link in place of its tables.
+// Writes one Markdown section for each configuration mapping, outer mappings first. A mapping whose keys are
+// already documented on `edge_page` gets a link instead of its tables.
 class PageVisitor {
  public:
   PageVisitor(std::string path, std::string_view edge_page) : path_(std::move(path)), edge_page_(edge_page) {}
@@ -129,7 +130,7 @@ class PageVisitor {
   std::string path_;
   std::string_view edge_page_;
   std::string table_ = "\n| key | value | default | meaning |\n| --- | --- | --- | --- |\n";
-  std::string sections_;  // of nested mappings, written after this one's table
+  std::string sections_;  // sections of nested mappings, written after this mapping's table
 };
 
 std::string page_header(std::string_view program, std::string_view more) {

@@ -13,25 +13,28 @@ struct GeneratedPage {
   // If this is set, `text` replaces only the lines between "<!-- begin NAME -->" and "<!-- end NAME -->".
   std::string_view section = {};
 
-  // Returns the content that the file should have. Returns "" if the section's markers are missing.
+  // Returns the content that the file should have, given its current content `file`. Returns "" if the
+  // section's markers are missing.
   std::string merge_into_file(std::string_view file) const;
 };
 
 std::vector<GeneratedPage> generate_all_pages();
 
-std::string edge_config_page();       // meridian-edge reference, from config/params/*.def
-std::string origin_config_page();     // meridian-origin configuration reference
-std::string control_config_page();    // meridian-control configuration reference
-std::string dns_config_page();        // meridian-dns configuration reference
-std::string fleet_config_page();      // fleet configuration reference
-std::string lab_world_config_page();  // reference for meridian-lab's world file
-std::string drill_budget_page();      // reference for the drill budget file
-std::string full_example_config();    // commented edge.yaml with every key
-std::string metrics_page();           // generated from lib/stats/metrics.def and labels.def
-// Generated from lib/http/not_stored.def, miss_reason.def and the parser's rejection reasons.
+std::string edge_config_page();       // Returns the meridian-edge configuration reference.
+std::string origin_config_page();     // Returns the meridian-origin configuration reference.
+std::string control_config_page();    // Returns the meridian-control configuration reference.
+std::string dns_config_page();        // Returns the meridian-dns configuration reference.
+std::string fleet_config_page();      // Returns the fleet configuration reference.
+std::string lab_world_config_page();  // Returns the reference for meridian-lab's world file.
+std::string drill_budget_page();      // Returns the reference for the drill budget file.
+std::string full_example_config();    // Returns a commented edge.yaml with every key.
+std::string metrics_page();           // Built from lib/stats/metrics.def and labels.def.
+
+// Returns the page that explains why requests miss the cache, are not stored or are rejected. Built from
+// lib/http/not_stored.def, miss_reason.def and the parser's rejection reasons.
 std::string cache_and_error_reasons_page();
 
-std::string request_pipeline_section();  // generated from edge/request/steps.def
+std::string request_pipeline_section();  // Returns the table and diagram of edge/request/steps.def.
 
 // Returns the manual pages: docs/man/*.1 for the programs' command lines, and *.5 for their configuration
 // files.

@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// The grant and claims proven by a signature, token or password. Each request still checks whether they are
-// sufficient.
+// The access grant and claims proven by a URL signature, token or password. Each request must still check
+// them against its own access requirement.
 struct VerifiedCredential {
   signing::AccessGrant grant = {};
   std::shared_ptr<const wire::Json> claims = {};
@@ -28,7 +28,8 @@ struct VerifiedCredential {
 // memory limit, the old generation is dropped; a hit moves an entry to the young generation. Not thread-safe.
 class CredentialCache {
  public:
-  // Returns nullptr on a miss. The result is valid until the next call.
+  // Returns the cached credential for the key `name`, or nullptr on a miss. The result is valid until the
+  // next call.
   const VerifiedCredential* find(std::string_view name, std::uint64_t max_bytes);
   const VerifiedCredential& add(std::string_view name, VerifiedCredential verified, std::uint64_t max_bytes);
   // Returns the number of evicted generations since the last call.

@@ -26,7 +26,8 @@ struct SentSignature {
 
   bool is_cloudfront() const { return !parts[signing::kSignature].empty(); }
   bool is_present() const { return is_cloudfront() || !token.empty(); }
-  // Keeps the first of duplicate values, because browsers send the cookie with the longest path first.
+  // Stores a query parameter or cookie if it is part of a signature. Keeps the first of duplicate values,
+  // because browsers send the cookie with the longest path first.
   void add_parameter(std::string_view name, std::string_view value, std::string_view prefix,
                      std::string_view token_name) {
     std::string_view* to = name == token_name ? &token : nullptr;
@@ -37,7 +38,8 @@ struct SentSignature {
     has_repetition = has_repetition || !to->empty();
     if (to->empty()) *to = value;
   }
-  // Returns false for a signature with URL patterns, which is verified once for all matching URLs.
+  // Returns true if the signature covers exactly one URL. Returns false for a signature with URL patterns,
+  // which is verified once for all matching URLs.
   bool is_for_one_url() const {
     return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_akamai_acl(token);
   }

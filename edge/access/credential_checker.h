@@ -30,7 +30,8 @@ struct AccessCheckInput {
 // The result of checking a request's credentials, used by later request stages. The names point into the
 // configuration.
 struct AdmittedRequest {
-  // Consumed credentials, which are removed from the cache key and from the origin request.
+  // The query parameters and cookies that carried credentials. They are removed from the cache key and from
+  // the origin request.
   std::vector<std::string_view> parameters;
   std::vector<std::string_view> cookies;
   bool has_cloudfront_cookies = false;

@@ -26,14 +26,15 @@ class KeySource {
   struct Location {
     Kind kind = Kind::kKeyFile;
     std::string name;  // file path or URL
-    // The remaining fields apply only to URLs.
+
+    // URL sources only: the CA file for HTTPS, and the interval between fetches.
     std::string ca_file = {};
     std::int64_t refresh_ms = 0;
-    // Allowed addresses; nullptr allows all.
+    // The addresses that the key URL may resolve to; nullptr allows all.
     std::shared_ptr<const OutboundAddressRules> allowed_addresses = {};
   };
   struct Content {
-    std::uint64_t version = 0;  // unique across all contents of all sources
+    std::uint64_t version = 0;  // identifies this content; unique across all contents of all key sources
     std::string digest = {};    // SHA-256 of the source text
     signing::Keys keys = {};
     HtpasswdUsers users = {};
@@ -45,14 +46,15 @@ class KeySource {
   const Location& location() const { return location_; }
   // Returns the content's version without locking, or 0 if there is no content.
   std::uint64_t version() const { return version_.load(std::memory_order_relaxed); }
-  // Returns nullptr if there is no valid content, in which case all access is denied.
+  // Returns the current keys or users. Returns nullptr if there is no valid content, in which case all access
+  // is denied.
   std::shared_ptr<const Content> content() const EXCLUDES(mutex_);
   // Returns the error of the last read or fetch, or "" if it succeeded.
   std::string last_error() const EXCLUDES(mutex_);
 
   // Reads the file; a missing or invalid file clears the content. Blocks.
   void read_file() EXCLUDES(mutex_);
-  // Returns the file's stamp at the time it was last read.
+  // Returns the file's metadata (FileStamp) as of the last read, for detecting changes.
   FileStamp file_stamp() const EXCLUDES(mutex_);
   // Applies the result of a fetch. A failed fetch keeps the old content if `may_keep` is true.
   void apply_fetch_result(const Result<std::string>& text, bool may_keep) EXCLUDES(mutex_);
@@ -98,7 +100,8 @@ class KeySourceRegistry {
   std::atomic<bool> accepts_bad_files_{false};
   // Guards `sources_`. Held to search and insert, but not while reading files.
   Mutex mutex_;
-  std::multimap<std::string, std::weak_ptr<KeySource>> sources_ GUARDED_BY(mutex_);  // keyed by path or URL
+  // Key sources by path or URL.
+  std::multimap<std::string, std::weak_ptr<KeySource>> sources_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::edge

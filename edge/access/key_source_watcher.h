@@ -41,7 +41,7 @@ class KeyFetchSchedule {
   std::int64_t next_ms_ = INT64_MIN;
   std::int64_t next_wanted_ms_ = INT64_MIN;
   std::int64_t keep_until_ms_ = INT64_MIN;
-  std::int64_t backoff_ms_ = kInitialBackoffMs;  // backoff after the next failure
+  std::int64_t backoff_ms_ = kInitialBackoffMs;  // delay before the retry after the next failed fetch
   bool is_wanted_ = false;
 };
 

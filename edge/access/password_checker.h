@@ -23,15 +23,16 @@ class PasswordChecker {
   PasswordChecker& operator=(const PasswordChecker&) = delete;
 
   struct CheckRequest {
-    std::string name;  // cache key, as in CredentialCache
+    std::string name;  // the credentials' key in CredentialCache
     std::string hash;
     std::string password;
-    bool user_exists = false;  // if false, the password is still hashed but always rejected
+    // True if the user exists; an unknown user's password is hashed too, so that timing reveals nothing.
+    bool user_exists = false;
     std::uint64_t client = 0;  // client identifier, the same for all addresses of a client
   };
   using Done = std::function<void(bool is_right)>;
   enum class SubmitResult : std::uint8_t {
-    kAlreadyVerified,  // already verified for an earlier request
+    kAlreadyVerified,  // the same credentials were already verified for an earlier request
     kPending,          // `done` will be called on the caller's event loop
     kFull,
   };

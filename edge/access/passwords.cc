@@ -65,7 +65,7 @@ Result<HtpasswdUsers> HtpasswdUsers::read(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     const std::string_view name = line.substr(0, line.find(':'));
     line.remove_prefix(std::min(name.size() + 1, line.size()));
-    // nginx allows a comment after a second colon.
+    // Ignore anything after a second colon, where nginx allows a comment.
     std::string hash(line.substr(0, line.find(':')));
     if (name.empty() || !wire::is_utf8(name) || !is_password_hash(hash)) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,

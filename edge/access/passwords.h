@@ -18,7 +18,7 @@ class HtpasswdUsers {
   [[nodiscard]] static Result<HtpasswdUsers> read(std::string_view text);
 
   struct Entry {
-    std::string_view hash;  // empty if the file has no users
+    std::string_view hash;  // the password hash to check; empty if the file has no users
     bool user_exists = false;
   };
   // Looks up a user. For an unknown name, returns a deterministic decoy hash of another user, so that timing

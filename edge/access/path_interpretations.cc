@@ -116,12 +116,13 @@ bool has_unambiguous_dot_segments(std::string_view path) {
 }
 
 std::string_view strip_cgi_path_info(std::string_view reading, std::span<const std::string> patterns) {
-  // A pattern such as "*.php" also matches path info, so it does not count as a match of the whole path.
+  // Return the whole path if a pattern matches it exactly or ends in "*". A pattern such as "*.php" does not
+  // count here, because it could be matching the path info.
   const auto names_whole = [&](const std::string& pattern) {
     return pattern.ends_with('*') ? http::matches_pattern(pattern, reading) : pattern == reading;
   };
   if (std::any_of(patterns.begin(), patterns.end(), names_whole)) return reading;
-  // Bounds the work for a path of thousands of segments.
+  // Maximum number of path segments to examine, which bounds the work for very long paths.
   constexpr int kMaxSegments = 32;
   std::size_t end = reading.find('/', 1);
   for (int i = 0; i < kMaxSegments && end != std::string_view::npos; ++i, end = reading.find('/', end + 1)) {

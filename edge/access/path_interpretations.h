@@ -15,12 +15,12 @@ namespace meridian::edge {
 // are reused for the next path.
 class UrlPathInterpretations {
  public:
-  // Computes the interpretations of `path`, which excludes the query and must outlive the use of all().
-  // Returns false if any has a "." or ".." segment or a NUL, because applications resolve these in too many
-  // ways to enumerate.
+  // Computes the ways in which servers may read `path`, which excludes the query and must outlive the
+  // results. Returns false if any reading has a "." or ".." segment or a NUL, because applications resolve
+  // these in too many ways to enumerate.
   bool compute_for_path(std::string_view path);
   std::span<const std::string_view> all() const { return {readings_.data(), count_}; }
-  // Returns the most normalized interpretation, which is the same for all spellings of a path.
+  // Returns the shortest, most normalized version of the path, which is the same for all its spellings.
   std::string_view most_normalized_path() const;
 
  private:
@@ -38,12 +38,12 @@ class UrlPathInterpretations {
 // Returns true if all servers that resolve the dot segments of this path get the same result.
 bool has_unambiguous_dot_segments(std::string_view path);
 
-// Returns the prefix of `reading` that matches one of `patterns`, without trailing CGI-style path info.
-// Returns all of `reading` if no prefix matches.
+// Strips CGI-style path info, as in "/admin.php/x": returns the prefix of the path `reading` that matches one
+// of `patterns`, or the whole path if no prefix matches.
 std::string_view strip_cgi_path_info(std::string_view reading, std::span<const std::string> patterns);
 
-// Expands `pattern` so that it matches the normalized interpretations of every path that it matches.
-// "/admin/*" also covers "/admin".
+// Returns the variants of a path pattern (decoded, lower-cased, cleaned) that match the normalized versions
+// of its paths. "/admin/*" also yields "/admin".
 std::vector<std::string> normalize_path_pattern(std::string_view pattern);
 // Like normalized_patterns(), but also covers subpaths, because many servers route "/admin.php/x" to
 // "/admin.php".

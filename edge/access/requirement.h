@@ -15,14 +15,15 @@ namespace meridian::edge {
 // One `require` setting of a site or rule, with its key sources. Immutable.
 struct AccessRequirement {
   config::RequireConfig config;
-  // Each source is set only if the matching credential type is configured.
+  // The sources of URL signature keys, JWT keys and htpasswd users. Each is set only if that credential type
+  // is configured.
   std::shared_ptr<KeySource> signature_keys = {};
   std::shared_ptr<KeySource> token_keys = {};
   std::shared_ptr<KeySource> users = {};
   std::vector<std::string> exempt_patterns = {};
 
-  // Returns true if the path is exempt, which requires that both the literal path and every interpretation
-  // match an exception.
+  // Returns true if the path is exempt from this requirement. Both the literal path and every way in which an
+  // origin may normalize it must match an `except` pattern.
   bool is_path_exempt(std::string_view path, const UrlPathInterpretations& readings) const;
 };
 

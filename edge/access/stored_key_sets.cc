@@ -16,12 +16,13 @@ constexpr std::int64_t kMaxClockStepMs = 60'000;
 
 }  // namespace
 
-// The file name includes the CA file, so that keys fetched under another CA are not reused.
+// Returns the file for a key set. Its name hashes the URL and the CA file, so that keys fetched under another
+// CA are not reused.
 std::string StoredKeySets::file_path_for(const KeySource::Location& place) const {
   return folder_ + "/" + sha256_hex(place.name + "\n" + place.ca_file).append(kKeySetEnding);
 }
 
-// Line 1 of the file is the fetch time in Unix seconds.
+// Reads a stored key set. Line 1 of the file is the fetch time in Unix seconds.
 std::optional<StoredKeySets::StoredKeySet> StoredKeySets::read_file(const std::string& file,
                                                                     std::int64_t now_ms) const {
   const std::string text = read_private_file(file, 2 * kMaxBytes).value_or(std::nullopt).value_or("");

@@ -22,9 +22,9 @@ class StoredKeySets {
 
   struct StoredKeySet {
     std::string text;
-    std::int64_t left_ms = 0;  // remaining validity
+    std::int64_t left_ms = 0;  // time until the stored key set expires
   };
-  // Returns nullopt if the key set is missing, corrupt or expired.
+  // Reads the stored key set for `place`. Returns nullopt if it is missing, corrupt or expired.
   std::optional<StoredKeySet> read(const KeySource::Location& place, std::int64_t now_ms) const;
   // Stores a key set, and removes expired sets.
   [[nodiscard]] Result<void> write(const KeySource::Location& place, std::string_view text,

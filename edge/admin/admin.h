@@ -19,8 +19,8 @@ class AdminApi {
   AdminApi& operator=(const AdminApi&) = delete;
   const SocketAddress& address() const { return pages_.address(); }
   const ListenSocket& socket() const { return pages_.socket(); }
-  // Leaves the socket to the new process after an upgrade, so that this process does not report the edge as
-  // draining.
+  // Stops serving the admin socket and leaves it to the new process after an upgrade, so that this process
+  // does not report the edge as draining.
   void hand_over_socket() { pages_.stop_and_drain(); }
   // Rereads the admin token file.
   [[nodiscard]] Result<void> reload_token();

@@ -114,7 +114,7 @@ void write_link_status(const Server& server, wire::JsonWriter& json) {
   json.end_object();
 }
 
-// Writes the addresses that BIRD announces.
+// Writes the addresses that the BIRD routing daemon announces over BGP for this edge.
 void write_announce_status(const Server& server, wire::JsonWriter& json) {
   if (!server.config().announce) {
     json.null();

@@ -12,9 +12,9 @@ namespace meridian::edge {
 
 // Returns the body of /readyz. `status` is the readiness state.
 std::string readiness_json(const Server& server, std::string_view status);
-// Returns the body of /v1/origins.
+// Returns the JSON body of /v1/origins: the health and counters of each origin.
 std::string origin_status_json(const SiteTable& sites);
-// Returns the body of /v1/cache.
+// Returns the JSON body of /v1/cache: the statistics of each cache tier.
 std::string cache_tier_stats_json(const CacheStack& cache);
 // Returns the body of /v1/cache/mrc: the estimated miss ratio for RAM sizes from 1/16 to 64 times the current
 // size.

@@ -78,8 +78,8 @@ void AnnouncedAddressLease::run() {
     if (age_ms >= kLifetimeMs && !std::exchange(has_lapsed, true))
       logger_.error("the edge or one of its workers has hung, so the announced addresses have expired");
     if (!check_workers_alive()) continue;
-    // Restore missing addresses near the end of their lifetime, because the kernel may remove them slightly
-    // early.
+    // Renew the addresses. If they were close to expiry, also re-add any that are missing, because the kernel
+    // may remove them slightly early.
     const Result<void> renewed = renew_addresses(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
     if (!renewed) {
       if (std::exchange(trouble, renewed.error().context) != renewed.error().context) logger_.error(trouble);

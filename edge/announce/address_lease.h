@@ -58,7 +58,8 @@ class AnnouncedAddressLease {
   [[nodiscard]] Result<void> renew_addresses(unsigned lifetime_s, bool restores) REQUIRES(mutex_);
 
   const Logger logger_;
-  std::vector<WorkerLiveness> watched_;  // used only by the renewal thread
+  std::vector<WorkerLiveness> watched_;  // liveness state of each worker; used only by the renewal thread
+
   // Guards the addresses. Held during a renewal, so that a renewal cannot restore a withdrawn address.
   Mutex mutex_;
   CondVar wake_;

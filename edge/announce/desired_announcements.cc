@@ -52,8 +52,9 @@ DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& conf
   const RoutePreference own =
       fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
   for (const SocketAddress& address : config.announce->addresses) desired.all.push_back({address, own});
-  // Without `health`, old verdicts are ignored. A drained edge leaves the takeover to the other edges of its
-  // region, unless the whole region is draining.
+  // Take over no dead region's addresses without `health` (any verdicts are outdated) or if this edge is
+  // drained. A drained edge leaves the takeover to the other edges of its region, unless the whole region is
+  // draining.
   if (!config.health || fleet.is_drained) return desired;
   for (const auto& [region, addresses] : config.stands_in_for) {
     if (!fleet.dead.contains(region)) continue;

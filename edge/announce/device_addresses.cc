@@ -48,7 +48,7 @@ class NetlinkSocket {
   NetlinkSocket(const NetlinkSocket&) = delete;
   NetlinkSocket& operator=(const NetlinkSocket&) = delete;
 
-  // Sends a request and calls `take` for each reply message. Returns the errno value, or 0 on success.
+  // Sends a request and calls `on_message` for each reply message. Returns the errno value, or 0 on success.
   int send_request(const NetlinkRequest& request, const std::function<void(const nlmsghdr&)>& on_message) {
     if (fd_ < 0) return errno;
     if (::send(fd_, &request, request.header.nlmsg_len, 0) < 0) return errno;
@@ -122,7 +122,7 @@ Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device) {
     const void* local = nullptr;
     auto left = static_cast<unsigned>(message.nlmsg_len - NLMSG_LENGTH(sizeof *about));
     for (const auto* each = IFA_RTA(about); RTA_OK(each, left); each = RTA_NEXT(each, left)) {
-      // IPv6 reports the device's own address only in IFA_ADDRESS.
+      // Prefer IFA_LOCAL, but fall back to IFA_ADDRESS, which is the only attribute that IPv6 reports.
       if (each->rta_type == IFA_LOCAL || (each->rta_type == IFA_ADDRESS && local == nullptr))
         local = RTA_DATA(each);
     }

@@ -82,8 +82,9 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
   return done;
 }
 
-// Also opens the devices needed for shutdown, because no file descriptor may be left then. A new process that
-// is not serving yet does not open the announced devices, so that they disappear if the old process dies.
+// Opens a TUN device for each allowed route preference. Opens the devices needed for shutdown now, because no
+// file descriptor may be free then. A new process that is not serving yet skips the announced devices, so
+// that they disappear if the old process dies.
 Result<void> RouteAnnouncer::open_devices() {
   for (const RoutePreference preference : kPreferences) {
     std::optional<TunDevice>& device = devices_[preference_index(preference)];
@@ -100,7 +101,8 @@ Result<void> RouteAnnouncer::sync_device_addresses(bool removes_others) {
   for (const AddressState& state : address_states_) {
     const DeviceAddress address{state.address,
                                 config::bgp_prefix_for_address(config_, state.address).prefix_length()};
-    // The unannounced device holds every address permanently, so that connections survive an expired lease.
+    // Also keep every address permanently on the unannounced device, so that connections survive when the
+    // announced copy expires.
     wanted[preference_index(RoutePreference::kNone)].push_back(address);
     if (state.preference != RoutePreference::kNone)
       wanted[preference_index(state.preference)].push_back(address);
@@ -181,7 +183,8 @@ void RouteAnnouncer::hand_over_devices() {
   stop_renewing_addresses();
   address_states_.clear();
   for (std::optional<TunDevice>& device : devices_) device.reset();
-  // The addresses now lead to the new process, so there is no need to wait for routers to converge.
+  // Complete a pending withdrawal at once. The addresses now lead to the new process, so routers need no time
+  // to converge.
   if (on_withdrawn_) std::exchange(on_withdrawn_, nullptr)();
 }
 

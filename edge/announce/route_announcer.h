@@ -52,7 +52,8 @@ class RouteAnnouncer {
   struct AnnouncedAddress {
     SocketAddress address;
     Cidr network;
-    config::RoutePreference preference;  // derived from the kernel's current address lists
+    // The route preference in effect, derived from the kernel's current address lists.
+    config::RoutePreference preference;
   };
   std::vector<AnnouncedAddress> announced_addresses() const;
   // Returns the error of the last change, or "" if it succeeded.
@@ -82,10 +83,11 @@ class RouteAnnouncer {
   // Highest preference currently allowed for any address.
   config::RoutePreference max_preference_ = config::RoutePreference::kNone;
   std::vector<AddressState> address_states_;
-  std::array<std::optional<TunDevice>, 3> devices_;  // indexed by preference
+  std::array<std::optional<TunDevice>, 3> devices_;  // one TUN device per route preference
   std::int64_t changed_ms_ = 0;                      // time of the last change to the announcements
   std::vector<AnnouncedAddressLease::Worker> workers_;
-  std::unique_ptr<AnnouncedAddressLease> lease_;  // nullptr until something is announced
+  // Renews the announced addresses; nullptr until something is announced.
+  std::unique_ptr<AnnouncedAddressLease> lease_;
   std::string last_error_;
   bool is_ending_ = false;
   std::function<void()> on_withdrawn_;

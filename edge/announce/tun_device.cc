@@ -86,8 +86,8 @@ Result<TunDevice> TunDevice::open(const std::string& name, Sharing sharing) {
   if (fd < 0) return cannot_open(name, errno);
   TunDevice device(fd, name);
   ifreq request = request_for(name);
-  // Each process in an upgrade has its own TUN queue. The flags are unsigned because IFF_TUN_EXCL overflows a
-  // short.
+  // Use a multi-queue device, so that both processes of an upgrade can attach. The flags are unsigned because
+  // IFF_TUN_EXCL overflows a short.
   const unsigned flags =
       IFF_TUN | IFF_NO_PI | IFF_MULTI_QUEUE | (sharing == Sharing::kAlone ? IFF_TUN_EXCL : 0);
   request.ifr_flags = static_cast<short>(flags);

@@ -12,7 +12,8 @@ namespace meridian::edge {
 // it open closes it or dies, the kernel removes it and BIRD withdraws its routes. Owns a file descriptor.
 class TunDevice {
  public:
-  // During an upgrade, the old and new processes both have the device open, so that it never disappears.
+  // Whether the device may already exist. During an upgrade, the old and new processes both have it open, so
+  // that it never disappears.
   enum class Sharing : std::uint8_t { kAlone, kWithPredecessor };
   // Creates or attaches to the device. Needs CAP_NET_ADMIN and /dev/net/tun.
   [[nodiscard]] static Result<TunDevice> open(const std::string& name, Sharing sharing);
@@ -21,7 +22,7 @@ class TunDevice {
   ~TunDevice();
 
   unsigned index() const { return index_; }
-  // Addresses that are added from now on expire after this time.
+  // Sets the lifetime of addresses that are added from now on.
   void set_lifetime(unsigned seconds) { lifetime_s_ = seconds; }
   // Adds the addresses in `wanted` that the device lacks.
   [[nodiscard]] Result<void> add_addresses(const std::vector<DeviceAddress>& wanted);

@@ -110,7 +110,8 @@ std::optional<std::uint64_t> BodyIdentity::refetched_body_start_offset(const Fil
     return is_rest ? std::optional(offset) : std::nullopt;
   }
   if (head.status != status_ || (length_ && head.length && *length_ != *head.length)) return std::nullopt;
-  // Reject an unknown length, because a longer body with the same prefix would be silently truncated.
+  // Reject a refetched response of unknown length, because a longer body with the same prefix would be
+  // silently truncated.
   if (validator_.empty() && length_ && !head.length && digests_.back().bytes < *length_) return std::nullopt;
   return 0;
 }

@@ -16,8 +16,8 @@ namespace meridian::edge {
 // proof is a strong validator (RFC 9110 section 8.8.1) or, without one, digests of the bytes already read.
 class BodyIdentity {
  public:
-  // These functions return nullopt for a 206 without a validator or a complete length. `via_name` is the
-  // edge's name in the Via header of stored responses.
+  // Builds the identity of a response's body. Returns nullopt for a 206 without a validator or a complete
+  // length. `via_name` is the edge's name in the Via header of stored responses.
   static std::optional<BodyIdentity> from_response(const FillHead& head, std::int64_t now_s);
   static std::optional<BodyIdentity> from_response(const Object& object, std::string_view via_name,
                                                    std::int64_t now_s);
@@ -30,15 +30,16 @@ class BodyIdentity {
   // Returns the length of the response's body, if known.
   std::optional<std::uint64_t> range_length() const { return range_length_; }
 
-  // Adds a prefix digest that any replacement source must match.
+  // Adds the digest of a body prefix. A refetched body must match it before the response can continue from
+  // that body.
   void add_digest(const PrefixDigest& digest);
-  // Adds the digest of the first `bytes` of the object that this identity describes, unless there is a
-  // validator.
+  // Adds the digest of the first `bytes` of the body of `object`. Does nothing if there is a strong
+  // validator, which makes digests unnecessary.
   void add_prefix_digest(const Object& object, std::uint64_t bytes);
   // Returns the prefix digests in ascending order of length.
   const std::vector<PrefixDigest>& digests() const { return digests_; }
 
-  // Returns true if the object holds the whole representation.
+  // Returns true if the cached object contains the whole body that this identity describes.
   bool matches(const Object& object, std::string_view via_name, std::int64_t now_s) const;
   // Checks the response to a request for the bytes from `offset` on. Returns the offset at which its body
   // starts, or nullopt if it is a different representation. The caller must still verify digests().

@@ -15,6 +15,7 @@ namespace meridian::edge {
 struct BodyReadRequest {
   std::uint64_t offset = 0;
   std::uint64_t end = UINT64_MAX;  // end offset of the current range
+
   // The preferred piece size. 0 makes the read a poll, which reports the end or a failure but returns no data
   // and starts no I/O.
   std::size_t max_bytes = SIZE_MAX;
@@ -26,17 +27,20 @@ struct BodyReadRequest {
 struct BodyReadResult {
   enum class Status : std::uint8_t {
     kData,
-    kPending,  // except after a poll, the source wakes its listener when a new read may succeed
-    kEnd,      // the body has no byte at the requested offset; `offset` is its length
-    kFailed,   // see BodySource::error()
+    // No data yet; unless the read was a poll, the source calls on_body_ready() when a new read may succeed.
+    kPending,
+    kEnd,     // the body has no byte at the requested offset; `offset` is its length
+    kFailed,  // the read failed; see BodySource::error()
   };
   Status status = Status::kPending;
   bool is_last = false;  // the body ends with this piece
+
   // The position of the piece in the body. A source derives it from its own storage and never copies it from
   // the request, so that the reader can detect a wrong piece.
   std::uint64_t offset = 0;
   SharedBytes bytes = {};
-  // The next read would return kPending, and the listener will be woken as if it had.
+  // True if no more data is available yet. The source will then call on_body_ready(), as it does after
+  // kPending.
   bool is_caught_up = false;
 
   static BodyReadResult pending() { return {}; }
@@ -58,17 +62,19 @@ struct BodyReadResult {
 
 // Limits on the bytes that may be queued for the client. They depend on the memory that those bytes pin.
 struct ClientQueueLimits {
-  // Queue limit for memory that is shared with other clients.
+  // Maximum bytes queued for a client when their memory is shared with other clients.
   static constexpr std::size_t kSharedBytes = std::size_t{256} << 10U;
-  // Queue limit for memory that is held for one client only.
+  // Maximum bytes queued for a client when their memory is held for that client alone.
   static constexpr std::size_t kPrivateBytes = std::size_t{4} << 10U;
   // Queue limit for a response of unknown length, whose queued bytes cannot be discarded and reread.
   static constexpr std::size_t kChunkedBytes = std::size_t{16} << 10U;
-  // Up to this size, copying a body or its tail is cheaper than reading it again.
+  // Maximum size at which copying a body or its tail is cheaper than reading it again.
   static constexpr std::size_t kCopyBytes = std::size_t{64} << 10U;
 
-  std::size_t read_bytes = 0;           // above this queue size, the reader only polls the source
-  std::size_t finish_bytes = SIZE_MAX;  // the response is not finished while more than this is queued
+  // Client queue size above which the reader stops reading data and only polls the source.
+  std::size_t read_bytes = 0;
+  // Client queue size above which the response is not yet marked as finished.
+  std::size_t finish_bytes = SIZE_MAX;
 };
 
 // The state of a client that has stopped reading its response.
@@ -79,7 +85,8 @@ struct ClientStall {
   bool has_several_ranges = false;
   std::uint64_t resume_offset = 0;  // body offset at which the reader continues after ReleaseAction::kRewind
 
-  // Data that may have to be fetched again is released only after a long stall.
+  // Returns true after a stall of 8 seconds. Only then may data be released that might have to be fetched
+  // again.
   bool is_long_stall() const { return duration_ms >= 8000; }
 };
 

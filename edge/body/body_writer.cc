@@ -8,8 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// The first bytes of a stalled client's queue are never discarded, because TLS may have started to send a
-// record of them.
+// Number of bytes at the front of a stalled client's queue that are never discarded, because TLS may have
+// started to send a record of them.
 constexpr std::size_t kCommittedBytes = std::size_t{32} << 10U;
 
 }  // namespace
@@ -38,7 +38,7 @@ BodyWriter::Progress BodyWriter::write() {
   return Progress::kComplete;
 }
 
-// Returns false if the response was aborted.
+// Queues one piece of the body for the client. Returns false if the response was aborted.
 [[gnu::always_inline]] inline bool BodyWriter::write_piece(BodyReadResult&& piece) {
   if (piece.status == BodyReadResult::Status::kFailed) return abort(source_->error());
   const std::uint64_t expected = range_cursor_.remaining_range().begin;

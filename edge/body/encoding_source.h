@@ -25,7 +25,7 @@ class CompressingBodySource final : public BodySource {
   // or two.
   static constexpr std::size_t kPieceBytes = std::size_t{32} << 10U;
 
-  // The encoded variant `variant` may be shared with other requests.
+  // Creates a source that compresses `input` into `variant`, which other requests may share.
   CompressingBodySource(LoopContext& context, BodyListener& listener, BodySource& input,
                         std::shared_ptr<StreamingCompressor> variant)
       : context_(context), listener_(listener), input_(input), variant_(std::move(variant)) {}

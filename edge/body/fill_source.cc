@@ -24,7 +24,7 @@ BodyReadResult FillBodySource::read(const BodyReadRequest& wanted) {
 
 BodyReadResult FillBodySource::read_from_ssd(const BodyReadRequest& wanted) {
   const Ref<const RefCounted> backing = fill_.fill().body().backing_store();
-  // The producer, on another thread, may have just stopped writing to SSD.
+  // Retry from the buffer if the producer thread has just stopped writing to SSD.
   if (!backing) return read(wanted);
   BodyReadRequest in_fill = wanted;
   in_fill.offset -= base_;

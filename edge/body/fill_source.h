@@ -10,8 +10,9 @@
 
 namespace meridian::edge {
 
-// Reads the body of a running fill from its buffer, or from SSD for bytes that have left the buffer. Buffer
-// pieces are not split, because the fill can give a dropped reader a digest only at a piece boundary.
+// Reads the body of a running fill (an origin fetch shared by concurrent requests) from its buffer, or from
+// SSD for bytes that have left the buffer. Buffer pieces are never split, because a reader that falls behind
+// can get a digest only at a piece boundary.
 class FillBodySource final : public BodySource {
  public:
   // The fill's response head must be published, and `fill` must stay subscribed while this source is used.
@@ -27,7 +28,7 @@ class FillBodySource final : public BodySource {
 
   enum class Failure : std::uint8_t {
     kNone,
-    kDropped,  // the fill continues without this reader
+    kDropped,  // this reader fell behind, and the fill continues without it
     kBroken,   // the fetch has failed
     kDisk,
   };

@@ -17,7 +17,8 @@ class MemoryBodySource final : public BodySource {
       : object_(std::move(object)), base_(base), piece_offset_(base) {}
 
   BodyReadResult read(const BodyReadRequest& wanted) override;
-  // The queue only references the object, so a long queue costs no memory and saves system calls.
+  // Allows 1 MiB to be queued for the client. The queue only references the object, so a long queue costs no
+  // memory and saves system calls.
   ClientQueueLimits limits() const override { return {std::size_t{1} << 20U}; }
   StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     return StallReleaseAction::kKeep;

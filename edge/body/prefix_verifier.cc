@@ -26,7 +26,7 @@ BodyReadResult BodyPrefixVerifier::read(BodySource& source, const BodyReadReques
   return wanted.is_poll() ? BodyReadResult::pending() : std::exchange(held_, {});
 }
 
-// Returns false if a digest that ends within these bytes does not match.
+// Hashes the next body bytes. Returns false if a digest that ends within them does not match.
 bool BodyPrefixVerifier::hash_and_compare(std::string_view bytes) {
   for (; !is_verified() && digests_[next_digest_].bytes <= hashed_bytes_ + bytes.size(); ++next_digest_) {
     const PrefixDigest& digest = digests_[next_digest_];

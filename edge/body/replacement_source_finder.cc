@@ -6,7 +6,8 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::int64_t kRestRetryMs = 1000;
-// A shared fetch starts at a multiple of this, so that clients at similar offsets find the same fetch.
+// Alignment of the start offset of a shared range fetch, so that clients at similar offsets find the same
+// fetch.
 constexpr std::uint64_t kRestAlignmentBytes = std::uint64_t{4} << 20U;
 
 }  // namespace
@@ -81,8 +82,8 @@ ReplacementSourceFinder::FindResult ReplacementSourceFinder::check_fetch_result(
   return {FindResult::Kind::kFill, {}, false, *base};
 }
 
-// Retries after a temporary failure, because an origin connection may soon be free and this client has
-// already waited.
+// Schedules another attempt after a temporary fetch failure, because an origin connection may soon be free.
+// Returns false if the error is permanent or the retry deadline has passed.
 bool ReplacementSourceFinder::schedule_retry() {
   const ErrorCode code = context_.fill.fill().error().code;
   const bool is_temporary = code == ErrorCode::kRefused || code == ErrorCode::kUnavailable;

@@ -24,8 +24,8 @@ class RemainingBodySupplier {
 
   // Resets the cache lookup, so that each cold tier can be queried again.
   virtual void restart_lookup() = 0;
-  // Returns the stored response, fresh or stale, or an empty Ref on a miss. Returns nullopt while a cold-tier
-  // lookup is pending; the body's listener is woken afterwards.
+  // Returns the cached response, fresh or stale, or an empty Ref on a miss. Returns nullopt while a lookup in
+  // a slower tier (memcached, SSD) is pending; the body's listener is woken afterwards.
   virtual std::optional<Ref<const Object>> find_cached_response() = 0;
 
   // Returns true if the fetch of the remaining body may be shared with other requests.
@@ -48,7 +48,7 @@ class RemainingBodySupplier {
 struct BodySourceContext {
   LoopContext& loop;
   BodyListener& listener;
-  FillSubscription& fill;  // progress of the subscribed fill must wake `listener`
+  FillSubscription& fill;  // the request's subscription to a fetch; its progress must wake `listener`
   SliceSupplier& slices;
   RemainingBodySupplier& rest;
 };
@@ -62,7 +62,7 @@ class ReplacementSourceFinder {
   struct FindResult {
     enum class Kind : std::uint8_t { kPending, kObject, kFill, kFailed };
     Kind kind = Kind::kPending;
-    Ref<const Object> object = {};  // set for kObject
+    Ref<const Object> object = {};  // for kObject: the cached object that has the rest of the body
     bool is_partial = false;        // for kObject: some slices are missing
     std::uint64_t base = 0;         // for kFill: the offset at which the subscribed fill starts
   };

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 namespace {
 
-// A response that stays fresh this long is unlikely to change before a stalled client continues.
+// Minimum remaining TTL at which a response is assumed not to change before a stalled client continues.
 constexpr std::int64_t kStableTtlS = 60;
 
 // Builds an Object from a complete fill whose body is still in memory or on SSD.
@@ -119,7 +119,7 @@ BodyReadResult ResumingBodySource::fail_resumed_read(std::string_view cause) {
 
 // --- Source failures
 
-// Returns true if the read can be repeated with another source.
+// Replaces the source after a failed read. Returns true if the read can be repeated with the new source.
 bool ResumingBodySource::replace_failed_source(std::uint64_t offset) {
   if (!error_.empty()) return false;
   if (const SsdBodySource* const ssd = std::get_if<SsdBodySource>(&source_))
@@ -130,7 +130,8 @@ bool ResumingBodySource::replace_failed_source(std::uint64_t offset) {
   return fill->failure() == FillBodySource::Failure::kBroken && !resumption_ && switch_to_partial_object();
 }
 
-// Returns false if no later source could prove that it has the same body.
+// Unsubscribes from a fill that dropped this slow reader, and prepares to resume from another source. Returns
+// false if no later source could prove that it has the same body.
 bool ResumingBodySource::try_resume_after_drop() {
   if (!resumption_) {
     std::optional<BodyIdentity> identity =
@@ -140,8 +141,8 @@ bool ResumingBodySource::try_resume_after_drop() {
   }
   BodyIdentity& identity = resumption_->identity;
   if (identity.validator().empty()) {
-    // The client may have bytes from each source, so each source adds its digest. A source that has matched a
-    // digest of the whole body needs none.
+    // Record a digest for each source, because the client may have received bytes from each. A source that
+    // has already matched a digest of the whole body needs none.
     if (const std::optional<PrefixDigest>& digest = context_.fill.read_prefix_digest())
       identity.add_digest(*digest);
     else if (identity.digests().back().bytes < resumption_->length || !resumption_->verifier->is_verified())
@@ -244,7 +245,8 @@ bool ResumingBodySource::can_release_and_reread(const Object& object, const Body
                                                 const ClientStall& stall) {
   Store& store = context_.loop.store();
   const std::int64_t now_s = context_.loop.now_s();
-  // Without a validator, each range would need its own fetch of the whole body.
+  // Hold the object in memory if it has no validator and is hard to refetch. With several ranges, each would
+  // need its own fetch of the whole body.
   const bool is_hard_to_fetch =
       stall.has_several_ranges || is_compressed_on_the_fly(StoredFields(object, context_.loop.name()).get());
   if (identity.validator().empty() && is_hard_to_fetch && try_charge_slow_reader_budget(object)) return false;

@@ -29,7 +29,7 @@ class ResumingBodySource final : public BodySource {
   enum class Kind : std::uint8_t {
     kComplete,
     kPartial,   // some slices of the body are missing
-    kEdgeMade,  // an encoded variant, whose bytes the origin cannot supply again
+    kEdgeMade,  // a variant that the edge compressed, whose bytes the origin cannot supply again
   };
   void open(Ref<const Object>&& object, Kind kind);
   // Opens the body of the subscribed fill.

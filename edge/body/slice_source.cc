@@ -7,7 +7,7 @@ namespace meridian::edge {
 bool needs_unshared_fetch(const FillSubscription& fill) {
   if (fill.is_leader()) return false;
   const Fill::Status view = fill.fill_status();
-  // The fetch may have failed between the lookup and the subscription.
+  // Detect a shared fetch that failed between this request's lookup and its subscription.
   const bool joined_too_late =
       view.result == Fill::Result::kShared && view.body == BodyState::kBroken && fill.offset() == 0;
   return view.result == Fill::Result::kPrivate || joined_too_late;
@@ -84,7 +84,7 @@ std::optional<BodyReadResult> SlicedBodySource::read_from_slice_fetch(const Body
   return std::nullopt;
 }
 
-// The next slice is fetched while the client reads this one, which hides the origin's latency.
+// Prefetches the next slice while the client reads `slice`, which hides the origin's latency.
 void SlicedBodySource::prefetch_next_slice(const ByteSpan& slice, const BodyReadRequest& wanted) {
   if (slice.end >= wanted.end || std::exchange(prefetched_offset_, slice.end) == slice.end) return;
   const ByteSpan next = supplier_.slice_grid(*object_).slice_containing(slice.end);

@@ -36,7 +36,8 @@ class SliceSupplier {
   ~SliceSupplier() = default;
 };
 
-// Returns true if the subscriber cannot use the fetch of a slice that another request has started.
+// Returns true if this request must fetch the slice itself, because the fetch that another request started is
+// private or has already failed.
 bool needs_unshared_fetch(const FillSubscription& fill);
 
 // Reads a stored body with missing slices. Stored slices come from RAM and SSD. Missing slices are fetched in
@@ -60,7 +61,8 @@ class SlicedBodySource final : public BodySource {
   std::string error() const override { return error_; }
 
  private:
-  // These functions return nullopt if the bytes must come from another source.
+  // read_fetched() reads from the running slice fetch; read_stored() reads from RAM or SSD. Both return
+  // nullopt if the bytes must come from another source.
   std::optional<BodyReadResult> read_from_slice_fetch(const BodyReadRequest& wanted);
   std::optional<BodyReadResult> read_from_cached_slice(const BodyReadRequest& wanted);
   void prefetch_next_slice(const ByteSpan& slice, const BodyReadRequest& wanted);

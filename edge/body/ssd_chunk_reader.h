@@ -18,7 +18,8 @@ class SsdChunkReader {
   SsdChunkReader(const SsdChunkReader&) = delete;
   SsdChunkReader& operator=(const SsdChunkReader&) = delete;
 
-  // Returns kFailed if the tier has lost the chunk or is too busy to read it.
+  // Reads a piece of `body` at `wanted.offset`. Returns kFailed if the SSD tier has lost the chunk or is too
+  // busy to read it.
   BodyReadResult read(const SsdChunkedObject& body, const BodyReadRequest& wanted);
   // Returns true if the chunk that contains `offset` has been read or is being read.
   bool has_chunk_at(const SsdChunkedObject& body, std::uint64_t offset) const {
@@ -39,7 +40,7 @@ class SsdChunkReader {
   State state_ = State::kIdle;
   std::uint64_t index_ = 0;
   SsdReadHandle read_;
-  SharedBytes chunk_;  // empty in state kDone if the read failed
+  SharedBytes chunk_;  // the chunk's data; empty in state kDone if the read failed
 };
 
 }  // namespace meridian::edge

@@ -20,7 +20,8 @@ class SsdBodySource final : public BodySource {
     read.is_last = read.has_data() && read.end_offset() == object_->body_size();
     return read;
   }
-  // The response stays open until the queue is empty, so that a stall can still free the tier's buffers.
+  // Keeps the response open until the client's queue is empty, so that the SSD read buffers can still be
+  // freed if the client stalls.
   ClientQueueLimits limits() const override { return {ClientQueueLimits::kSharedBytes, 0}; }
   StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     chunks_.clear();

@@ -36,7 +36,7 @@ class CertificateFolder {
   [[nodiscard]] Result<void> write(const acme::Record& record);
   void remove(std::string_view name);
 
-  // Read and write other files in the directory by name.
+  // read_file() and write_file() access other files in the directory by name, such as the ACME account key.
   [[nodiscard]] Result<std::optional<std::string>> read_file(std::string_view file) const;
   [[nodiscard]] Result<void> write_file(std::string_view file, std::string_view text);
 

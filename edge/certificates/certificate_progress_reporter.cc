@@ -61,7 +61,8 @@ void CertificateProgressReporter::send_report(std::size_t index) {
       [this, index](const Result<http::ClientResponse>& response) { on_response(index, response); });
 }
 
-// An unreachable node keeps its last known state.
+// Records from the response whether the control node supports ACME. An unreachable node keeps its last known
+// state.
 void CertificateProgressReporter::on_response(std::size_t index,
                                               const Result<http::ClientResponse>& response) {
   const std::string before = acme_unsupported_reason();

@@ -14,8 +14,8 @@
 namespace meridian::edge {
 
 // Reports this edge's position in the certificate stream to every control node, so that the leader can wait
-// for the edge before the CA validates. The responses show whether all nodes support certificates: a node of
-// the first release would stop at their log entries. Used on one event loop.
+// for the edge before the CA validates a challenge. The responses also show whether all nodes support ACME; a
+// first-release node would stop at certificate log entries. Used on one event loop.
 class CertificateProgressReporter {
  public:
   static constexpr const char* kRoute = "/v1/edges/self/certificates";
@@ -33,7 +33,7 @@ class CertificateProgressReporter {
     Logger logger;
     std::function<void()> opened;  // called when nodes_support_acme() becomes true
   };
-  // Reports immediately, and then periodically.
+  // Creates the reporter, which sends a report immediately and then periodically.
   explicit CertificateProgressReporter(Dependencies parts);
 
   // Schedules an immediate report, because the leader may be waiting for it.

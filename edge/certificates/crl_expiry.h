@@ -18,8 +18,9 @@ class CrlExpiry {
   CrlExpiry() = default;
   explicit CrlExpiry(const config::EdgeConfig& config);
 
-  // Both functions report only CRLs that expire soon (config::certificate_validity_warning()), because many
-  // CRLs have a shorter lifetime than the certificate alert threshold.
+  // warnings() and report_metrics() cover only CRLs that expire soon
+  // (config::certificate_validity_warning()), because many CRLs have a shorter lifetime than the certificate
+  // alert threshold.
   std::vector<std::string> warnings(std::int64_t now_ms) const;
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 

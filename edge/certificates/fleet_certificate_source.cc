@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kSecretsFile = "fleet.secrets";
 constexpr std::size_t kMaxRecordLineBytes = 256 * 1024;
-constexpr std::size_t kMaxHostsPerRequest = 400;  // maximum hosts per request
+constexpr std::size_t kMaxHostsPerRequest = 400;
 constexpr std::size_t kMaxFleetDemands = 64;
 constexpr std::size_t kStoredAtOnce = 16;  // files written per batch, each with its own fsync
 constexpr std::size_t kForgottenAtOnce = 8;
@@ -118,7 +118,8 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
     }
     const std::string thumbprint = acme::string_member(*json, "thumbprint");
     const bool is_other_account = std::exchange(position_.thumbprint, thumbprint) != thumbprint;
-    // Reset the backoff only once the stream has stayed up.
+    // Reset the reconnect backoff only on the second "fleet" event, which shows that the stream has stayed
+    // up.
     const bool was_up = std::exchange(is_up_, true);
     if (was_up) tries_ = 0;
     if (is_other_log || !was_up) apply_settings(settings_, prefers_tls_);
@@ -256,7 +257,7 @@ void FleetCertificateSource::drop_obsolete_records() {
   if (settings_ == nullptr) return;
   deps_.folder.try_lock();
   const std::int64_t now_ms = deps_.loop.wall_ms();
-  // The clock was ahead, so refetch the records that may have been dropped too early.
+  // If the wall clock has moved backwards, refetch all records, because some may have been dropped too early.
   if (now_ms < dropped_ms_) {
     dropped_ms_ = 0;
     position_.revision = 0;
@@ -273,8 +274,9 @@ void FleetCertificateSource::drop_obsolete_records() {
   if (can_request_certificates()) order_certs_missing_from_log(all);
 }
 
-// Reorders on-demand certificates that a restored or lost log lacks, which nobody would renew otherwise. Goes
-// round-robin, so that hosts denied by the application do not starve the others.
+// Orders again the on-demand certificates that are missing from a restored or lost control plane log, which
+// would otherwise never be renewed. Goes round-robin, so that hosts denied by the application do not starve
+// the others.
 void FleetCertificateSource::order_certs_missing_from_log(const ManagedCertificates::Records& all) {
   if (!settings_->on_demand) return;
   const std::int64_t now_ms = deps_.loop.wall_ms();

@@ -76,7 +76,8 @@ class FleetCertificateSource final : public CertificateSource {
   std::int64_t dropped_ms_ = 0;  // time at which the edge last dropped a record
   acme::HostNameSet logged_;     // names of the records received from the log of the current era
   OnDemandCertificateAuthorizer forgotten_gate_;
-  std::string last_reordered_host_;  // cursor: the last host reordered because the log lacked it
+  // round-robin cursor: the last host whose certificate was ordered again because the log lacked it.
+  std::string last_reordered_host_;
 
   Timer follow_;
   Timer request_timer_;

@@ -95,7 +95,7 @@ void LocalCertificateSource::release_directory_lock() {
   deps_.folder.release_lock();
 }
 
-// The certificate is served even if it cannot be written to disk.
+// Writes the record to disk and serves its certificate, even if the write fails.
 void LocalCertificateSource::save(const acme::Record& record, Done done) {
   const Result<void> written = deps_.folder.write(record);
   deps_.certificates.put(record);

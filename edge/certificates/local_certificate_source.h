@@ -34,10 +34,11 @@ class LocalCertificateSource final : public CertificateSource, private acme::Cer
 
   const Dependencies deps_;
   acme::OrderCounts& counts_;
-  std::optional<acme::AccountKey> key_;  // nullopt until the lock holder has created the account key
+  std::optional<acme::AccountKey> key_;  // the ACME account key; nullopt until the lock holder has created it
   std::shared_ptr<const acme::Settings> settings_;
   bool prefers_tls_ = false;
-  std::unique_ptr<acme::RenewalController> controller_;  // nullptr if this process does not place orders
+  // Orders and renews certificates; nullptr if this process does not place orders.
+  std::unique_ptr<acme::RenewalController> controller_;
   Timer watch_;
 };
 

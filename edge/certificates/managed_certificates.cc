@@ -61,7 +61,8 @@ ManagedCertificates::Records ManagedCertificates::all_records() const {
   return records_;
 }
 
-// Also answers for unknown hosts, because another edge may have a newer configuration.
+// Answers challenges for unknown hosts too, because the order may come from another edge with a newer
+// configuration.
 std::optional<std::string> ManagedCertificates::http01_response(std::string_view authority,
                                                                 std::string_view path) {
   const std::string_view token = path.substr(kChallengePath.size());

@@ -26,7 +26,7 @@ class ManagedCertificates {
   explicit ManagedCertificates(std::shared_ptr<CertificateStore> store) : store_(std::move(store)) {}
 
   CertificateStore& store() const { return *store_; }
-  // `settings` is nullptr if the configuration has no `acme`.
+  // Sets the ACME settings. `settings` is nullptr if the configuration has no `acme`.
   void set_settings(std::shared_ptr<const acme::Settings> settings) EXCLUDES(mutex_);
   void set_account_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
   // Stores a record. Returns true if it differs from the previous record.

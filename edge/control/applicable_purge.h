@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// A purge in the form that this edge can apply.
+// A purge from the control plane's log, parsed and, if necessary, widened so that this edge can apply it.
 struct ApplicablePurge {
   wire::Purge purge;
   // Set if the purge's scope was widened because part of it could not be parsed: the new scope ("site shop"

@@ -11,8 +11,8 @@ constexpr std::int64_t kLockPauseMs = 10;
 constexpr const char* kTakenOver = "another process of this edge is taking over; repeat the request";
 constexpr std::int64_t kFirstRecoveryBackoffMs = 500;
 constexpr std::int64_t kMaxRecoveryBackoffMs = 30'000;
-// Eras of a local history are Unix milliseconds and lie below this value; control plane eras are
-// microseconds.
+// Lowest possible era (log generation) of a control plane, whose eras are Unix microseconds. An edge without
+// a control plane uses Unix milliseconds, which are always lower.
 constexpr std::uint64_t kMinControlEra = 100'000'000'000'000;
 
 }  // namespace
@@ -136,8 +136,9 @@ void ControlLink::purge(ForwardedPurge request, PurgeForwarder::Done done) {
   forwarder_->forward_purge(std::move(request), std::move(done));
 }
 
-// Starts a new local history if the journal of an edge without a control plane is damaged or missing. The era
-// is in milliseconds, so that the era of any future control plane is higher.
+// Starts a new local purge history if the journal of an edge without a control plane is damaged or missing.
+// Its era (log generation) is the Unix time in milliseconds, so that the era of any future control plane is
+// higher.
 void ControlLink::begin_local_purge_history() {
   ControlState& state = deps_.state;
   if (!state.owns_journal() || was_control_plane_removed() ||
@@ -148,7 +149,7 @@ void ControlLink::begin_local_purge_history() {
   event.epoch = 1;
   event.seq = 1;
   event.time_ms = deps_.loop.wall_ms();
-  // The era must also exceed the numbers of all objects stored under an earlier history.
+  // Choose an era above the purge sequence numbers of all objects cached under an earlier history.
   const std::uint64_t era =
       std::max(static_cast<std::uint64_t>(event.time_ms), state.log_cursor().max_global_seq() + 1);
   event.body = R"({"purges":{"era":)" + std::to_string(era) + R"(,"floor":0,"kept":[]}})";
@@ -167,8 +168,8 @@ std::string ControlLink::control_plane_removed_message() const {
          config_.data_folder + " and the files of cache.ssd";
 }
 
-// Returns the milliseconds since the era began, so that a restarted process never reuses the number of an
-// applied but unsaved purge, which stored objects may carry.
+// Returns the sequence number for the next local purge, based on the milliseconds since the era began. So a
+// restarted process never reuses the number of an applied but unsaved purge, which cached objects may carry.
 std::uint64_t ControlLink::next_local_purge_seq() {
   const auto now_ms = static_cast<std::uint64_t>(deps_.loop.wall_ms());
   const std::uint64_t era = deps_.state.log_cursor().era();

@@ -24,7 +24,7 @@ namespace meridian::edge {
 // A snapshot of the control plane connection's state, for metrics and operators.
 struct ControlLinkStatus {
   bool is_up = false;
-  bool owns_journal = false;  // this process writes the journal
+  bool owns_journal = false;  // true if this process holds the journal lock and writes the journal
   bool distrusts_cache = false;
   bool has_servers = false;
   std::string server;
@@ -40,7 +40,7 @@ struct ControlLinkStatus {
   EdgeStatusReporter::Counts reports;
   NeighbourEventFetcher::Counts neighbours;
   std::size_t purges = 0;                   // pending client PURGE requests
-  std::uint64_t rejected_live_queries = 0;  // rejected live-request queries
+  std::uint64_t rejected_live_queries = 0;  // number of rejected operator queries for live requests
 };
 
 // An edge's connection to its control plane: event stream, reports, client purges, catch-up from neighbors,
@@ -54,6 +54,7 @@ class ControlLink {
     std::function<void(wire::EdgeStatusReport&)> fill_report;
     Logger logger;
     std::function<void()> on_change;  // called when status() has changed
+
     // Called when a node rejects this edge's certificate, or the edge rejects the node's.
     std::function<void()> on_refused = nullptr;
     // Source of the live requests that operators may query; nullptr disables queries.
@@ -61,7 +62,7 @@ class ControlLink {
     UnreportedSiteCounts::CountFunction count_sites =
         nullptr;  // supplies per-site request counts for reports
   };
-  // `tls` is used for https servers. `token` may be empty.
+  // Creates the link. `tls` is used for https control nodes. `token` is the bearer token and may be empty.
   [[nodiscard]] static Result<std::unique_ptr<ControlLink>> create(Dependencies parts,
                                                                    const config::ControlLinkConfig& config,
                                                                    const std::string& edge_name,
@@ -80,7 +81,7 @@ class ControlLink {
   void schedule_status_report() {
     if (reporter_) reporter_->schedule_report();
   }
-  // Uses this token for all further requests.
+  // Sets the bearer token for all further requests to the control nodes.
   void set_token(std::string token) {
     if (servers_) servers_->set_token(std::move(token));
   }

@@ -22,8 +22,8 @@ Result<std::unique_ptr<ControlServers>> ControlServers::create(EventLoop& loop, 
                                                                std::shared_ptr<TlsClientContext> tls) {
   auto servers = std::make_unique<ControlServers>();
   servers->urls_ = urls;
-  // Rendezvous hashing (Thaler and Ravishankar 1998) lets an edge keep its node when other nodes are added or
-  // removed.
+  // Order the nodes by rendezvous hashing (Thaler and Ravishankar 1998), so that an edge keeps its preferred
+  // node when other nodes are added or removed.
   std::sort(servers->urls_.begin(), servers->urls_.end(), [&](const std::string& a, const std::string& b) {
     return hash_bytes(name + " " + a) < hash_bytes(name + " " + b);
   });

@@ -165,7 +165,8 @@ void ControlState::load_journal() {
     if (!loading.is_damaged) ++loading.taken;
   });
   if (!condition) record_write_result(Failure(condition.error()));
-  // A truncated record is not damage while another process is appending to the journal.
+  // Check the journal for damage. A truncated record does not count while another process is appending to the
+  // journal.
   const bool is_damaged = !condition || ((loading.is_damaged || *condition == Journal::Integrity::kDamaged) &&
                                          !is_locked_elsewhere_);
   may_lack_purges_ = loading.is_suspect || is_damaged;
@@ -191,8 +192,8 @@ void ControlState::load_journal() {
   }
 }
 
-// Saves the first `count` records plus a marker for missing purges. They replace the journal at the next
-// write.
+// Keeps the first `count` records of a damaged journal, plus a marker that purges may be missing. These
+// records replace the journal at the next write.
 void ControlState::salvage_damaged_journal(std::size_t count) {
   ++counts_.damaged;
   salvaged_.push_back({Journal::Kind::kSuspect, "{}"});
@@ -255,7 +256,8 @@ void ControlState::commit_batch(Batch& batch, ApplyResult& taken) {
     compact_journal();
 }
 
-// Appends records only if all earlier records were saved, so that the journal has no gaps.
+// Appends records to the journal and returns true on success. Writes nothing if earlier records are unsaved,
+// so that the journal has no gaps.
 bool ControlState::append_to_journal(const std::vector<Journal::Record>& records) {
   if (!owns_journal() || has_unsaved_events_) {
     has_unsaved_events_ = true;
@@ -302,7 +304,8 @@ bool ControlState::retry_journal_write() {
   return !has_unsaved_events_;
 }
 
-// Applies purges, converting their sequence numbers to the era-based numbers that cached objects carry.
+// Applies purges to the cache. Converts their log sequence numbers to the global numbers (which include the
+// log era) that cached objects carry.
 void ControlState::apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq) {
   for (SequencedPurge& purge : purges) purge.seq = log_cursor_.to_global_seq(purge.seq);
   if (!purges.empty()) sink_.apply(purges);
@@ -332,7 +335,8 @@ std::vector<Journal::Record> ControlState::journal_records_for_snapshot(const wi
   // Keep purges that the control plane has dropped but this edge still has, because they still identify
   // purged objects.
   if (!is_other_history) {
-    // Purges that were applied but not saved may be missing in both the journal and the snapshot.
+    // Check that the journal is complete: purges that were applied but not saved may be missing from both the
+    // journal and the snapshot.
     bool has_all = journal_.is_open() && !has_unsaved_events_;
     if (journal_.is_open()) {
       const auto was_read = journal_.read([&](Journal::Kind kind, std::string_view text) {
@@ -352,17 +356,18 @@ std::vector<Journal::Record> ControlState::journal_records_for_snapshot(const wi
 
 void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot,
                                   bool is_other_history, ApplyResult& taken) {
-  // If the era changes, all purges must be reapplied, because the existing entries carry numbers of the old
-  // era.
+  // Apply only the newer purges, unless the history or the log era has changed. Then all must be reapplied,
+  // because existing entries carry the old era's numbers.
   const bool has_all =
       !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == log_cursor_.era();
   const std::uint64_t before = log_cursor_.position().seq;
   log_cursor_.apply_snapshot(event, snapshot, is_other_history);
-  // Objects that were stored under another history, or without one, may still exist, and it is unknown which
-  // purges apply to them.
+  // Invalidate objects in persistent tiers that were cached under another log history, or without one,
+  // because it is unknown which purges apply to them.
   if ((is_fresh_ || may_lack_purges_) && options_.has_persistent_tiers)
     log_cursor_.raise_purge_floor(log_cursor_.era());
-  // A snapshot is complete, so it can replace a journal with missing events.
+  // Replace the journal with the snapshot. A snapshot is complete, so this also repairs a journal with
+  // missing events.
   const bool is_durable =
       owns_journal() &&
       record_write_result(journal_.replace(journal_records_for_snapshot(event, snapshot, is_other_history)));
@@ -383,7 +388,8 @@ void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot
     mark_durable();
   } else {
     has_unsaved_events_ = true;
-    // The journal's position is meaningless in the new history.
+    // Acknowledge nothing if the log history changed, because the unreplaced journal's position refers to the
+    // old history.
     is_durability_unknown_ = is_durability_unknown_ || is_other_history;
   }
   update_revalidation_flag();

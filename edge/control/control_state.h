@@ -53,10 +53,11 @@ class ControlState {
     // Journal size that triggers compaction.
     std::uint64_t journal_bytes = 16 * 1024 * 1024;
     std::size_t recent_bytes = 4 * 1024 * 1024;  // size of the event buffer served to neighboring edges
+
     // True if cached objects outlive this process (SSD, memcached). Without a journal they cannot be trusted.
     bool has_persistent_tiers = false;
   };
-  // The number of purges that remain when the journal is compacted. The oldest are dropped.
+  // Maximum number of purges that are kept when the journal is compacted. The oldest are dropped.
   static constexpr std::size_t kMaxPurges = EventLogCursor::kMaxPurges;
   static constexpr std::size_t kMaxPurgeBytes = 16 * 1024 * 1024;
 
@@ -104,8 +105,8 @@ class ControlState {
     bool all_applied = true;  // every event was applied or already known
     std::size_t applied = 0;  // number of deltas and snapshots applied
   };
-  // Persists and applies events. `is_answer` is true if the first event begins a node's response to this
-  // edge's position; see EventLogCursor::classify_event().
+  // Persists and applies events from the control plane. `is_answer` is true if the first event is the start
+  // of a newly opened stream; see EventLogCursor::classify_event().
   ApplyResult apply_events(std::span<const wire::Event> events, bool is_answer);
 
   // Returns the reason why the journal cannot be written, or "" if it can.
@@ -163,7 +164,7 @@ class ControlState {
   bool is_durability_unknown_ = false;  // the journal data read at startup may exist only in the page cache
   std::uint64_t durable_epoch_ = 0;
   bool has_unsaved_events_ = false;  // events were applied that the journal lacks
-  bool is_fresh_ = true;             // no event was ever applied
+  bool is_fresh_ = true;             // true until the first event is applied
   bool may_lack_purges_ = false;     // purges may be missing until a snapshot arrives
   bool should_request_snapshot_ = false;
   bool must_revalidate_cache_ = false;

@@ -148,7 +148,8 @@ void ControlThread::start() {
       warn_on_name_mismatch();
       identity_->start();
     }
-    // Connect only with credentials, because the nodes would reject the edge otherwise.
+    // Connect only if the edge has a certificate or a token, because the control nodes would reject it
+    // otherwise.
     link_->start(!identity_ || identity_->has_joined() || !deps_.config.token_file.empty());
   });
   thread_ = std::thread([this] { loop_->run(); });
@@ -173,7 +174,8 @@ ControlLinkStatus ControlThread::status() const {
 
 void ControlThread::release_journal() {
   loop_->post([this] {
-    // Set the flag before the other process can acknowledge any purge.
+    // Mark the journal as locked elsewhere before releasing it, because the other process may then
+    // acknowledge purges at once.
     is_locked_elsewhere_.store(true, std::memory_order_release);
     link_->release_journal_lock();
   });

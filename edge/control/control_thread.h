@@ -32,11 +32,12 @@ class ControlThread {
     std::string edge_name;
     PurgeIndex& index;
     bool has_persistent_tiers = false;
-    // Called on the control thread, possibly while this object is being destroyed.
+    // Adds this edge's data to a status report. Called on the control thread, possibly while this object is
+    // being destroyed.
     std::function<void(wire::EdgeStatusReport&, const ControlLinkStatus&)> fill_report;
     Logger logger;
-    // Called first on the thread that calls open(), and later on the control thread. Must outlive this
-    // object.
+    // Receivers of control plane events. Called first on the thread that calls open(), and later on the
+    // control thread. Must outlive this object.
     std::vector<ControlSubscriber*> subscribers = {};
     // Credentials of an edge that joins a control plane; nullptr if the edge has no identity.
     std::shared_ptr<PeerCredentials> credentials = {};
@@ -56,7 +57,8 @@ class ControlThread {
   ControlThread& operator=(const ControlThread&) = delete;
 
   void start();
-  // Releases the journal to another process. This process keeps following the nodes but writes nothing.
+  // Releases the journal lock for another process of this edge. This process keeps receiving control plane
+  // events, but no longer writes them to disk.
   void release_journal();
   void schedule_status_report();
   // Rereads the token file. On failure, the old token stays in use.
@@ -72,7 +74,7 @@ class ControlThread {
   // Returns the TLS context with the edge's certificate, for other connections to the control nodes; nullptr
   // if the edge has no identity.
   std::shared_ptr<TlsClientContext> identity_tls() const { return identity_ ? identity_->tls() : nullptr; }
-  // Returns true if this edge follows a control plane rather than a local history.
+  // Returns true if control nodes are configured for this edge.
   bool has_control_nodes() const { return !deps_.config.servers.empty(); }
   // Returns true if another process of this edge holds the journal, and may acknowledge purges that this
   // process has not received yet.

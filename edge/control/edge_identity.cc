@@ -101,12 +101,10 @@ Result<void> EdgeIdentity::set_trusted_cas(const std::string& ca_bundle_pem) {
   return {};
 }
 
-// --- Scheduling
-
 void EdgeIdentity::start() { arm_timer(has_joined() ? ms_until_renewal() : 0); }
 
 std::int64_t EdgeIdentity::ms_until_renewal() const {
-  // A start time in the future means that the clock has been set back since.
+  // Clamp the time at which the certificate was obtained, in case the clock has been set back since.
   const std::int64_t since_ms = std::min(obtained_at_ms_, loop_.wall_ms());
   return std::max<std::int64_t>(since_ms + (expires_at_ms_ - since_ms) * 2 / 3 - loop_.wall_ms(), 0);
 }
@@ -120,7 +118,8 @@ void EdgeIdentity::on_certificate_rejected() {
   if (!has_joined() || operation_ != nullptr) return;
   const std::string token = join_token();
   if (token.empty()) return;
-  // Retry an already used token only rarely: it works again only if the log was restored from before its use.
+  // Rate-limit retries of a used join token. The token becomes valid again only if the control plane's log is
+  // restored from an earlier backup.
   if (token == used_token_) {
     if (loop_.clock().mono_ms() - used_ms_ < kUsedTokenPauseMs) return;
     used_ms_ = loop_.clock().mono_ms();
@@ -137,7 +136,7 @@ void EdgeIdentity::on_timer() {
     peer_identity_pem_ = identity_;
     listener_.peer_identity_changed();
   }
-  // The certificate has expired, or a wrong clock has been corrected.
+  // Update the TLS context if the certificate's validity has changed, through expiry or a clock correction.
   if (was_joined_ != has_joined()) {
     was_joined_ = has_joined();
     if (const auto used = update_tls_context(); !used) return report_error_and_retry(used.error().context);
@@ -177,8 +176,6 @@ void EdgeIdentity::report_error_and_retry(const std::string& message) {
   // Report each distinct error once, not on every retry.
   if (std::exchange(reported_error_, message) != message) listener_.on_error(message);
 }
-
-// --- Join and renewal requests
 
 // Rereads the token file on each call, because an operator may have replaced it.
 std::string EdgeIdentity::join_token() const {

@@ -43,12 +43,12 @@ class EdgeIdentity {
     std::string token_file;  // file with the join token on line 1; may be empty once the edge has joined
   };
   struct Callbacks {
-    // Called when the certificate presented to the nodes changes: after a join, a renewal, or a clock
+    // Called when the certificate presented to the control nodes changes: after a join, a renewal, or a clock
     // correction.
     std::function<void()> changed;
     // Called when peer_identity_pem() or trusted_cas_pem() have changed.
     std::function<void()> peer_identity_changed;
-    // Called with a description of a failure. The operation is repeated automatically.
+    // Called with an error message when a join or renewal fails. The request is retried automatically.
     std::function<void(const std::string&)> on_error;
   };
   static constexpr std::int64_t kMinPauseMs = 1000;
@@ -91,7 +91,8 @@ class EdgeIdentity {
   void arm_timer(std::int64_t pause_ms);
   void on_timer();
   [[nodiscard]] Result<void> request_certificate(bool renews);
-  // Handles a join or renewal response. `token` is the join token that was sent, or "" for a renewal.
+  // Handles the response to a join or renewal request. `token` is the join token that was sent, or "" for a
+  // renewal.
   void on_response(const std::string& token, const std::string& key, const http::ClientResponse& response);
   [[nodiscard]] Result<void> install_certificate(const std::string& key, const wire::JoinResponse& answer,
                                                  bool renews);
@@ -116,7 +117,8 @@ class EdgeIdentity {
   std::string name_;
   std::int64_t obtained_at_ms_ = 0;  // when the certificate was obtained
   std::int64_t expires_at_ms_ = 0;
-  bool was_joined_ = false;  // has_joined() at the last check; whether the certificate is presented to nodes
+  // Result of has_joined() at the last check; true while the certificate is presented to control nodes.
+  bool was_joined_ = false;
   bool is_refused_ = false;
   bool has_reported_expiry_ = false;
   std::string reported_error_;

@@ -110,7 +110,8 @@ void EdgeStatusReporter::on_response(std::size_t index, const Result<http::Clien
     if (on_accepted_) on_accepted_(index, answer->body);
   } else {
     ++counts_.failures;
-    // An unreachable node keeps its last reported log format.
+    // Record the log format as 0 (unknown) only if the node never reported it; an unreachable node keeps its
+    // last value.
     if (!node.log_format) node.log_format = 0;
     if (answer && answer->status == 403) log_rejection(*answer);
     // Back off after a 4xx, except for 429, which is transient.

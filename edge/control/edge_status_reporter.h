@@ -31,12 +31,12 @@ class EdgeStatusReporter {
     std::uint64_t sent = 0;
     std::uint64_t failures = 0;  // reports that got no response or a non-2xx response
   };
-  // Changes within this time are sent in one report.
+  // Delay before an early report, so that several changes are coalesced into one report.
   static constexpr std::int64_t kCoalesceMs = 20;
   // Backoff after a node rejects a report.
   static constexpr std::int64_t kRefusedPauseMs = 30'000;
 
-  // Called with the node's index and the body of its 2xx response.
+  // Called when a control node accepts a report, with the node's index and the response body.
   using AcceptedCallback = std::function<void(std::size_t server, std::string_view body)>;
 
   // `fill` adds the data that does not come from the control state: name, region, version, load, counts and
@@ -59,10 +59,14 @@ class EdgeStatusReporter {
   struct Node {
     std::unique_ptr<Operation> running;
     std::int64_t not_before_ms = 0;
-    std::uint64_t widened_up_to = 0;  // sequence number of the last widened purge in the report in flight
-    bool wants_more = false;          // something changed since the report in flight was built
-    bool accepted_last = false;       // the node accepted the last report
-    // The node's log format; see wire::OutdatedControlNode. Unset while the first report is in flight.
+    // Sequence number of the last purge that the report in flight lists as widened (applied more broadly than
+    // requested).
+    std::uint64_t widened_up_to = 0;
+    bool wants_more = false;     // true if another report is needed after the report in flight
+    bool accepted_last = false;  // the node accepted the last report
+
+    // The log format version that this control node supports; see wire::OutdatedControlNode. Unset while the
+    // first report is in flight.
     std::optional<std::uint64_t> log_format;
   };
   void send_report_to_all_nodes();

@@ -83,7 +83,8 @@ void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapsh
   const std::uint64_t before = max_global_seq();
   era_ = snapshot.era;
   if (is_other_history) {
-    // Raise the floor above every object cached so far; higher numbers belong to the new history.
+    // The log was replaced, so raise the purge floor above every object cached so far. This forces their
+    // revalidation.
     purge_floor_ = std::max(before + 1, to_global_seq(snapshot.floor));
     purges_.clear();
     dropped_up_to_seq_ = snapshot.floor;

@@ -22,6 +22,7 @@ enum class EventRelation : std::uint8_t {
   kNext,      // the next delta in sequence
   kKnown,     // an event that is already known
   kSnapshot,  // a later snapshot of the same history
+
   // A snapshot of a different history: objects cached under the old history cannot be trusted.
   kOtherHistory,
   kGap,         // earlier events are missing; request them from the current position
@@ -49,13 +50,13 @@ class EventLogCursor {
   // Adds the era to a sequence number, making it comparable with cached objects and purges of any history.
   std::uint64_t to_global_seq(std::uint64_t seq) const { return era_ + seq; }
   std::uint64_t era() const { return era_; }
-  // Returns the purge floor. Some purges up to this number are unknown, so older objects must be revalidated.
+  // Returns the purge floor: the sequence number up to which this edge may have missed purges. Objects cached
+  // before it must be revalidated.
   std::uint64_t purge_floor() const { return purge_floor_; }
   void raise_purge_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
   // Returns the sequence number up to which purges are no longer retained for comparing histories.
   std::uint64_t dropped_up_to_seq() const { return dropped_up_to_seq_; }
-  // Returns the largest purge number that any cached object can carry, from this history or an earlier
-  // history.
+  // Returns the highest purge sequence number (including the era) that any cached object can carry.
   std::uint64_t max_global_seq() const;
   // Classifies a delta, heartbeat or snapshot; `snapshot` is the result of parse_snapshot(). `is_answer` is
   // true if the event begins a node's response to this edge's position, so the node has read at least that
@@ -67,7 +68,7 @@ class EventLogCursor {
   void apply_delta(const wire::Event& delta);
   // Applies a snapshot classified as kSnapshot or kOtherHistory.
   void apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot, bool is_other_history);
-  // Applies the epoch of a heartbeat at the current position.
+  // Updates the leader epoch from a heartbeat at the current log position.
   void apply_heartbeat(const wire::Event& heartbeat);
 
   // These functions restore the state from the journal at startup.

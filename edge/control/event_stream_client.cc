@@ -90,7 +90,8 @@ void EventStreamClient::apply_pending_events() {
   std::span<const wire::Event> events = taken_now;
   last_event_ms_ = loop_.now_ms();
   for (const wire::Event& event : events) highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
-  // If neighbors advanced the position in the meantime, an older event does not indicate a different history.
+  // Check that the log position is still the requested position. If neighboring edges have advanced it, an
+  // older event does not prove that the log was replaced.
   const std::optional<LogPosition> asked_from = std::exchange(asked_from_, std::nullopt);
   const bool is_answer = asked_from == state_.log_cursor().position();
   // Skip an outdated initial heartbeat, so that the node is not considered to be behind.
@@ -148,7 +149,7 @@ void EventStreamClient::reopen_stream(std::size_t server) {
 }
 
 void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
-  // Complete events that arrived before the end are still applied.
+  // Apply the complete events that arrived before the stream ended.
   if (deferred_apply_.scheduled()) {
     deferred_apply_.cancel();
     apply_pending_events();
@@ -163,7 +164,7 @@ void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   logged_reason_ = why;
   down_reason_ = std::move(why);
   ++tries_;
-  // After a gap, try the same node once more before moving to the next node.
+  // After a gap in the events, retry the same control node once. Otherwise move to the next node.
   if (for_next || tries_ > 1) ++server_;
   retry_.arm(std::max<std::int64_t>(
       1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().next_u64())));

@@ -62,7 +62,7 @@ class EventStreamClient {
   http::Client& client() { return servers_.client_at(server_); }
   // Returns the reason why the last stream ended, or "" while the stream is up.
   const std::string& down_reason() const { return down_reason_; }
-  // On the event loop's clock; 0 if no event has arrived.
+  // Returns the arrival time of the last event on the event loop's clock, or 0 if no event has arrived.
   std::int64_t last_event_ms() const { return last_event_ms_; }
   // Returns the highest sequence number that any node has sent.
   std::uint64_t highest_seq_seen() const { return highest_seq_seen_; }
@@ -91,7 +91,7 @@ class EventStreamClient {
   std::optional<LogPosition> asked_from_;  // log position sent in the request, until the first event arrives
   bool is_up_ = false;
   bool wants_snapshot_ = false;
-  std::uint64_t tries_ = 0;  // attempts since the last stable stream
+  std::uint64_t tries_ = 0;  // connection attempts since the last stable stream
   std::string down_reason_ = "no node has been asked yet";
   std::string logged_reason_;
   std::int64_t last_event_ms_ = 0;
@@ -100,7 +100,7 @@ class EventStreamClient {
   DeferredCall deferred_apply_;
   Timer retry_;
   Timer stable_timer_;
-  Timer snapshot_timer_;  // requests a snapshot to shrink the journal
+  Timer snapshot_timer_;  // timer for requesting a snapshot, which shrinks the journal
 };
 
 }  // namespace meridian::edge

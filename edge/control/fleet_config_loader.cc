@@ -112,7 +112,7 @@ bool FleetConfigLoader::add_rejected_access_rules(config::EdgeConfig& to) const 
   return refused_ != nullptr && config::add_access_requirements(*refused_->fleet_config.text, to);
 }
 
-// Returns nullptr if the file is missing, empty or damaged.
+// Reads a stored fleet configuration. Returns nullptr if the file is missing, empty or damaged.
 std::shared_ptr<const FleetConfigOverlay> FleetConfigLoader::read_overlay_file(const std::string& path) {
   const auto text = read_whole_file(disk_, path);
   if (!text || text->empty()) return nullptr;
@@ -180,16 +180,16 @@ Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOve
   const std::shared_ptr<const FleetConfigOverlay> refused_before = refused_;
   const std::uint64_t version = overlay->fleet_config.version;
   is_trying_ = current_ == nullptr || current_->fleet_config.digest != overlay->fleet_config.digest;
-  // Keep a newer rejected version, which the journal may lack after a crash. A rollback would have a new
-  // version number.
+  // When the active version is replayed, keep a newer rejected version, because the journal may have lost it
+  // in a crash. This cannot be a rollback, which gets a new version number.
   const bool is_behind = !is_trying_ && current_->fleet_config.version == version && refused_ != nullptr &&
                          refused_->fleet_config.version > version;
   if (!is_behind) refused_ = nullptr;
   Result<void> tried = try_activate_version(overlay, swap);
   is_trying_ = false;
   if (!tried && !is_behind) refused_ = overlay;
-  // Ignore a write error: the next start then has wrong access requirements only until it has read the
-  // journal.
+  // Persist the rejected version. A write error is ignored, because the next start recovers the version from
+  // the journal.
   if (refused_ != refused_before) static_cast<void>(write_overlay_file(refused_path_, refused_.get()));
   if (tried) {
     publish_status(std::nullopt);

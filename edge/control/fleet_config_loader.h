@@ -31,13 +31,13 @@ class FleetConfigLoader {
 
   // Returns the current configuration. The first call reads the last valid version from its file.
   [[nodiscard]] Result<config::EdgeConfig> load();
-  // Validates a new version against the local file, persists it, and activates it with `swap`. If it is
-  // rejected or `swap` fails, the previous version stays active, but load() adds the rejected version's
-  // access requirements, so that a newly protected path never stays open.
+  // Validates a new fleet configuration against the local file, persists it, and activates it by calling
+  // `swap`. On failure, the previous version stays active. load() then still adds the rejected version's
+  // access control rules, so that a newly protected path never stays open.
   [[nodiscard]] Result<void> apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
                                    const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
-  // Adds the rejected version's access requirements to a loaded configuration. Returns true if any were
-  // missing.
+  // Adds the access control rules of the rejected fleet configuration to `to`. Returns true if any rule was
+  // added.
   bool add_rejected_access_rules(config::EdgeConfig& to) const;
   // Returns true if the result of load() must be applied even if its key or user files are unreadable,
   // because there is no safe fallback.

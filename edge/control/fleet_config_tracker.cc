@@ -78,8 +78,8 @@ void FleetConfigTracker::recompute_overlay() {
   const bool is_leaving = self != edges_.end() && self->second.draining;
   for (const auto& [name, edge] : edges_) {
     config::FleetMember member = edge.member;
-    // A draining edge hands its cache keys to the others. In its own view it remains a member, and does not
-    // take over the keys of other draining edges.
+    // Leave draining edges out of the member list, so that their cache keys move to other edges. This edge
+    // always stays in its own list, and while draining it takes over no keys from other draining edges.
     if (name == self_) member.until_ms = 0;
     if (name != self_ && edge.draining && (is_leaving || member.until_ms == 0)) continue;
     overlay->members.push_back(std::move(member));

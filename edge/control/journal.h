@@ -29,7 +29,7 @@ class Journal {
     kMember,     // {"name":"config","value":{...}}: a snapshot section other than purges
     kChange,     // a non-purge delta since the last snapshot
     kPurge,      // {"seq":N,"purge":{...}}: one retained purge
-    kPosition,   // a heartbeat with the log position after all preceding records
+    kPosition,   // a heartbeat event that records the log position reached by the preceding records
     kDelta,      // the next delta event in sequence
     kSuspect,    // {}: marks that unknown purges are missing
   };

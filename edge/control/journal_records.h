@@ -15,12 +15,11 @@
 
 namespace meridian::edge {
 
-// The payload of a journal's floor record, which states which purges are missing. The functions in this file
-// serialize and parse record payloads and do no I/O.
+// The payload of a journal record that states up to which sequence number purges may be missing.
 struct PurgeFloorRecord {
-  std::uint64_t era = 0;        // start of the history; see StreamSnapshot
+  std::uint64_t era = 0;        // generation of the control plane's log; see StreamSnapshot
   std::uint64_t floor = 0;      // era plus sequence number up to which purges may be missing
-  std::uint64_t forgotten = 0;  // purges up to this sequence number need not be present
+  std::uint64_t forgotten = 0;  // sequence number up to which purges may have been dropped from the journal
 };
 std::string serialize_purge_floor_record(const PurgeFloorRecord& floor);
 std::string serialize_snapshot_section(std::string_view name, std::string_view value);
@@ -44,7 +43,8 @@ class JournalCompactor {
   // Adds a record of the old journal. Records that cannot be parsed are ignored; the reader has already
   // handled them.
   void add_record(Journal::Kind kind, std::string_view text);
-  // Like add_record(), but accepts only purges up to sequence number `up_to`, and a floor of the same era.
+  // Like add_record(), but adds only purge records up to sequence number `up_to`, and floor records of the
+  // current log era.
   void add_purge_record_up_to(Journal::Kind kind, std::string_view text, std::uint64_t up_to);
   void add_purge(PurgeRecord purge);
 
@@ -57,7 +57,7 @@ class JournalCompactor {
 
   PurgeFloorRecord floor;
   std::vector<std::pair<std::string, std::string>> members;
-  wire::Event position;  // only seq, chain, epoch and time are used
+  wire::Event position;  // log position of the compacted journal; only seq, chain, epoch and time are used
 
  private:
   void add_non_purge_delta(std::string_view text);

@@ -113,7 +113,8 @@ void LiveQueryResponder::on_partial_results(std::vector<live::PartialQueryResult
   }
 }
 
-// The first result is sent even if empty, to show that this edge is responding.
+// Sends a query's result to its control node. The first result is sent even if empty, to show that this edge
+// is responding.
 void LiveQueryResponder::send_result(const std::string& id, QueryState& query) {
   live::QueryResult answer;
   answer.problem = query.problem;
@@ -156,7 +157,7 @@ void LiveQueryResponder::on_response(const std::string& id, const Result<http::C
     queries_.erase(found);
     publish_active_queries();
   } else if (sent) {
-    // Merge the lost result into the next result.
+    // The result was not delivered, so merge it into the next result.
     query.next_ms = loop_.now_ms() + kPauseMs;
     if (query.ready) {
       query.ready->lines.merge(sent->lines);

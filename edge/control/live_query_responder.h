@@ -34,7 +34,8 @@ class LiveQueryResponder {
   LiveQueryResponder(const LiveQueryResponder&) = delete;
   LiveQueryResponder& operator=(const LiveQueryResponder&) = delete;
 
-  // Updates the queries from a node's response to a report. An empty body means no queries.
+  // Replaces a control node's live queries with those listed in `body`, its response to a status report. An
+  // empty body means no queries.
   void update_queries(std::size_t server, std::string_view body);
   // Returns the number of queries rejected at the concurrency limit.
   std::uint64_t rejected_queries() const { return rejected_queries_; }
@@ -53,7 +54,7 @@ class LiveQueryResponder {
   };
 
   QueryState start_query(std::size_t server, live::ReceivedQuery received);
-  // Passes the set of open queries to the source, if it has changed.
+  // Passes the active queries to the LiveRequestSource if they have changed.
   void publish_active_queries();
   void collect_results();
   void on_partial_results(std::vector<live::PartialQueryResult> parts);

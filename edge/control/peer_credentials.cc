@@ -81,8 +81,6 @@ Result<bool> PeerCredentials::set_identity(const std::string& identity, const st
   return is_other;
 }
 
-// --- Tracking valid edge certificates
-
 void PeerCredentials::on_snapshot(std::uint64_t /*seq*/, const SnapshotSections& members,
                                   bool /*is_other_history*/) {
   Serials serials;
@@ -104,7 +102,8 @@ void PeerCredentials::on_delta(const wire::Event& delta) {
   apply_edge_record(*json, serials_);
 }
 
-// A record without serial numbers belongs to an edge that has not joined, was revoked, or was removed.
+// Updates an edge's valid certificate serial numbers from its record. An edge that has not joined, was
+// revoked or was removed has none.
 void PeerCredentials::apply_edge_record(const wire::Json& json, Serials& to) {
   const wire::Json* const name = json.find("name");
   if (name == nullptr) return;

@@ -53,6 +53,7 @@ class PeerCredentials final : public ControlSubscriber {
   std::shared_ptr<TlsServerContext> server_;
   std::shared_ptr<TlsServerContext> admin_;
   std::string identity_;  // PEM key and certificate presented to peers
+
   // Guards the client context and the valid serial numbers. Held for one lookup per peer request.
   mutable Mutex mutex_;
   std::shared_ptr<TlsClientContext> client_ GUARDED_BY(mutex_);

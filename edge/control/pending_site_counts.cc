@@ -8,8 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Maximum number of removed sites whose totals are retained. Exceeds the number of removed sites that keep
-// their counters.
+// Maximum number of removed sites whose last totals are remembered. Must exceed the number of removed sites
+// whose counters the edge retains.
 constexpr std::size_t kMaxRemovedSites = 1024;
 
 }  // namespace
@@ -38,7 +38,8 @@ void UnreportedSiteCounts::add_to_report(wire::EdgeStatusReport& report, const C
   sent_.clear();
   if (count == nullptr) return;
   if (now_ms - sampled_ms_ >= kSampleIntervalMs) sample_totals(count(), now_ms);
-  // Omit site counts from a report with area data, because both together could exceed the size limit.
+  // Omit the site counts if the report already has per-area data, because both together could exceed its size
+  // limit.
   if (!report.areas.empty()) return;
   auto at = unreported_.upper_bound(last_);
   for (std::size_t left = std::min(unreported_.size(), wire::kMaxReportedSites); left > 0; --left, ++at) {

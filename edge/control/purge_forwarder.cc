@@ -84,7 +84,8 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
   const PurgeResponse logged =
       answer->status / 100 == 2 ? parse_purge_response(answer->body) : PurgeResponse();
   pending->seq = logged.seq;
-  // On a retry, "repeated" may only refer to this request's own earlier attempt.
+  // Trust the response's "repeated" flag only on the first attempt. On a retry, the duplicate may be this
+  // request's own earlier attempt.
   pending->repeated = logged.repeated && pending->tries == 1;
   if (pending->seq == 0)
     return complete_purge(pending,
@@ -97,7 +98,8 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
   on_events_applied();
 }
 
-// Confirms purges only while the stream is up, because a log restored from a backup reuses sequence numbers.
+// Completes the purges that this edge has applied. Requires an open event stream, because a log restored from
+// a backup reuses sequence numbers.
 void PurgeForwarder::on_events_applied() {
   if (!link_.is_up()) return;
   for (PendingIterator pending = pending_.begin(); pending != pending_.end();) {
@@ -114,7 +116,7 @@ void PurgeForwarder::fail_all_pending(const std::string& why) {
 }
 
 void PurgeForwarder::complete_purge(PendingIterator pending, PurgeResult answer) {
-  // Defer destruction, because the caller may be one of this entry's timers.
+  // Defer destroying the pending purge, because one of its own timers may be calling this function.
   const auto ended = std::make_shared<std::list<PendingPurge>>();
   ended->splice(ended->end(), pending_, pending);
   ended->front().deadline->cancel();

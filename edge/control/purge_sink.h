@@ -20,7 +20,8 @@ class PurgeSink {
   // Records that all purges up to `seq` have been applied, so objects fetched from now on are newer than
   // these purges. The number only increases.
   virtual void record_applied_seq(std::uint64_t seq) = 0;
-  // While enabled, every cached object is revalidated before use, because unknown purges are missing.
+  // Enables or disables revalidation of every cached object before use. Enabled while this edge may have
+  // missed purges.
   virtual void set_revalidate_all(bool on) = 0;
 };
 

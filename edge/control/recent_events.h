@@ -34,7 +34,7 @@ class RecentEvents {
   };
   const std::size_t max_bytes_;
   std::size_t bytes_ = 0;
-  LogPosition before_;  // the position before the first line
+  LogPosition before_;  // log position before the oldest buffered event
   std::deque<Line> lines_;
 };
 

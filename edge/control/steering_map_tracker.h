@@ -60,6 +60,7 @@ class SteeringMapTracker final : public ControlSubscriber {
   steering::DrainingRegions draining_ GUARDED_BY(mutex_);
   std::shared_ptr<const std::string> read_text_ GUARDED_BY(mutex_);
   std::shared_ptr<const steering::SteeringMap> read_map_ GUARDED_BY(mutex_);  // parsed form of `read_text_`
+
   // Cached result; nullptr if it must be rebuilt.
   std::shared_ptr<const RegionSteeringState> regions_ GUARDED_BY(mutex_);
 };

@@ -19,14 +19,17 @@ struct StreamSnapshot {
     std::int64_t time_ms = 0;  // time at which the purge was logged; 0 if unknown
     std::string payload;       // the purge's raw JSON
   };
-  // Start of the history: 0, or Unix time in microseconds for a control plane and in milliseconds for a
-  // standalone edge. Cached objects carry era plus sequence number, so they are older than every purge of a
-  // later history.
+  // Generation of the control plane's log: 0, or its Unix start time (microseconds for a control plane,
+  // milliseconds for a standalone edge). The era is added to sequence numbers, so every purge of a newer log
+  // sorts after all objects cached earlier.
   std::uint64_t era = 0;
-  // Every purge with a larger sequence number is in `kept`, or is covered by a summary there.
+  // The snapshot's purges are complete after this sequence number: each later purge is in `kept`, or is
+  // covered by a summary there.
   std::uint64_t floor = 0;
   std::vector<RetainedPurge> kept;  // retained purges in ascending order, unique and above `floor`
-  // `kept` may have summaries (wire::is_purge_summary) up to this sequence number; 0 if none.
+
+  // Sequence number up to which `kept` may contain merged purges (see wire::is_purge_summary()); 0 if there
+  // are none.
   std::uint64_t summarized = 0;
   // All other sections as (name, JSON): "config", "edges", "authority", and any that newer releases add.
   std::vector<std::pair<std::string, std::string>> members;

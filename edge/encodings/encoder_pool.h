@@ -41,8 +41,8 @@ class EncoderPool {
     bool is_first = false;  // true for the first piece of a body
     bool is_last = false;
   };
-  // Compresses and flushes a piece, and calls `done` on the event loop, with nullopt if memory ran out. Both
-  // steps are skipped once `owner` has expired.
+  // Compresses and flushes a chunk of a body on the encoder thread. Then calls `done` on the event loop, with
+  // nullopt if memory ran out. Does neither once `owner` has expired.
   void compress(CompressJob work, const std::weak_ptr<void>& owner,
                 std::function<void(std::optional<SharedBytes>)> done);
 

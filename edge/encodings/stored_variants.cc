@@ -9,7 +9,8 @@
 namespace meridian::edge {
 namespace {
 
-// A compressed variant must save at least 1/N of the size.
+// Compression must save at least this fraction of the body (20 means 1/20), or the body is stored
+// uncompressed.
 constexpr std::size_t kMinSavingDivisor = 20;
 
 std::vector<SharedBytes> pieces_of(const Object& object) {
@@ -21,7 +22,8 @@ std::vector<SharedBytes> pieces_of(const Object& object) {
 
 }  // namespace
 
-// Purges match the primary key, which precedes the first line feed; see also part_key().
+// The variant's key starts with the response's key and a line feed, because purges match the text before the
+// first line feed; see also part_key().
 void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
                          std::string& to) {
   to.assign(response.key()).append("\n\nform ").append(coding::coding_name(name.coding));
@@ -31,8 +33,8 @@ void encoded_variant_key(const Object& response, const coding::Digest& body, con
 
 Ref<const Object> VariantWriter::create_variant(const EncodingJob& job) {
   const std::optional<BodyEncodingInfo> known = body_encoding_info(*job.response);
-  // Requests find a delta through the response's BodyEncodingInfo, which is added with the first compressed
-  // variant.
+  // Before creating a delta, compress the response once. That adds the BodyEncodingInfo through which
+  // requests find the delta.
   if (!known && job.variant_id.coding == coding::Coding::kDelta)
     create_variant({job.response, {coding::Coding::kBrotli}});
   std::optional<std::string> plain;
@@ -75,7 +77,8 @@ std::optional<std::string> VariantWriter::encode(const EncodingJob& job, const s
   return coder_.encode_delta(job.effort, plain, *dictionary);
 }
 
-// Another job may have created the variant since this job was submitted.
+// Returns the requested variant if it is already in RAM. Another job may have created it since this job was
+// submitted.
 Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, const coding::Digest& body) {
   const auto is_it = [&](const Ref<const Object>& object) {
     const std::optional<BodyEncodingInfo> encoding_info = object ? body_encoding_info(*object) : std::nullopt;
@@ -93,8 +96,8 @@ Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, c
   return is_it(variant) ? variant : Ref<const Object>();
 }
 
-// The variant becomes the response's body only if the cache still holds this exact object, so that a purge, a
-// 304 or a newer response that arrived meanwhile is not undone.
+// Stores an encoded variant in RAM. It replaces the response's body only if the cache still holds this exact
+// response, so that a concurrent purge, 304 or newer response is not undone.
 Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const BodyEncodingInfo& encoding_info,
                                                std::vector<SharedBytes> body) {
   const Object& response = *job.response;
@@ -111,15 +114,16 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
       ram_.remove(key);
       return packed;
     }
-    // RAM now holds another object under the key, which may already contain this variant.
+    // The cached response was replaced during encoding. Check whether its replacement already holds this
+    // variant.
     const Ref<const Object> now = ram_.find(response.key_hash(), response.key());
     const std::optional<BodyEncodingInfo> its = now ? body_encoding_info(*now) : std::nullopt;
     if (encoding_info.coding != job.variant_id.coding ||
         (its && its->stored_hash == encoding_info.stored_hash))
       return packed;
   }
-  // Like a slice, a separate variant has no status code. Purges match it as they match the response, and so
-  // free its memory.
+  // Store the variant as a separate object without a status code. It inherits the response's purge metadata,
+  // so that purges free it too.
   ObjectMeta own;
   own.fill_seq = meta.fill_seq;
   own.site = meta.site;
@@ -134,7 +138,8 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
   // there.
   variant->mark_hot_copy();
   ram_.put_if(variant, [&] {
-    // A purge that has since been evicted from the index may have removed the response during encoding.
+    // Store the variant only if the response was not purged during encoding. If the purge index cannot tell,
+    // require that the response is still cached.
     const PurgeStatus verdict = check_purges(purges_, response).status;
     return verdict != PurgeStatus::kHardPurged &&
            (verdict != PurgeStatus::kUnknown || ram_.holds_instance(response));

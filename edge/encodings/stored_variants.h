@@ -41,7 +41,8 @@ struct EncodingJob {
   Ref<const Object> dictionary_source = {};
 };
 
-// Creates encoded variants and stores them. Calls block too long for an event loop. Used on one thread only.
+// Compresses or decompresses cached responses and stores the resulting variants. Blocking, so it must not run
+// on an event loop. Used on one thread only.
 class VariantWriter {
  public:
   // `pages` may be nullptr. `count` is called for each variant that is encoded or decoded.

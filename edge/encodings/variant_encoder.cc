@@ -39,7 +39,8 @@ bool VariantEncoder::submit(EncodingJob order, const config::EdgeConfig& config,
     return each.order.variant_id == order.variant_id && have_same_body(*each.order.response, *order.response);
   });
   if (job == queue.jobs.end()) {
-    // A job holds its body in memory even after the RAM cache has evicted it and its clients have left.
+    // Limit the total body size of the queued jobs, because a job keeps its body in memory even after cache
+    // eviction.
     std::uint64_t held_bytes = order.response->body_size();
     for (const Job& each : queue.jobs) held_bytes += each.order.response->body_size();
     const bool is_full = queue.jobs.size() >= (is_best ? kMaxBestJobs : config.compression.queue) ||

@@ -14,8 +14,8 @@ namespace meridian::edge {
 // Returns true if the response has a content coding. "identity", which some origins echo from the request,
 // does not count.
 bool has_content_encoding(const http::FieldList& response);
-// Returns true if the response was compressed on the fly, as the owner of a key does for its peers. A second
-// fetch gives other bytes, even if the content is the same.
+// Returns true if the response was compressed on the fly by another edge. Fetching it again may yield
+// different bytes, even for the same content.
 bool is_compressed_on_the_fly(const http::FieldList& response);
 
 // Parses a response's headers and rewrites them for its encoded variants. Reuses its buffers, so a cache hit
@@ -33,9 +33,10 @@ class VariantHeaders {
   // The differences between the headers of an encoded variant and those of the response.
   struct HeaderChanges {
     bool varies = false;  // if true, add Accept-Encoding to Vary
+
     // URL pattern for Use-As-Dictionary; if set, Available-Dictionary is added to Vary.
     std::string_view dictionary_pattern = {};
-    std::string_view target = {};     // path and query, used for the dictionary's ID
+    std::string_view target = {};     // request path and query, used as the compression dictionary's ID
     std::string_view known_tag = {};  // for a 304: the client's ETag, which replaces the response's
     coding::Coding coding = coding::Coding::kPlain;
     // Content hash of a stored variant; see coding::append_variant_etag().

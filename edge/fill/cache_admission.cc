@@ -65,7 +65,7 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
   }
   // Do not share the fill of a sliced body: other requests read its slices from the cache.
   if (slices && writer_.try_begin_sliced_storage(fill_head, request_.head())) shareable = false;
-  // A 206 response for a new version cannot serve requests for other ranges.
+  // Do not share a 206 that answers a revalidation, because other requests may need other ranges.
   if (scope_.plan.validate_range && head.status == 206) shareable = false;
   if (!writer_.try_reserve_storage(fill_head)) {
     fill_head.stored = shareable = false;
@@ -74,8 +74,8 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
     store_hit_for_miss_marker(head.status, http::NotStoredReason::kTierRefused);
   }
   if (scope_.range_not_stored_reason != http::NotStoredReason::kNone) return false;
-  // Share the remainder of a response only if it is cacheable or a 206. A body without a validator is
-  // identified by its prefix alone, and its end may be specific to the requester.
+  // A refetch for readers that were dropped as too slow is shared only if the response is cacheable or a 206.
+  // Without a validator only the body's prefix is verified, and the rest may be specific to the requester.
   return shareable || (scope_.plan.is_remainder && (may_keep || head.status == 206));
 }
 
@@ -115,7 +115,8 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   const http::VaryKind kind = http::parse_vary(fields, with_ours, fill_head.vary);
   std::string key = plan.vary_index_key();
   if (kind == http::VaryKind::kNone) return key;
-  // The Vary of a storable response is within the limit, and the limit was raised for the names added above.
+  // Parsing cannot fail: a storable response has few enough Vary names, and the limit was raised for the
+  // names added above.
   CHECK(kind == http::VaryKind::kNames);
   // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Hot copies are exempt: the
   // key's owner holds their other encoded variants.
@@ -138,8 +139,8 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   return key;
 }
 
-// Records whether later requests of this kind may be collapsed. If the response varies by Cookie, requests
-// with cookies cannot share it.
+// Records in the cacheability predictor whether similar requests may be collapsed. If the response varies by
+// Cookie, requests with cookies cannot share it.
 void CacheAdmission::record_shareability(bool shareable, std::string_view vary, bool is_guessed) {
   using Last = CacheabilityPredictor::Prediction;
   using Asker = CacheabilityPredictor::ClientType;
@@ -169,19 +170,20 @@ void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason
     return scope_.context.fills().cacheability_predictor().record_outcome(
         CacheabilityPredictor::prediction_key(plan.key, CacheabilityPredictor::ClientType::kCredentialed),
         CacheabilityPredictor::Prediction::kUnshared);
-  // A reason specific to one client's request must not disable collapsing for all clients or replace the
-  // cached response. A response that another edge stores is shared on that edge.
+  // Store no hit-for-miss marker if the client's request made the response uncacheable, because that would
+  // disable collapsing for all clients. Also store none if another edge caches the response.
   if (is_caused_by_request(reason) || reason == http::NotStoredReason::kOtherEdge) return;
   if (status != 304) record_shareability(false);
   if (plan.collapse_key.empty()) return;
-  // Do not replace a stale response with the marker, unless it has expired and the new version has no
-  // freshness lifetime: it would then make every burst of requests wait for one revalidation.
+  // Keep a stale cached response rather than replacing it with the hit-for-miss marker. Exception: it has
+  // expired and its new version has no freshness lifetime, so every burst of requests would wait for a
+  // revalidation.
   LoopContext& context = scope_.context;
   const bool replaced = plan.stale && reason == http::NotStoredReason::kNoFreshness &&
                         stored_freshness(plan.stale->meta()).remaining_ttl_s(context.now_s()) <= 0;
   if ((plan.stale && !replaced) || scope_.was_purged_meanwhile()) return;
-  // No request waited for this fetch, and another fetch may have stored a shareable response meanwhile. Do
-  // not overwrite that response.
+  // This fetch was not collapsed, so another fetch may have stored a shareable response meanwhile. Do not
+  // overwrite that response with the marker.
   if (scope_.fill->hints().is_likely_private() &&
       context.store().find(hash_of_key(plan.vary_index_key()), plan.vary_index_key()))
     return;

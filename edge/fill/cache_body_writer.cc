@@ -25,8 +25,6 @@ const std::string& stored_lines(const FillHead& head) {
 CacheBodyWriter::CacheBodyWriter(FetchContext& scope, std::function<void()> on_writable)
     : scope_(scope), on_writable_(std::move(on_writable)), memory_(scope) {}
 
-// --- Choosing the destination
-
 std::uint64_t CacheBodyWriter::max_storable_bytes() const {
   const std::uint64_t site_limit = scope_.site().config.cache.max_object_bytes;
   const Store& store = scope_.context.store();
@@ -64,8 +62,9 @@ bool CacheBodyWriter::try_begin_sliced_storage(FillHead& head, const http::Reque
   const ByteSpan part{range->range.first, range->range.last + 1};
   const SliceGrid grid(length, scope_.site().config.cache.slice_bytes,
                        Store::get_ssd_object(*object).chunk_bytes);
-  // A body without Content-Length may contradict its Content-Range, and a client that leaves early would hide
-  // that. Its slices are left to later slice fetches, which check the size first.
+  // Store slices only if the response has a Content-Length. Otherwise the body may contradict its
+  // Content-Range, which goes unnoticed if the client disconnects early. Later slice fetches check the size
+  // first.
   head.stored = head.length && grid.has_whole_slice(part);
   head.sliced = true;
   if (head.length)
@@ -108,8 +107,6 @@ bool CacheBodyWriter::try_move_body_to_ssd() {
   return true;
 }
 
-// --- Receiving the body
-
 void CacheBodyWriter::append(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
   if (slices_) append_to_slices(bytes);
@@ -141,7 +138,7 @@ void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
   while (bytes.size > 0 && !closed_) fill.append(pages_->consume_prefix(bytes));
 }
 
-// Memory holds only the readers' window and one slice of a sliced body.
+// Appends body bytes to the slices being stored. At most one slice is buffered here.
 void CacheBodyWriter::append_to_slices(const SharedBytes& bytes) {
   // Stop storing slices if the body exceeds its declared length, because the data cannot be trusted.
   const std::uint64_t announced = scope_.fill->head().length.value_or(UINT64_MAX);
@@ -162,8 +159,6 @@ void CacheBodyWriter::on_ssd_progress(bool has_capacity) {
   on_writable_();
 }
 
-// --- Finishing
-
 bool CacheBodyWriter::finish() {
   is_complete_ = true;
   if (!storing_) return true;
@@ -177,7 +172,7 @@ bool CacheBodyWriter::finish() {
   return true;
 }
 
-// Readers still get the complete body if it cannot be stored.
+// Records the result of committing the body to SSD. Readers get the complete body even if the commit failed.
 void CacheBodyWriter::on_ssd_commit_done(SsdFill::WriteResult written) {
   LoopContext& context = scope_.context;
   clear_storing_flag();
@@ -254,8 +249,6 @@ void CacheBodyWriter::close() {
   memory_.release();
 }
 
-// --- Storing in RAM
-
 void CacheBodyWriter::store_in_ram() {
   clear_storing_flag();
   pages_.reset();
@@ -293,7 +286,8 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   const bool is_alive =
       old && old->meta().site == meta.site && context.store().check_purges(*old).is_unpurged();
   if (is_alive && merge_partial_bodies(*old, fields, max_storable_bytes(), part)) {
-    // The merged object gets the older `fill_seq` and the tags of both parts.
+    // The merged partial response gets the older purge position (`fill_seq`) and the purge tags of both
+    // parts.
     meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
     merge_edge_only_fields(parse_edge_only_fields(*old), scope_.site().config.cache.tags_max, own);
   }
@@ -340,8 +334,8 @@ void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
     context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
     return;
   }
-  // Local copies of hot encoded variants have a Vary index. Let the uncompressed response replace that index,
-  // because delta compression needs it.
+  // Let a prefetched uncompressed response replace the Vary index that local copies of its compressed
+  // variants have created. Delta compression needs the uncompressed body.
   Ref<const Object> list;
   if (scope_.plan.is_prefetch && scope_.site().is_compression_enabled)
     list = context.store().find(object->key_hash(), object->key());

@@ -29,7 +29,6 @@ class CacheBodyWriter {
   CacheBodyWriter(const CacheBodyWriter&) = delete;
   CacheBodyWriter& operator=(const CacheBodyWriter&) = delete;
 
-  // --- Choosing the destination, before the response head is published
   // Returns true if a cache tier can store a body of this size.
   bool fits_in_cache(std::uint64_t body_bytes) const { return body_bytes <= max_storable_bytes(); }
   // Starts storing the response under `key`. `is_partial` is true for a 206.
@@ -42,7 +41,7 @@ class CacheBodyWriter {
   bool try_reserve_storage(const FillHead& head);
   bool is_storing() const { return storing_; }
 
-  // --- Receiving the body
+  // Passes the next bytes of the body to the readers and the cache.
   void append(SharedBytes bytes);
   // Returns true if the SSD write buffer is full, so the caller should pause.
   bool is_ssd_backlogged() const { return ssd_ && ssd_->is_backlogged(); }
@@ -52,7 +51,8 @@ class CacheBodyWriter {
   void abandon_incomplete(http::NotStoredReason reason);
   // Releases the memory reservation. Call when the fetch has finished.
   void close();
-  // Shares a response that is not stored. Slow readers may buffer it while the memory budget allows.
+  // Lets the fill's readers share a response that is not cached. The body is buffered for slow readers while
+  // the memory budget allows.
   void share_uncached_response(SlowReaderBudget::Audience readers);
 
  private:

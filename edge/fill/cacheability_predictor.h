@@ -24,8 +24,8 @@ class CacheabilityPredictor {
     kCredentialed,  // a client with credentials, whose response may be personalized
     kCrossOrigin,   // a cross-origin script, which may read the response only if CORS permits it
   };
-  // Hashes the cache key's path, or its directory and extension: the part of the prediction key that is
-  // independent of the client type.
+  // Returns a hash that groups similar URLs: of the directory and file extension, or of the whole path if
+  // there is no extension.
   static std::uint64_t path_group_hash(std::string_view key);
   static std::uint64_t prediction_key(std::uint64_t group, ClientType client_type) {
     return group + static_cast<std::uint64_t>(client_type) * kStep;

@@ -20,16 +20,17 @@ void ColdTierLookup::start(ColdLookupRequester& requester, const http::StorePoli
                                      [this](Ref<const Object> found) { complete(std::move(found)); });
 }
 
-// An invalidation increments the generation, then records the removal time, then removes the object. A lookup
-// that starts in between has the new generation but may find the old object, so check the removal time too.
+// Returns true if the key was not invalidated during the lookup. An invalidation increments the generation,
+// records the removal time, and then removes the object. A lookup that starts in between may still find the
+// old object, so the removal time is checked too.
 bool ColdTierLookup::is_still_valid(std::int64_t response_time_s) const {
   return context_.fills().invalidation_count(primary_hash_) == generation_ &&
          !context_.store().was_removed_since(primary_hash_, response_time_s);
 }
 
-// An object with a purge sequence number beyond this edge's was stored under a control plane, and its later
-// purges are unknown. An edge that keeps its own purges numbers them by its clock in milliseconds, as do
-// edges that share its storage; without `control`, purges are numbered from 1.
+// Returns false if the object's purge sequence number is ahead of this edge's. Such an object was cached
+// under a control plane, and its later purges are unknown. A standalone edge numbers its purges by its clock
+// in milliseconds, or from 1 without `control`.
 bool ColdTierLookup::has_known_purge_seq(const Object& object) const {
   const ControlThread* const control = context_.control();
   if (control != nullptr && control->has_control_nodes()) return true;
@@ -48,7 +49,7 @@ void ColdTierLookup::complete(Ref<const Object> object) {
     // Check again: another thread may have invalidated the key during the promotion.
     if (!valid()) object.reset();
   }
-  // From here on, a new request finds the promoted object or starts a new lookup.
+  // Unregister the lookup. New requests then find the object in RAM or start a new lookup.
   const std::shared_ptr<Fill> others = context_.cold_lookups().finish_lookup(hash_, this);
   ColdLookupRequester* const requester = std::exchange(requester_, nullptr);
   context_.release_cold_lookup(*this);

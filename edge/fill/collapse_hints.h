@@ -9,8 +9,8 @@ namespace meridian::edge {
 class RequestCollapsingHints {
  public:
   static constexpr std::uint8_t kOriginOnly = 255;
-  // Returns the wire::PeerRequestRole of the first edge that the fetch contacts, or kOriginOnly. A request
-  // that reached this edge in that role or a later one must not wait for the fetch: the two edges could
+  // Returns the wire::PeerRequestRole of the first edge that the fetch contacts, or kOriginOnly. A peer
+  // request with that role or a later role must not wait for this fetch, because the two edges could
   // deadlock.
   std::uint8_t upstream_role() const { return upstream_role_.load(std::memory_order_relaxed); }
   void set_upstream_role(std::uint8_t role) { upstream_role_.store(role, std::memory_order_relaxed); }

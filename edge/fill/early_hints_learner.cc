@@ -60,7 +60,8 @@ void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
 // exclude the links from the cached response.
 bool EarlyHintsLearner::has_same_links_for_all_users(const http::FieldList& response) const {
   bool varies = false;
-  // The rule selector may vary, because it is part of the page's identifier.
+  // Allow Vary on Accept-Encoding, and on the selector of the site's rules, which is part of the page's
+  // identifier.
   http::for_each_list_member(rules_.canonical_vary(response), [&](std::string_view name) {
     varies = name != "accept-encoding" && name != http::kSelectorName;
     return !varies;
@@ -94,7 +95,8 @@ void EarlyHintsLearner::learn_from_response(const http::FieldList& request, cons
                                             bool may_share) {
   // Responses with these statuses carry no information about the page's links.
   if (head.status == 206 || head.status == 304 || head.status >= 500) return;
-  // The final response's cache directives do not apply to the links of a preceding 103.
+  // Treat the links as public only if the response is shareable. Its cache directives do not cover a
+  // preceding 103, so links from a 103 also require an anonymous visitor.
   const bool is_public = may_share && scope_.plan.may_store && has_same_links_for_all_users(head.fields) &&
                          (visit_.is_anonymous || links_.empty());
   if (!is_public && (!visit_.is_anonymous || varies_by_personal_header(request, head.fields))) return;

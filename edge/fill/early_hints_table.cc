@@ -7,8 +7,8 @@
 
 namespace meridian::edge {
 
-// Soft purges and purges that may have been evicted from the index also count, because losing a hint delays
-// no request.
+// Returns true if any purge may match the page, including soft purges and purges evicted from the index. A
+// false positive is cheap, because a lost hint delays no request.
 bool PageEarlyHints::is_purged(const PurgeIndex& purges) const {
   return !purges.check_object({key, hash_of_key(key), site, {tags, more_tags}}, age).is_unpurged();
 }

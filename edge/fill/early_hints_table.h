@@ -18,7 +18,8 @@ namespace meridian::edge {
 // The Early Hints links learned from the responses for one page. Immutable once inserted into the table.
 struct PageEarlyHints {
   std::string name;  // page identifier, made of everything that selects the page
-  // Purges match the hints by the following members, as they match a cached response.
+
+  // The page's cache key, site and tags. Purges match the hints by these, as they match a cached response.
   std::string key;
   std::uint32_t site = 0;
   std::string tags;  // the page's purge tags, encoded as TagHashes

@@ -56,7 +56,7 @@ void FanoutBuffer::stop_retaining(std::unique_ptr<SlowReaderBudget> budget, Resu
 }
 
 void FanoutBuffer::set_backing_store(Ref<const RefCounted> body, std::uint64_t readable) {
-  Ref<const RefCounted> old;  // destroyed outside the lock
+  Ref<const RefCounted> old;  // the previous backing store, destroyed after the lock is released
   const OptionalLock lock(mutex_, is_shared_);
   is_retaining_ = false;
   old = std::exchange(backing_, std::move(body));
@@ -105,7 +105,8 @@ void FanoutBuffer::remove_cursor(const Cursor& cursor) {
 
 FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std::size_t max) {
   const OptionalLock lock(mutex_, is_shared_);
-  // The producer appends the last piece under the lock before it ends the body, so no piece is missed.
+  // Read the state under the lock. The producer appends the last piece before it ends the body, so no piece
+  // is missed.
   const BodyState body = state();
   // Once the body is complete, the producer no longer calls should_pause(), so the slow-reader budget must be
   // enforced here.
@@ -130,7 +131,7 @@ FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std
   if (!is_retaining_) discard_read_pieces();
   progress.has_more = cursor.offset < end_offset_;
   progress.state = progress.has_more ? BodyState::kStreaming : body;
-  // The producer may have paused before this reader was far enough ahead for slow ones to be dropped.
+  // Drop slow readers here too, because a paused producer does not check how far they have fallen behind.
   if (is_producer_paused_) drop_slow_readers();
   if (is_producer_paused_ && producer_lead_bytes() <= window_bytes() / 2 &&
       find_blocking_reader() == nullptr) {
@@ -200,7 +201,8 @@ std::uint64_t FanoutBuffer::producer_lead_bytes() const {
   return end_offset_ - std::min(end_offset_, fastest);
 }
 
-// Returns the slowest reader if it is more than a window behind and the budget cannot cover that.
+// Returns the slowest reader if it lags by more than a window and the slow-reader memory budget is exhausted;
+// otherwise nullptr.
 FanoutBuffer::Cursor* FanoutBuffer::find_blocking_reader() const {
   if (is_retaining_ || backing_ || cursors_.empty() || (budget_ && !budget_->is_exhausted())) return nullptr;
   const auto [slowest, fastest] =
@@ -219,8 +221,8 @@ bool FanoutBuffer::can_verify_resume(const Cursor& cursor) const {
 }
 
 bool FanoutBuffer::may_drop_reader(const Cursor& cursor) const {
-  // A buffer without a budget holds only one slice, so dropping a reader is cheap. Also drop a reader whose
-  // next bytes are already discarded.
+  // Always allow dropping a reader if there is no slow-reader budget (the buffer then holds one slice, which
+  // is cheap to refetch), or if its next bytes are already discarded.
   if (!budget_ || cursor.offset < first_offset_) return true;
   return can_verify_resume(cursor) && !budget_->serves_only_slow_readers();
 }

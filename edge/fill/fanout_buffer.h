@@ -23,9 +23,10 @@ struct PrefixDigest {
   auto operator<=>(const PrefixDigest&) const = default;
 };
 
-// A body between one producer and any number of readers, each with its own cursor. The buffer either retains
-// the whole body, or holds a window of it and decides which slow readers to drop. It wakes nobody; Fill does
-// that. Thread-safe if it is shared; otherwise it has one reader on the producer's thread and takes no lock.
+// Buffers a response body between one producer and any number of readers, each with its own cursor. Either
+// retains the whole body, or holds a sliding window and drops readers that are too slow. Fill sends the
+// notifications. Thread-safe if shared; otherwise it has one reader on the producer's thread and takes no
+// lock.
 class FanoutBuffer {
  public:
   // The producer pauses when it is this many bytes ahead of the fastest reader.
@@ -58,7 +59,6 @@ class FanoutBuffer {
   // Returns the number of bytes appended so far.
   std::uint64_t size() const;
 
-  // --- Producer interface (the producer appends through Fill)
   // Returns true if the producer should pause until a reader wakes it. A buffer that retains the whole body
   // never pauses.
   bool should_pause_producer();
@@ -71,8 +71,9 @@ class FanoutBuffer {
   // others.
   void stop_retaining(std::unique_ptr<SlowReaderBudget> budget = nullptr,
                       ResumeCheck proof = ResumeCheck::kDigest);
-  // The first `readable` bytes can also be read from `body` (see Object::detached_body()), so slow readers
-  // no longer pause the producer. An empty `body` removes the backing.
+  // Sets a backing store that holds the first `readable` bytes of the body (see Object::detached_body()).
+  // Slow readers then read from it instead of pausing the producer. An empty `body` removes the backing
+  // store.
   void set_backing_store(Ref<const RefCounted> body, std::uint64_t readable);
 
   // Returns true if all bytes appended so far are in memory and stay there.
@@ -80,7 +81,6 @@ class FanoutBuffer {
   // Returns all pieces of the body appended so far. Requires is_retaining().
   std::vector<SharedBytes> retained_pieces() const;
 
-  // --- Reader interface
   // Returns true if a new reader can start at `offset`.
   bool can_start_at(std::uint64_t offset) const;
   // Registers a reader. Returns false if the bytes at the cursor have already been discarded.
@@ -124,6 +124,7 @@ class FanoutBuffer {
   ResumeCheck proof_ GUARDED_BY(mutex_) = ResumeCheck::kNone;
   std::vector<Piece> pieces_ GUARDED_BY(mutex_);
   std::size_t first_piece_ GUARDED_BY(mutex_) = 0;  // index of the first piece that has not been discarded
+
   // Body offset of the first piece that has not been discarded.
   std::uint64_t first_offset_ GUARDED_BY(mutex_) = 0;
   std::uint64_t end_offset_ GUARDED_BY(mutex_) = 0;
@@ -132,7 +133,8 @@ class FanoutBuffer {
   Ref<const RefCounted> backing_ GUARDED_BY(mutex_);
   std::uint64_t backing_bytes_ GUARDED_BY(mutex_) = 0;
   std::vector<Cursor*> cursors_ GUARDED_BY(mutex_);
-  const Cursor* sole_cursor_ GUARDED_BY(mutex_) = nullptr;  // replaces cursors_ if the buffer is not shared
+  // The only reader's cursor if the buffer is not shared; `cursors_` is then unused.
+  const Cursor* sole_cursor_ GUARDED_BY(mutex_) = nullptr;
   std::unique_ptr<SlowReaderBudget> budget_ GUARDED_BY(mutex_);
   std::size_t joined_ GUARDED_BY(mutex_) = 0;
   std::size_t dropped_ GUARDED_BY(mutex_) = 0;

@@ -20,6 +20,7 @@ struct ClientRequest {
   const http::RequestHead* head = nullptr;
   std::string_view scheme;     // scheme of the connection, or as reported by a trusted proxy
   std::string_view authority;  // request host and optional port; never empty
+
   // The address of the client that connected to the CDN, at this edge or at the edge that sent the peer
   // request.
   std::string direct_client;
@@ -31,12 +32,15 @@ struct ClientRequest {
   wire::PeerRequestRole peer_role = wire::PeerRequestRole::kNone;
   bool is_relayed = false;   // the requesting edge cannot reach the origin; see wire::PeerRelayMode
   bool skips_peers = false;  // the response is known to be unshareable, so no other edge is queried
-  // The ID of the edge that has stored the response. Only that edge is queried, and it queries no others.
+
+  // If set, the ID of an edge known to cache the response. Only that edge is queried, and it queries no
+  // others.
   std::optional<std::uint16_t> caching_edge_id = {};
   // Traces the attempts of the fetch; nullptr if the request is not traced.
   std::shared_ptr<upstream::AttemptTracer> attempt_tracer = {};
   std::optional<upstream::GrpcCall> call = {};
   std::uint64_t client_connection = 0;  // client connection ID; see upstream::Request
+
   // Connections pinned to this client; see upstream::Request.
   std::shared_ptr<upstream::PinnedConnectionPool> pinned = {};
   std::string identity_lines = {};       // header lines that identify the client to the origin

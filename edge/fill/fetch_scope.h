@@ -20,12 +20,15 @@ namespace meridian::edge {
 
 // The purpose of a fetch: which key it fills, what may be stored, and which stored response it revalidates.
 struct FetchPlan {
-  std::string key;               // primary cache key; empty if the request bypasses the cache
-  std::string unnormalized_key;  // key with the URL as the client spelled it; see http::TargetKey
+  std::string key;  // primary cache key; empty if the request bypasses the cache
+
+  // Cache key with the URL exactly as the client wrote it, before normalization; see http::TargetKey.
+  std::string unnormalized_key;
   std::uint32_t host_begin = 0;  // offsets of the host and the path in `key`; see http::TargetKey
   std::uint32_t path_begin = 0;
   std::uint64_t hash = 0;
-  // Cache key of the Vary variant or URL spelling that the request selects. Empty if that is the primary key.
+  // Cache key of the Vary variant or unnormalized URL that the request selects. Empty if that is the primary
+  // key.
   std::string variant;
   // Key under which other requests find the fill; empty if no other request may join.
   std::string collapse_key;
@@ -34,15 +37,17 @@ struct FetchPlan {
   bool validate = false;
   Ref<const Object> stale;      // stale cached response to revalidate, using its own validators
   bool stale_if_error = false;  // if true, requests may be served `stale` when the origin fails
+
   // If true, the client's Range header is sent with the revalidation, so that the origin sends only the
   // requested range if the representation has changed.
   bool validate_range = false;
   // Header lines, possibly empty, that replace the client's Range and If-Range headers.
   std::optional<std::string> range_override = {};
-  // True if the fetch delivers the remainder of a response to clients that were too slow for a shared fetch.
-  // They share the remainder although it is not stored.
+  // True if this fetch resumes a response for clients that were dropped from a shared fetch as too slow. They
+  // share this fetch although it is not cached.
   bool is_remainder = false;
-  // The client's own conditionals are forwarded, because the response is not expected to be shareable.
+  // If true, the client's conditional headers are forwarded, because the response is not expected to be
+  // shareable.
   bool client_validates = false;
   // True for a prefetch that no client requested. A prefetch does not replace a response that a client
   // request has stored meanwhile.
@@ -53,8 +58,8 @@ struct FetchPlan {
   std::string_view authority() const {
     return std::string_view(key).substr(host_begin, path_begin - host_begin);
   }
-  // Returns the cache key for this spelling of the URL. The response's Vary variants are listed under that
-  // key.
+  // Returns the cache key of the URL as the client wrote it. The response's Vary variants are listed under
+  // that key.
   const std::string& vary_index_key() const { return unnormalized_key.empty() ? key : unnormalized_key; }
   // Returns the path and query that are sent to the origin.
   std::string_view target() const {
@@ -77,9 +82,10 @@ struct FetchContext {
   FetchPlan plan;
   const std::shared_ptr<Fill> fill;
   const std::uint32_t generation;  // invalidation count of the key when the fetch began
-  // Set when the response head arrives, if another edge sent the response.
+
+  // Metadata of the response if another edge sent it; otherwise nullptr. Set when the response head arrives.
   const PeerFetch::PeerResponseInfo* peer = nullptr;
-  // Set when the response head arrives; holds the tags that purges match.
+  // The response's edge-internal header fields, including its purge tags. Set when the response head arrives.
   std::optional<EdgeOnlyFields> edge_fields = {};
   // Why the response's range forbids storing and sharing it; see http::RangeResponseCheck.
   http::NotStoredReason range_not_stored_reason = http::NotStoredReason::kNone;
@@ -101,8 +107,8 @@ struct FetchContext {
   // Returns the response's position in the purge log: the last purge applied by the edge that contacted the
   // origin.
   PurgeLogPosition purge_log_position() const;
-  // Returns the purge sequence number for a cached body that the response revalidates. The body predates any
-  // purge that another edge has applied and this edge has not.
+  // Returns the purge sequence number to store with a revalidated body: the lower of this edge's and the
+  // responding edge's. The cached body predates any purge that only the other edge has applied.
   std::uint64_t revalidated_purge_seq() const;
 
   // Prevents later requests for the key from joining this fetch.

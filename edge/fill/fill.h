@@ -49,15 +49,14 @@ class Fill : public std::enable_shared_from_this<Fill> {
   const FanoutBuffer& body() const { return body_; }
   RequestCollapsingHints& hints() { return hints_; }
   const RequestCollapsingHints& hints() const { return hints_; }
-  // Records that a reader has received all it needed, possibly without the body (304), so the fetch was
-  // useful.
+  // Records that a reader was served from this fill, possibly without the body (304).
   void mark_reader_served() { has_served_reader_.store(true, std::memory_order_relaxed); }
   bool has_served_reader() const { return has_served_reader_.load(std::memory_order_relaxed); }
 
-  // --- Producer interface; call on the producer's event loop
-  // Marks the response as a cache hit on another edge. Call this before the result is published.
+  // Marks the response as a cache hit on another edge. Like all producer functions, call it on the producer's
+  // event loop, before the result is published.
   void set_from_cache() { is_from_cache_ = true; }
-  // The producer may build the head in place before it publishes it.
+  // Returns the response head for the producer to fill in before publish_head().
   FillHead& mutable_head() { return head_; }
   void publish_head(bool shareable, bool retain);
   void publish_head(FillHead&& head, bool shareable, bool retain) {
@@ -75,9 +74,8 @@ class Fill : public std::enable_shared_from_this<Fill> {
   void set_stored_object(Ref<const Object> object) { stored_object_ = std::move(object); }
   void finish(std::string trailer_block);
 
-  // --- Reader interface. Each value is immutable once it is valid.
-  // These accessors are valid once the result is not kPending. The trailers are valid once the body is
-  // complete.
+  // Accessors for readers. Their values are valid and immutable once the result is not kPending. The trailers
+  // are valid once the body is complete.
   const FillHead& head() const { return head_; }
   const Ref<const Object>& object() const { return object_; }
   int upstream_status() const { return upstream_status_; }

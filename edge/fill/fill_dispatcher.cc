@@ -52,7 +52,8 @@ void FillDispatcher::schedule_dispatch(std::shared_ptr<Fill> fill, std::atomic<b
   loop_.post([this, fill = std::move(fill)] {
     const auto found = local_.find(fill.get());
     if (found == local_.end()) return;
-    // A plain store could be reordered after the readers' loads, and they would miss the last change.
+    // Clear the flag with exchange(). A plain store could be reordered after the readers' loads, and they
+    // would miss the last change.
     found->second.posted.exchange(false, std::memory_order_acq_rel);
     dispatch(*fill);
   });

@@ -9,8 +9,8 @@
 
 namespace meridian::edge {
 
-// The memory that one fetch uses for a body on its way into the cache. Such bodies are not part of a tier
-// yet: `fill_bytes` limits the sum over all fetches.
+// Accounts for the memory in which one fetch buffers a body before it is cached. `fill_bytes` limits the sum
+// over all fetches.
 class FillMemoryReservation {
  public:
   explicit FillMemoryReservation(const FetchContext& scope) : scope_(scope) {}

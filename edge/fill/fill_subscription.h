@@ -19,8 +19,8 @@ class FillSubscription {
   FillSubscription(const FillSubscription&) = delete;
   FillSubscription& operator=(const FillSubscription&) = delete;
 
-  // join_as_leader() and join_as_follower() return false if the fill has already discarded the bytes at
-  // `offset`.
+  // Subscribe to the fill at body offset `offset`. Both functions return false if the fill has already
+  // discarded those bytes.
   [[nodiscard]] bool join_as_leader(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
     return try_join_fill(std::move(fill), offset, true);
   }
@@ -33,7 +33,7 @@ class FillSubscription {
   bool is_subscribed() const { return fill_ != nullptr; }
   bool is_leader() const { return is_leader_; }
 
-  // --- the functions below require is_subscribed(); see FanoutBuffer
+  // fill() and the functions below require is_subscribed(); see FanoutBuffer.
   Fill& fill() const { return *fill_; }
   Fill::Status fill_status() const { return fill_->current_status(); }
   std::uint64_t offset() const { return cursor_.offset; }

@@ -84,8 +84,8 @@ class FillTable {
   std::array<Shard, kShards> shards_;
   CacheabilityPredictor cacheability_predictor_;
   EarlyHintsTable early_hints_;
-  // Plain integers with atomic_ref can be zeroed in bulk; std::atomic elements would be constructed one by
-  // one.
+  // Invalidation counts, indexed by key hash. Accessed through atomic_ref, because plain integers can be
+  // zeroed in bulk.
   mutable std::vector<std::uint32_t> generations_ = std::vector<std::uint32_t>(kGenerations);
 };
 

@@ -57,13 +57,16 @@ struct SharedWorkerState {
   std::shared_ptr<PageFile> pages;         // storage for large bodies; null if the kernel does not support it
   LocalPurges& local_purges;               // purges of an edge that runs without `control`
   ControlThread* control;                  // nullptr if the edge has no control thread
-  std::function<void(const Resolver::LookupOutcome&)> on_lookup = {};  // see Resolver::Options
+
+  // Called with the outcome of each DNS lookup; see Resolver::Options.
+  std::function<void(const Resolver::LookupOutcome&)> on_lookup = {};
   // Most requested responses, served to other edges; nullptr if disabled.
   HotObjectLister* hot_list = nullptr;
   VariantEncoder* variant_encoder = nullptr;    // nullptr if cached responses are not compressed
   PasswordChecker* passwords = nullptr;         // nullptr if password authentication is unavailable
   ManagedCertificates* certificates = nullptr;  // answers ACME challenges; nullptr if they are not answered
-  // Used by the health URL; nullptr if the fleet's health is unknown.
+
+  // The fleet's health, reported at the health URL; nullptr if unknown.
   const FleetHealth* fleet_health = nullptr;
   Logger logger = process_logger();
 };
@@ -95,14 +98,14 @@ class LoopContext {
 
   CurrentSites& sites() { return sites_; }
   ClientLocationCache& client_locations() { return client_locations_; }
-  // Returns nullptr if clients are never redirected to another region.
+  // Returns the steering map and region states, or nullptr if clients are never redirected to another region.
   const RegionSteeringState* steering_state() const { return regions_.get(); }
   void attach(std::shared_ptr<const RegionSteeringState> regions) { regions_ = std::move(regions); }
-  // Returns nullptr if tracing is disabled.
+  // Returns the request tracer, or nullptr if tracing is disabled.
   Tracer* tracer() const { return tracer_; }
   void attach(Tracer& tracer) { tracer_ = &tracer; }
   const std::shared_ptr<SiteView>& current_site_view() const { return sites_.view(); }
-  // Return the edge's names: name() for Via and CDN-Loop, cache_name() for Cache-Status.
+  // name() returns the edge's name for Via and CDN-Loop; cache_name() returns its name for Cache-Status.
   const std::string& name() const { return current_site_view()->table->config().name; }
   const std::string& cache_status_name() const {
     return current_site_view()->peers ? current_site_view()->peers->table().self_name() : name();
@@ -118,7 +121,7 @@ class LoopContext {
     }
   }
 
-  // Returns nullptr if no rate limit is active.
+  // Returns the rate limit counters, or nullptr if no rate limit is active.
   limits::RateLimitCounters* rate_limit_counters() const { return rate_limit_counters_; }
   void attach(limits::RateLimitCounters& rates) { rate_limit_counters_ = &rates; }
   limits::ShedLevel& shed_level() { return shed_level_; }

@@ -26,7 +26,8 @@ void invalidate_for(const FetchContext& scope, const OriginRequest& request, con
     remove_with_variants(context.store(), key);
     context.counters().add(stats::kInvalidations);
   }
-  // Other spellings of the URL are invalidated by the recorded removal time; see CacheLookup.
+  // Also remove the entry for the unnormalized URL. Other equivalent URLs are invalidated by the recorded
+  // removal time; see CacheLookup.
   if (!scope.plan.unnormalized_key.empty() &&
       http::should_invalidate_cache(request.head().method, head.status))
     remove_with_variants(context.store(), scope.plan.unnormalized_key);
@@ -51,8 +52,6 @@ OriginFetch::OriginFetch(LoopContext& context, std::shared_ptr<const SiteView> v
 }
 
 OriginFetch::~OriginFetch() { scope_.context.fill_dispatcher().clear_producer(*scope_.fill); }
-
-// --- Sending the request
 
 void OriginFetch::start(ClientRequest&& request, FetchRequester* requester) {
   requester_ = requester;
@@ -93,8 +92,6 @@ void OriginFetch::continue_in_background() {
   background_ = true;
 }
 
-// --- Response head
-
 void OriginFetch::report_timings() {
   if (requester_ != nullptr && fetch_) requester_->on_phase_durations(fetch_->info().phases);
 }
@@ -117,7 +114,7 @@ bool OriginFetch::validate_content_range(const http::ResponseHead& head,
                                          std::optional<std::uint64_t> length) {
   using Result = http::RangeResponseValidator::Result;
   const http::Method method = request_.head().method;
-  // Upload protocols use Content-Range to report their progress.
+  // Check only GET and HEAD, because upload protocols use Content-Range to report their progress.
   if (method != http::Method::kGet && method != http::Method::kHead) return true;
   const Result result = range_check_.check_head(head, request_.sent_range_unit(), length);
   if (result == Result::kUnrequested) scope_.range_not_stored_reason = http::NotStoredReason::kPartial;
@@ -182,8 +179,6 @@ void OriginFetch::record_revalidation_failure() {
   if (plan.stale_if_error) plan.may_store = false;
 }
 
-// --- Response body
-
 void OriginFetch::on_body(SharedBytes bytes) {
   scope_.context.counters().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
                                   bytes.size);
@@ -239,8 +234,6 @@ void OriginFetch::on_disk_writable() {
   if (has_whole_response_) return finish();
   on_readers_changed();
 }
-
-// --- Completion
 
 void OriginFetch::on_done(const http::FieldList& trailers) {
   if (phase_ == Phase::kAllPublished) return end();

@@ -23,9 +23,9 @@
 
 namespace meridian::edge {
 
-// One request to the origin: produces a fill, and stores what may be stored. Owned by the loop that started
-// it; continues without the request that started it where others read the fill or the cache wants the
-// response.
+// One request to the origin. Publishes the response to a fill, and caches it if allowed. Owned by the event
+// loop that started it. Outlives the client request that started it if other requests read the fill or the
+// response is worth caching.
 class OriginFetch final : public RunningFetch,
                           public upstream::FetchHandler,
                           public FillProducer,
@@ -73,7 +73,7 @@ class OriginFetch final : public RunningFetch,
     kEnded,
   };
 
-  // upstream::FetchHandler
+  // Implementation of upstream::FetchHandler.
   void on_informational(const http::ResponseHead& head) override;
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
   void on_body(SharedBytes bytes) override;
@@ -82,7 +82,7 @@ class OriginFetch final : public RunningFetch,
   void on_request_writable() override;
   void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
                    SharedBytes early) override;
-  // FillProducer
+  // Implementation of FillProducer.
   void on_readers_changed() override;
 
   void report_timings();

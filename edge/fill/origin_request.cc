@@ -104,7 +104,7 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
 
   http::FieldIdSet without = {http::FieldId::kXRequestId};
   if (!forwarding.request_id_header.empty() && id_field != http::FieldId::kOther) without.add(id_field);
-  // With `client_geo`, the header was written by this edge or the requesting edge and is forwarded; see
+  // Strip the client location header unless `client_geo` is enabled. In that case an edge has written it; see
   // ClientGeo.
   if (!site.client_geo) without.add(http::FieldId::kClientGeo);
   if (request_.attempt_tracer) {
@@ -147,7 +147,8 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
     http::append_field(lines, "Cookie", cookies);
   if (!forwarding.request_id_header.empty() && !to_edge)
     http::append_field(lines, forwarding.request_id_header, request_.request_id);
-  // A request with identity headers bypasses all caches.
+  // Add the headers that identify the client. Such a request bypasses all caches, so no response to it is
+  // shared.
   if (!request_.identity_lines.empty()) lines.append(request_.identity_lines);
   if (!to_edge) {
     for (const config::HeaderValue& header : site.request_headers) {
@@ -157,9 +158,9 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
   if (plan.tunnel) http::append_field(lines, "Upgrade", head.fields.value(http::FieldId::kUpgrade));
 }
 
-// A shareable response is requested with the host of the cache key, and with the spelling of path and query
-// under which it is stored (lib/http/target_uri.h). Otherwise an origin that builds URLs from them would put
-// one client's spelling into the response for all clients.
+// Builds the request for the origin. A shareable response is requested with the host, path and query under
+// which it is cached (lib/http/target_uri.h). Otherwise an origin that echoes the URL could put one client's
+// variant of it into the shared response.
 upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, std::string_view conditions) {
   const FetchPlan& plan = scope_.plan;
   sent_ms_ = scope_.context.loop().now_ms();
@@ -212,7 +213,8 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_origin(std::string_view 
   return start_origin_fetch(build_origin_request(head, conditions), conditions, handler);
 }
 
-// A gRPC call needs HTTP/2 and a connection login needs its own connection, so neither can use a relay.
+// Starts the request to the origin, with fallback to relay edges. gRPC calls (HTTP/2) and NTLM or Negotiate
+// logins (pinned connection) cannot use a relay.
 std::unique_ptr<upstream::Fetch> OriginRequest::start_origin_fetch(const upstream::Request& request,
                                                                    std::string_view conditions,
                                                                    upstream::FetchHandler& handler) {
@@ -231,7 +233,7 @@ const PeerFetch::PeerResponseInfo* OriginRequest::find_peer_response() const {
   return rerouting_ == nullptr ? nullptr : rerouting_->relay_response();
 }
 
-// --- other edges: docs/internals/peer-protocol.md
+// Peer requests; see docs/internals/peer-protocol.md.
 
 // Returns true only for requests that a cache could serve; see may_collapse() in
 // edge/request/forward/request_forwarder.cc. Returns false if this edge has missed purges, because it cannot
@@ -285,8 +287,8 @@ PeerRoute OriginRequest::choose_peer_route() const {
   const PeerRoute route = choose_peer_route_for_key(route_query, state_of);
   ShieldHealthMonitor* const monitor = table.shield_monitor(scope_.site().config);
   if (monitor == nullptr) return route;
-  // If the request goes to the key's owner in this region, that edge sends the trial request to a bypassed
-  // shield.
+  // Only a request sent directly to the shield can test whether a bypassed shield has recovered. Otherwise
+  // the key's owner in this region sends that test.
   const auto steps = route.active_steps();
   const auto first =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -310,7 +312,7 @@ PeerRequestSpec::Shield OriginRequest::monitored_shield() const {
   return {site.shield, scope_.view->peers->table().shield_monitor(site), log_change};
 }
 
-// Returns nullptr if there is no other edge to contact.
+// Starts the fetch through other edges. Returns nullptr if there is no other edge to contact.
 std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Request& to_origin,
                                                               std::string_view conditions,
                                                               upstream::FetchHandler& handler) {
@@ -320,7 +322,8 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Re
   counters.add_n(stats::kHopsPassedOver, route.skipped_overloaded, stats::PassedOver::kLoad);
   if (route.size == 0) return nullptr;
 
-  // Skip cache-only steps: an edge that serves only from its cache never waits, so it cannot deadlock.
+  // For deadlock avoidance, record the role of the first peer that may block. A peer that is queried
+  // cache-only never blocks.
   const auto steps = route.active_steps();
   const auto waits =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -371,8 +374,8 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
   return peer_request;
 }
 
-// A cacheable request has already tried the shield, if the site has one, so the shield is not preferred as a
-// relay.
+// Returns the edges that can relay the request to the origin. The shield is not preferred for a cacheable
+// request, which has already tried it.
 PeerRoute OriginRequest::choose_relays() const {
   if (scope_.site().serialized_match.size() > wire::kMaxPeerParameterBytes) return {};
   RouteQuery route_query = make_route_query();
@@ -399,9 +402,9 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
                                      handler);
 }
 
-// If this edge has invalidated the key, limits max-age so that a peer's response is newer than the
-// invalidation. The header precedes the client's Cache-Control and the first duplicate directive wins, so it
-// includes the client's directives.
+// If this edge has invalidated the key, appends a Cache-Control max-age so that a peer's response is newer
+// than the invalidation. It includes the client's directives, because this header comes first and overrides
+// duplicates.
 void OriginRequest::append_max_age_for_peers(std::string& lines) const {
   const auto removed_s = scope_.context.store().removal_time_s(scope_.plan.hash);
   if (!removed_s) return;

@@ -70,8 +70,8 @@ class OriginRequest {
     return peer_fetch_ == nullptr && rerouting_ == nullptr ? nullptr : find_peer_response();
   }
 
-  // The next three functions are used by ReroutingFetch. The result of build_origin_request() points into
-  // `head` and the event loop's scratch buffer.
+  // build_origin_request(), choose_relays() and send_to_relay() are for ReroutingFetch. The built request
+  // points into `head` and the event loop's scratch buffer.
   upstream::Request build_origin_request(http::RequestHead& head, std::string_view conditions);
   PeerRoute choose_relays() const;
   std::unique_ptr<PeerFetch> send_to_relay(const PeerRouteStep& relay, std::string_view conditions,

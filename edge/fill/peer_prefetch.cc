@@ -111,8 +111,8 @@ void PeerPrefetch::on_fetch_finished() {
   done_(is_cached_locally() ? Outcome::kStored : Outcome::kGone);
 }
 
-// The lookup deliberately counts as a cache access, so that the RAM cache does not evict the object as a
-// one-hit wonder before the other region's clients arrive.
+// Returns true if the prefetched response is in this edge's cache. The lookup deliberately counts as a hit,
+// which protects the object from eviction until the other region's clients arrive.
 bool PeerPrefetch::is_cached_locally() const {
   if (fill_->object()) return true;
   if (!fill_->head().stored) return false;

@@ -43,14 +43,14 @@ class PeerPrefetch final : private FetchRequester {
   std::uint64_t received_bytes() const { return fill_ ? fill_->body().size() : 0; }
 
  private:
-  // FetchRequester
+  // Implementation of FetchRequester.
   void on_informational(const http::ResponseHead&) override {}
   void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
   void on_request_writable() override {}
   void on_fetch_finished() override;
 
   // Returns the index of the site, with its rules applied, for an anonymous request. Returns SiteTable::kNone
-  // if the response may depend on properties that `head` lacks, or must not be prefetched.
+  // if the response must not be prefetched, or depends on client properties that `head` lacks.
   std::size_t find_prefetchable_site(const http::RequestHead& head, SiteView& view);
   bool is_cached_locally() const;
 

@@ -14,7 +14,7 @@ constexpr std::uint64_t kMaxStartDelayMs = 500;
 constexpr std::int64_t kPrefetchRetryMs = 1000;
 // Memory limit for all hot lists together.
 constexpr std::size_t kMaxListBytes = std::size_t{16} << 20U;
-// Number of concurrent fetches. Each needs a round trip, possibly an intercontinental one.
+// Maximum number of concurrent prefetches. Concurrency hides the RTT to a distant region.
 constexpr std::size_t kMaxConcurrentFetches = 32;
 // A fetch may start this much ahead of the rate limit, because timers are too coarse to pace small fetches
 // evenly.
@@ -36,8 +36,6 @@ RegionPrefetch::RegionPrefetch(LoopContext& context, DrainTarget from, Logger lo
 
 RegionPrefetch::~RegionPrefetch() = default;
 
-// --- Fetching the hot lists
-
 std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table) const {
   if (!from_.edge.empty()) {
     const std::optional<std::uint16_t> edge = table.find_edge(from_.region, from_.edge);
@@ -47,7 +45,8 @@ std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table
   return region == nullptr ? std::vector<std::uint16_t>() : region->edges;
 }
 
-// Waits while this edge has missed purges, because it could not check other edges' responses against them.
+// Requests the list of most requested responses from each draining edge. Postponed while this edge has missed
+// purges, because it could not check the responses against them.
 void RegionPrefetch::request_hot_lists() {
   const SiteView& view = *context_.current_site_view();
   const std::vector<std::uint16_t> edges =
@@ -67,8 +66,6 @@ void RegionPrefetch::on_hot_list_received() {
   if (--awaited_ == 0) timer_.arm(0);
 }
 
-// --- Fetching the responses
-
 void RegionPrefetch::start_more_fetches() {
   reap_finished_fetches();
   for (int i = 0; i < kEntriesPerIteration && running_.size() < kMaxConcurrentFetches; ++i) {
@@ -78,7 +75,8 @@ void RegionPrefetch::start_more_fetches() {
     if (running_.empty()) finish();
     return;
   }
-  // At the concurrency limit, the completion of a fetch arms the timer instead.
+  // Schedule the next batch unless the concurrency limit is reached; in that case the next completed fetch
+  // does so.
   if (running_.size() < kMaxConcurrentFetches) timer_.arm(0);
 }
 

@@ -19,8 +19,8 @@ constexpr std::size_t kReplayableBodyBytes = std::size_t{64} << 10U;
 // direct path.
 constexpr std::int64_t kRelayTimeoutFactor = 2;
 
-// A relay of an earlier release sends its own 502 page instead of a refusal when it cannot reach the origin.
-// Responses from the origin have a Via header.
+// Returns true for the 502 page that a relay running an older release generates when it cannot reach the
+// origin. Unlike an origin's 502, that page has no Via header.
 bool is_relay_error_page(const http::ResponseHead& head) {
   return head.status == 502 && !head.fields.has(http::FieldId::kVia);
 }
@@ -37,7 +37,8 @@ ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request
       conditions_(conditions),
       is_repeatable_(http::is_safe_method(direct.head->method) && !direct.has_body),
       stall_timer_(scope.context.loop(), [this] { on_stalled(); }) {
-  // A relayed request has already passed the reachability check in Forwarding.
+  // Try the origin directly if it is considered reachable, or if this edge is the relay. Forwarding has
+  // already checked reachability for a relayed request.
   if (request_.is_relayed() || reachability_.should_bypass_relays(is_repeatable_, now_ms())) {
     start_direct_fetch(direct);
     return;
@@ -68,7 +69,8 @@ bool ReroutingFetch::try_start_relay_fetch() {
   return true;
 }
 
-// A refused or closed connection fails fast and is often transient, so its first retries use the direct path.
+// Returns true if a relay should be tried instead of retrying the origin directly. A refused or closed
+// connection is retried directly first, because it fails fast and is often transient.
 bool ReroutingFetch::has_other_network_path(const Error& error) {
   if (request_.is_relayed()) return true;
   const bool is_slow = error.code == ErrorCode::kTimeout;
@@ -77,16 +79,14 @@ bool ReroutingFetch::has_other_network_path(const Error& error) {
   return has_skipped_retry_;
 }
 
-// Under packet loss, an established connection looks like a slow origin; a probe on a new connection
-// distinguishes the two. The direct request continues, because the origin may still respond.
+// Handles an origin that has not responded in time. Probes it on a new connection, to distinguish packet loss
+// from a slow origin. The direct request continues, because the origin may still respond.
 void ReroutingFetch::on_stalled() {
   const bool is_broken = reachability_.fault() == NetworkPathFault::kNoConnection;
   if (is_broken && is_repeatable_ && try_start_relay_fetch()) return;
   if (direct_->info().reused || !direct_->info().is_sent) scope_.site_state().group->probe_connectivity();
   stall_timer_.arm(kStallCheckMs);
 }
-
-// --- Request body
 
 void ReroutingFetch::send_body(std::string_view bytes) {
   if (body_ && (has_head_ || (body_->size() + bytes.size() > kReplayableBodyBytes && info().is_sent)))
@@ -114,8 +114,6 @@ void ReroutingFetch::replay_request_body() {
   if (trailers_) return active_fetch().finish_body(*trailers_);
   if (is_sender_waiting_ && writable()) on_request_writable();
 }
-
-// --- responses
 
 void ReroutingFetch::accept_direct_response() {
   has_head_ = true;
@@ -148,8 +146,8 @@ void ReroutingFetch::accept_relay_response(const http::ResponseHead& head) {
   }
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kAnswered);
   reachability_.record_relay_success(now_ms());
-  // A particular request can make an origin close the connection. This request succeeded through the relay,
-  // so the direct path is at fault.
+  // Record the direct path as faulty only now that the same request has succeeded through a relay. Until
+  // then, the request itself might have made the origin close the connection.
   if (direct_fault_ == NetworkPathFault::kNoResponse) reachability_.record_fault(direct_fault_, now_ms());
   if (!reachability_.should_log_relay_start(now_ms())) return;
   const PeerEdge& relay = scope_.view->peers->table().edges()[relays_->steps[next_relay_ - 1].edge];
@@ -171,15 +169,14 @@ void ReroutingFetch::RelayHandler::on_upgraded(const http::ResponseHead& head, s
   fetch_.handler_.on_upgraded(head, std::move(stream), std::move(early));
 }
 
-// --- failures
-
 void ReroutingFetch::on_error(const Error& error) {
   if (has_head_) return handler_.on_error(error);
   stall_timer_.cancel();
   direct_error_ = error;
   direct_fault_ = direct_->info().fault;
   if (direct_fault_ == NetworkPathFault::kNoConnection) {
-    // One dead server does not prove that the path to the other servers is broken. The probe tests those.
+    // Record the network path as broken only if all origin servers were tried. Otherwise the probe tests the
+    // remaining servers.
     if (!direct_->info().has_untried_target) reachability_.record_fault(direct_fault_, now_ms());
     scope_.site_state().group->probe_connectivity();
   }
@@ -219,7 +216,7 @@ void ReroutingFetch::on_relay_error(const Error& error) {
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kFailed);
   if (is_unreachable_for_relay_) reachability_.record_relay_failure(now_ms());
   if (direct_) return relay_.reset();
-  // If the relays failed, perform the direct retry that was skipped in their favour.
+  // All relays have failed, so retry the origin directly if that retry was skipped earlier.
   const bool owes_retry = std::exchange(has_skipped_retry_, false) && !is_unreachable_for_relay_;
   if (may_repeat && (!has_tried_direct_ || owes_retry)) {
     http::RequestHead head;

@@ -18,9 +18,9 @@ namespace meridian::edge {
 
 class OriginRequest;
 
-// A request to the origin in a fleet of several regions. Takes the direct path, or goes through a relay (an
-// edge of another region) if the direct path fails or is known to be broken. See
-// docs/internals/peer-protocol.md. The handler sees one ordinary fetch. On one loop.
+// A request to the origin in a multi-region fleet. Connects directly, or through a relay (an edge of another
+// region) if the direct path fails or is known to be broken. The handler sees one ordinary fetch. Used on one
+// event loop. See docs/internals/peer-protocol.md.
 class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHandler {
  public:
   // `direct` is the upstream request that `request` has built with `conditions`. The constructor does not
@@ -92,9 +92,11 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   bool has_head_ = false;
   bool has_tried_direct_ = false;
   bool has_skipped_retry_ = false;  // true if a relay was tried instead of retrying the direct path
+
   // True if a relay has reported that it cannot reach the origin either.
   bool is_unreachable_for_relay_ = false;
   bool is_sender_waiting_ = false;  // true if the sender of the request body waits for on_request_writable()
+
   // The request body sent so far, kept for replay on another path. Becomes nullopt when it grows too large.
   std::optional<std::string> body_ = std::string();
   std::optional<std::string> trailers_;  // set when the request body is complete

@@ -42,8 +42,6 @@ bool is_caused_by_request(http::NotStoredReason reason) {
   }
 }
 
-// --- Storage decision
-
 http::StorabilityDecision ResponseCachingRules::decide_storage(const http::ResponseHead& head,
                                                                bool is_update) const {
   const http::StorabilityInput input{
@@ -56,8 +54,9 @@ http::StorabilityDecision ResponseCachingRules::decide_storage(const http::Respo
   return decision;
 }
 
-// Uses the age and freshness that the peer reports: the edge that contacted the origin has applied the rules,
-// and they must not be applied twice. This edge's own reasons not to store still apply.
+// Takes the response's age and freshness lifetime from the peer edge. The edge that contacted the origin has
+// already applied the caching rules, which must not be applied twice. This edge's own reasons not to store
+// still apply.
 void ResponseCachingRules::apply_peer_freshness(http::StorabilityDecision& decision) const {
   const wire::PeerResponseHeader& fill = scope_.peer->fill;
   const auto delay_s =
@@ -87,8 +86,8 @@ bool ResponseCachingRules::may_store_as_slices(const http::ResponseHead& head) c
   return fits && length >= policy.slice_from_bytes && length <= kMaxSlicedBytes;
 }
 
-// A fresh response may be shared. A stale response from a peer may be shared within its
-// stale-while-revalidate period.
+// Returns true if the response is fresh, or is a peer's stale response within its stale-while-revalidate
+// period.
 bool ResponseCachingRules::may_share_response(const http::StoredFreshness& times) const {
   if (times.has(http::kStoredNoCache)) return false;
   const std::int64_t ttl_s = times.remaining_ttl_s(scope_.context.now_s());
@@ -97,16 +96,14 @@ bool ResponseCachingRules::may_share_response(const http::StoredFreshness& times
          -ttl_s <= std::int64_t{times.stale_revalidate_s};
 }
 
-// --- Header fields
-
 std::string ResponseCachingRules::canonical_vary(const http::FieldList& fields) const {
   std::string names;
   http::parse_vary(fields, scope_.site_state().vary_policy, names);
   return names;
 }
 
-// The origin's request ID is among the replaced headers; otherwise all clients would see the first
-// requester's ID.
+// Omits the origin's request ID header, among others. Otherwise all clients would see the first requester's
+// ID.
 void ResponseCachingRules::append_headers_for_client(const http::ResponseHead& head,
                                                      std::span<const std::string> strip,
                                                      std::string& lines) const {
@@ -143,7 +140,7 @@ void ResponseCachingRules::rewrite_location(std::string& lines) const {
   }
 }
 
-// Each header of an update replaces the values that came from the same header before.
+// Each header in `response` replaces the values that `before` took from the header of the same name.
 EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldList& response,
                                                               const EdgeOnlyFieldsView& before) const {
   EdgeOnlyFields to;
@@ -162,7 +159,8 @@ EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldL
       if (!replaces[static_cast<std::size_t>(tag_source_header(before.tags[i]))])
         tags.add_hash(before.tags[i]);
     }
-    // The overflow flag does not record which of the two tag headers had too many tags, so keep it.
+    // Keep the flag that marks the tag list as incomplete, because it does not record which of the two tag
+    // headers overflowed.
     if (before.tags.is_incomplete()) tags.set_incomplete();
     if (replaces[0] || replaces[1]) {
       for (const http::Field& field : response) {

@@ -47,6 +47,7 @@ class ResponseCachingRules {
   struct MergedHead {
     std::string lines;           // serialized headers for clients
     EdgeOnlyFields edge_fields;  // edge-internal header fields
+
     // Merged head for the caching rules; points into `lines`, `edge_fields` and the update's Age header.
     http::ResponseHead head;
     http::StorabilityDecision decision;

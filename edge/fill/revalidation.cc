@@ -29,8 +29,8 @@ PurgeStatus Revalidation::record_purge_status() {
   return purge_check.status;
 }
 
-// The fill recorded its purge sequence number before this check, so a 304 cannot revalidate a response that
-// one of those purges removed.
+// Runs after the fill has recorded its purge sequence number, so a 304 cannot revive a response that an
+// earlier purge has removed.
 void Revalidation::discard_if_purged() {
   FetchPlan& plan = scope_.plan;
   if (!plan.stale || record_purge_status() != PurgeStatus::kHardPurged) return;
@@ -43,8 +43,8 @@ void Revalidation::discard_if_purged() {
 void Revalidation::append_validators(std::string& lines) {
   if (!scope_.plan.stale) return;
   const Object& stale = *scope_.plan.stale;
-  // An earlier release may have cached a partial response as a complete one, and 304 responses would keep it
-  // forever.
+  // Do not revalidate a partial response that an older release cached as complete, because 304 responses
+  // would keep it forever.
   if (is_partial_cached_as_complete(stale, scope_.context.name())) return;
   http::FieldList stored;
   std::string text;
@@ -113,8 +113,8 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
     case http::HeadResponseEffect::kUpdate:
       break;
   }
-  // RFC 9111 section 4.3.5 allows this update, but without validators a changed body of the same length would
-  // get the new header fields and a new lifetime.
+  // Skip the update if the cached response has no validator. RFC 9111 section 4.3.5 allows it, but a changed
+  // body of the same length would get new headers and a new lifetime.
   if (!stored.has(http::FieldId::kEtag) && !stored.has(http::FieldId::kLastModified)) return;
   // A HEAD response does not validate the body, so it cannot refresh a response that is or may be purged.
   if (!store.check_purges(stale).is_unpurged()) return;
@@ -141,8 +141,8 @@ Revalidation::SliceSharing Revalidation::apply_slice_response(const http::Respon
   ResponseCachingRules::MergedHead now;
   rules_.merge_headers(known, stored, head, now);
   scope_.edge_fields = now.edge_fields;
-  // The key's owner adds its own Vary if the site compresses, so a hot copy skips this comparison and the
-  // header update.
+  // Reject the slice if Vary has changed. A local copy of another edge's key skips this check and the header
+  // update, because that edge adds its own Vary when it compresses.
   if (!scope_.is_hot_copy() && rules_.canonical_vary(stored) != rules_.canonical_vary(now.head.fields))
     return SliceSharing::kNone;
   if (!now.decision.is_storable())

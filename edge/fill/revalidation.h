@@ -24,7 +24,8 @@ class Revalidation {
   // Like record_purge_status(), but also discards the cached response from the plan if a hard purge matches
   // it.
   void discard_if_purged();
-  // Appends the stored response's validators, if they are sufficient.
+  // Appends If-None-Match or If-Modified-Since from the cached response's validators, if they are strong
+  // enough to revalidate it.
   void append_validators(std::string& lines);
   // Returns true if append_validators() made the request conditional.
   bool is_conditional() const { return is_conditional_; }

@@ -11,10 +11,12 @@
 
 namespace meridian::edge {
 
-// A fetch that runs on its loop until it ends by itself, perhaps long after the request that started it.
+// Base class of a fetch that its event loop owns until it ends, possibly long after the request that started
+// it.
 class RunningFetch {
  public:
-  // `began_seq`: see Fill::start_purge_seq().
+  // `began_seq` is the last purge that this edge had applied when the fetch began; see
+  // Fill::start_purge_seq().
   explicit RunningFetch(std::uint64_t began_seq) : start_purge_seq_(began_seq) {}
   virtual ~RunningFetch() = default;
   RunningFetch(const RunningFetch&) = delete;
@@ -42,7 +44,8 @@ class RunningFetches {
   }
   // Removes a finished fetch. The fetch is destroyed at the end of the event loop iteration.
   void remove_finished(RunningFetch& fetch);
-  // Returns the minimum began_seq() of the running fetches, or UINT64_MAX if there are none.
+  // Returns the lowest purge sequence number at which any running fetch began, or UINT64_MAX if none is
+  // running.
   std::uint64_t min_start_purge_seq() const;
   bool empty() const { return fetches_.empty(); }
   // Destroys all fetches. Call only when the event loop has stopped.
@@ -54,6 +57,7 @@ class RunningFetches {
   EventLoop& loop_;
   std::function<void()> on_ended_;
   std::vector<std::unique_ptr<RunningFetch>> fetches_;  // each fetch stores its own index in this vector
+
   // Finished fetches, kept until the end of the event loop iteration.
   std::vector<std::unique_ptr<RunningFetch>> ended_;
 };

@@ -42,8 +42,6 @@ void SliceFetch::append_range_headers(std::string& lines) const {
   append_slice_request_headers(remaining_range(), strong_validator(stored, scope_.context.now_s()), lines);
 }
 
-// --- Response
-
 void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool) {
   scope_.peer = request_.peer_response();
   if (scope_.peer == nullptr)
@@ -158,8 +156,6 @@ void SliceFetch::on_readers_changed() {
   }
 }
 
-// --- Completion
-
 void SliceFetch::on_done(const http::FieldList&) {
   if (!ended_ && unverified_ && unverified_->bytes == remaining_range().size()) publish_buffered_body();
   if (ended_) return;
@@ -203,7 +199,8 @@ bool SliceFetch::try_resume(const Error& error) {
   return true;
 }
 
-// The retry goes directly to the origin, even if the first attempt went to another edge.
+// Retries the missing part of the slice directly at the origin, even if the first attempt went to another
+// edge.
 void SliceFetch::request_remaining_range() {
   std::string range;
   append_range_headers(range);
@@ -247,7 +244,7 @@ void SliceFetch::stop_storing(http::NotStoredReason reason) {
   scope_.fill->body().stop_retaining();
 }
 
-// Idempotent, because a reader's callback may already have ended the fetch.
+// Ends the fetch. Idempotent, because a reader's callback may already have ended it.
 void SliceFetch::end() {
   if (std::exchange(ended_, true)) return;
   memory_.release();

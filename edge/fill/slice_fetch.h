@@ -35,7 +35,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   void start(ClientRequest&& request);
 
  private:
-  // upstream::FetchHandler
+  // Implementation of upstream::FetchHandler.
   void on_informational(const http::ResponseHead&) override {}
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
   void on_body(SharedBytes bytes) override;
@@ -43,7 +43,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   void on_error(const Error& error) override;
   void on_request_writable() override {}
   void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
-  // FillProducer
+  // Implementation of FillProducer.
   void on_readers_changed() override;
 
   // Returns the byte range that has not arrived yet.
@@ -69,6 +69,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   Revalidation revalidation_;
   FillMemoryReservation memory_;
   std::optional<SliceCacheWriter> tee_;  // writes the slice to the cache; nullopt if the slice is not stored
+
   // A response without Content-Length is buffered here until its end proves that it has the requested size.
   struct BufferedResponse {
     bool is_for_all = false;

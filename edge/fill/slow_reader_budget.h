@@ -7,15 +7,16 @@
 
 namespace meridian::edge {
 
-// Accounts for the memory that one unstored body takes because some of its readers are slow. The budget is a
-// share of the memory for bodies on their way into the cache (FillMemoryReservation).
+// Accounts for the memory that an uncached response body occupies while it is buffered for slow readers. The
+// budget is a share of the limit for bodies being fetched into the cache (FillMemoryReservation).
 class SlowReaderBudget {
  public:
   enum class Audience : std::uint8_t {
-    // The original fetch: a reader that is too slow gets the remainder from a second fetch, which slow
-    // readers share.
+    // The original fetch, with readers of any speed. A reader that is too slow is dropped, and gets the rest
+    // of the body from a second fetch.
     kAll,
-    kSlow,  // the second fetch, shared by slow readers: drops few readers, and only stalled ones
+    // The second fetch, shared by the dropped slow readers; only a few stalled readers are dropped from it.
+    kSlow,
   };
   // `total` counts the buffered bytes of all unstored bodies with slow readers. The budget is exhausted when
   // it exceeds `max_bytes`.
@@ -26,7 +27,7 @@ class SlowReaderBudget {
   SlowReaderBudget(const SlowReaderBudget&) = delete;
   SlowReaderBudget& operator=(const SlowReaderBudget&) = delete;
 
-  // Slow readers may use 1/kShare of `cache.fills`.
+  // Divisor of the `cache.fills` memory limit: buffering for slow readers may use 1/kShare of that limit.
   static constexpr std::uint64_t kShare = 2;
 
   // Sets the number of bytes that this body currently buffers.

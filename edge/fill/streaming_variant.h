@@ -21,9 +21,9 @@ class StreamingCompressor;
 // The streaming encoded variants that the requests of one event loop share, by fill and content coding.
 using SharedCompressorMap = std::map<std::pair<const Fill*, coding::Coding>, StreamingCompressor*>;
 
-// A body in one content coding, compressed piece by piece while it streams. Several requests may share it:
-// the request that is furthest ahead supplies the uncompressed bytes, and all send the same pieces. Used on
-// one event loop only.
+// Compresses a streaming response body chunk by chunk in one content coding. Several requests may share it:
+// the request that is furthest ahead supplies the uncompressed bytes, and all send the same compressed
+// chunks. Used on one event loop only.
 class StreamingCompressor : public std::enable_shared_from_this<StreamingCompressor> {
  public:
   // `encoder` must come from `pool`, and is returned to it afterwards.

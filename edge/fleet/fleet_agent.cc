@@ -64,8 +64,8 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::open(const config::EdgeConfig& c
        .count_sites = [&series = deps.site_series] { return site_traffic_totals(series); }});
   if (!control) return Failure(control.error());
   agent->control_ = *std::move(control);
-  // The region may have been declared dead while this edge was down. This does not apply to the first start,
-  // which has no fleet configuration and thus no `health`, nor to an upgrade, which has no downtime.
+  // Distrust the stored health verdicts, because this region may have been declared dead while the edge was
+  // down. A first start (no `health` setting yet) and an upgrade (no downtime) are exempt.
   if (config.health && !is_upgrade) deps.lost_regions.mark_verdicts_uncertain();
   return agent;
 }

@@ -31,6 +31,7 @@ class FleetAgent {
     RegionOutageTracker& lost_regions;
     LiveQueryDispatcher& live_queries;
     std::shared_ptr<PeerCredentials> credentials;  // nullptr unless the edge joins a cluster
+
     // The sources of the reports, which are read on the control thread.
     const WorkerCounters& counters;
     const SiteSeriesRegistry& site_series;
@@ -39,8 +40,8 @@ class FleetAgent {
     std::string version;
     Logger logger;
   };
-  // Replays the journal into the purge index, so call it before any stored response can be looked up.
-  // `config` must have `control`. `is_upgrade` is true if the previous process still runs.
+  // Creates the agent and replays the journal into the purge index, so call it before any cache lookup.
+  // `config` must have `control`. `is_upgrade` is true if the previous process is still running.
   [[nodiscard]] static Result<std::unique_ptr<FleetAgent>> open(const config::EdgeConfig& config,
                                                                 bool is_upgrade, const Dependencies& deps);
   ~FleetAgent() { stop(); }

@@ -35,8 +35,8 @@ void FleetSubscriptions::post_to_main_loop(std::function<void()> work) {
   });
 }
 
-// Replaying the journal, at the start or after an upgrade, delivers many versions at once. The callback is
-// deferred so that only the last one is applied.
+// Defers the callback, so that only the last version is applied when a journal replay delivers many versions
+// at once.
 void FleetSubscriptions::set_desired_config(std::shared_ptr<const FleetConfigOverlay> overlay) {
   desired_config_ = std::move(overlay);
   if (std::exchange(is_config_callback_pending_, true)) return;

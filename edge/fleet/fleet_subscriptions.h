@@ -23,7 +23,8 @@ namespace meridian::edge {
 // noted. Outlives the control thread.
 class FleetSubscriptions {
  public:
-  // All are called on the main loop, and never after this object is destroyed.
+  // Callbacks for changes of the fleet's state. They run on the main loop, and never after the subscriptions
+  // are destroyed.
   struct Callbacks {
     std::function<void()> on_config;            // called when desired_config() has changed
     std::function<void()> on_steering;          // called when steered_regions() may have changed
@@ -43,7 +44,7 @@ class FleetSubscriptions {
   // Returns the fleet configuration that the control plane has assigned to this edge, or nullptr if none has
   // arrived.
   const std::shared_ptr<const FleetConfigOverlay>& desired_config() const { return desired_config_; }
-  // Returns nullptr if there is no steering map.
+  // Returns the steering map with the region states, or nullptr if there is no steering map.
   std::shared_ptr<const RegionSteeringState> steered_regions() { return map_.regions(); }
   // Returns a flag that is true while a steering map exists. Any thread may read the flag.
   const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }

@@ -17,7 +17,7 @@ namespace meridian::edge {
 // Builds the periodic reports of an edge to its control plane. Runs on the control thread.
 class StatusReportBuilder {
  public:
-  // All sources are safe to read from the control thread, and outlive the builder.
+  // The data sources for reports. All are safe to read from the control thread, and outlive the builder.
   struct Sources {
     const WorkerCounters& counters;
     const FleetConfigLoader& fleet_config;

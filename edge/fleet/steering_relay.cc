@@ -21,7 +21,7 @@ void SteeringUpdater::update_drain_prefetch(const SiteTable& sites, std::int64_t
   const std::set<std::string>& draining = subscriptions_.draining_regions();
   const std::string& own_region = sites.config().region;
   std::set<DrainTarget> places;
-  // A region that is draining itself receives no further clients.
+  // Prefetch only if this region is not draining itself, because it would receive no new clients.
   if (!draining.contains(own_region)) {
     for (const std::string& region : draining) places.insert(DrainTarget{region});
     if (sites.peers()) {

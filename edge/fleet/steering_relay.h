@@ -8,8 +8,8 @@
 
 namespace meridian::edge {
 
-// Passes the fleet's steering decisions on to the workers: where clients belong, and which regions and edges
-// are draining. Main thread only.
+// Passes the control plane's steering state to the workers: the map of clients to regions, and the draining
+// regions and edges. Main thread only.
 class SteeringUpdater {
  public:
   SteeringUpdater(FleetSubscriptions& subscriptions, WorkerPool& workers)

@@ -15,7 +15,8 @@ bool may_serve_site(const config::SiteConfig* site, std::string_view region, geo
                                                                                                    country);
 }
 
-// Returns the region's addresses that observers probe, which are the addresses that faults refer to.
+// Returns the region's addresses that health probes check. Faults in a health verdict refer to these
+// addresses.
 std::vector<std::string> probed_hosts(const config::EdgeConfig& config, const std::string& name,
                                       const FleetState::Region& region) {
   std::vector<std::string> hosts;
@@ -27,7 +28,7 @@ std::vector<std::string> probed_hosts(const config::EdgeConfig& config, const st
   return hosts.empty() ? region.edge_hosts : hosts;
 }
 
-// Returns a failure only if every host has a fault.
+// Returns kServing unless the verdict lists a fault for every one of the hosts.
 HealthStatus status_of_hosts(const std::vector<std::string>& hosts, const wire::Verdict& verdict,
                              const config::SiteConfig* site) {
   HealthStatus status = HealthStatus::kServing;
@@ -100,7 +101,8 @@ HealthStatus health_status(const config::EdgeConfig& config, const FleetState& f
 
   const HealthStatus status = status_of_region(config, fleet, config.region, query);
   if (status == HealthStatus::kServing) return status;
-  // Fail open unless the clients have somewhere to go. That may be another address of this region.
+  // Report the failure only if another region, or another address of this region, is healthy. Otherwise fail
+  // open.
   HealthQuery anywhere = query;
   anywhere.checked_addresses.clear();
   for (const auto& [region, country] : config.fleet_regions) {

@@ -8,8 +8,7 @@
 #include "config/edge_config.h"
 #include "edge/health/fleet_health.h"
 
-// Whether a DNS provider should send clients to this edge's region and, if not, why. This header has only
-// pure functions.
+// Whether a DNS provider should send clients to this edge's region and, if not, why.
 namespace meridian::edge {
 
 enum class HealthStatus : std::uint8_t {
@@ -31,6 +30,7 @@ std::string_view health_status_text(HealthStatus status);
 struct HealthQuery {
   const config::SiteConfig* site = nullptr;  // nullptr to query the region as a whole
   bool is_edge_only = false;                 // if true, the state of the region is ignored
+
   // Candidates for the address that the checker used: the Host header and the local address.
   std::vector<std::string> checked_addresses = {};
   bool is_stopping = false;

@@ -25,9 +25,9 @@ inline bool is_health_url(const http::RequestHead& request) {
 
 struct HealthSources {
   const config::EdgeConfig& config;
-  // Returns nullptr if no site has the host.
+  // Looks up a site by host name; returns nullptr if there is none.
   std::function<const config::SiteConfig*(std::string_view host)> find_site;
-  const FleetHealth* fleet;      // may be nullptr
+  const FleetHealth* fleet;      // the fleet's health state; may be nullptr
   const ControlThread* control;  // nullptr if the edge has no control plane
   bool is_stopping;
 };

@@ -7,10 +7,9 @@
 #include "lib/probe/observer_thread.h"
 #include "lib/stats/registry.h"
 
-// Settings and metrics for the edge's probes of other regions.
 namespace meridian::edge {
 
-// Returns nullopt if the fleet configuration has no `health`.
+// Returns the settings for probing other regions, or nullopt if the fleet configuration has no `health`.
 std::optional<probe::ObserverThread::Settings> observer_settings(const config::EdgeConfig& config);
 
 void report_probe_metrics(const std::vector<probe::RegionObserver::RegionStatus>& seen,

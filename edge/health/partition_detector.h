@@ -13,12 +13,13 @@ namespace meridian::edge {
 // fires on an edge that probes no region. Used on one thread only.
 class PartitionDetector {
  public:
-  // Call after each round of probes. Returns true if a partition has just ended. As in vote counting, an edge
-  // that reaches fewer than half of the other regions considers itself partitioned.
+  // Returns true if a network partition has just ended. Call after each round of probes. The edge considers
+  // itself partitioned while it reaches fewer than half of the other regions.
   bool check_partition_ended(const std::vector<probe::RegionObserver::RegionStatus>& seen) {
     const auto answer = static_cast<std::size_t>(
         std::count_if(seen.begin(), seen.end(), [](const probe::RegionObserver::RegionStatus& region) {
-          // `is_in_doubt` means that the latest probe result contradicts the region's state.
+          // Count a region as reachable unless it is dead. A dead region that answered its latest probe
+          // (`is_in_doubt`) counts too.
           return region.observation.state != wire::RegionHealthState::kDead || region.is_in_doubt;
         }));
     const bool is_cut_off = 2 * answer < seen.size();

@@ -8,7 +8,8 @@ namespace {
 
 // Floating-point tolerance: far above the token bucket's rounding error, and far below one request.
 constexpr double kRounding = 1e-6;
-// Counts from other edges are older than this only after a network partition.
+// Age from which a count from another edge is treated as delayed. This happens only after a network
+// partition.
 constexpr std::int64_t kLateMs = 1000;
 
 }  // namespace
@@ -37,8 +38,8 @@ void KeyRateCounter::add_requests(std::int32_t passed, std::int64_t age_ms) {
     if (age_ms >= period_ms() || passed == 0) return;
     return passed > 0 ? add_to_window(passed, now_ms_ - age_ms) : remove_from_window(-passed);
   }
-  // Recent requests on other edges may overdraw the bucket. For older requests, allow for the refill since
-  // then.
+  // Add recent counts from other edges in full, even if they overdraw the token bucket. Discount delayed
+  // counts by the tokens refilled since then.
   if (age_ms < kLateMs || passed < 0)
     used_ = std::max(0.0, used_ + passed);
   else

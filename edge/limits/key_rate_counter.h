@@ -10,6 +10,7 @@ namespace meridian::edge::limits {
 // The status of one key against its rate limit.
 struct QuotaStatus {
   std::uint32_t remaining = 0;  // number of requests still allowed now
+
   // Time until one more request is allowed; 0 if the key has used none of its quota.
   std::int64_t wait_ms = 0;
 };

@@ -24,8 +24,8 @@ class LoadShedPolicy {
   // At this fraction of its memory limit, the process is about to be OOM-killed.
   static constexpr double kFullMemory = 0.99;
 
-  // Records a measured round. Returns true if the queue is long enough that the next round should be measured
-  // too.
+  // Records the measurement of one pass through the worker's pending work. Returns true if the queue is long
+  // enough that the next pass should be measured too.
   bool record_load_sample(const LoopRoundSample& round, const Thresholds& bounds, std::int64_t now_ms);
   // Records the fractions of memory and file descriptors in use.
   void record_load_sample(double memory, double descriptors);
@@ -38,8 +38,8 @@ class LoadShedPolicy {
   std::int64_t standing_us_ = 0;  // CPU time since the queue was last short
   unsigned standing_rounds_ = 0;
   double lags_ = 0;             // smoothed lag, as a multiple of the threshold
-  std::int64_t severe_us_ = 0;  // CPU time since shedding all misses was last sufficient
-  std::int64_t busy_ms_ = 0;    // the last time at which the queue was significant
+  std::int64_t severe_us_ = 0;  // CPU time for which the lag has stayed too high although all misses are shed
+  std::int64_t busy_ms_ = 0;    // last time at which the worker had a significant backlog
   std::int64_t no_misses_until_ms_ = 0;
 };
 

@@ -70,7 +70,7 @@ void RateCountSender::send_if_due() {
   });
 }
 
-// `status` is 0 if no response arrived.
+// Handles the peer's response to a count message. `status` is 0 if no response arrived.
 void RateCountSender::on_response(int status) {
   if (status == 404) {
     peers_.mark_as_needing_no_quota(edge_, loop_.now_ms());

@@ -41,7 +41,8 @@ std::string rule_identity(const config::RuleConfig& rule) {
 
 }  // namespace
 
-// The ID excludes the number of requests, so a limit keeps its counts when that number changes.
+// Derives each limit's ID from its settings except the allowed number of requests, so that its counters
+// survive a change of that number.
 std::vector<RateLimit> RateLimit::build_for_site(const config::SiteConfig& site,
                                                  const config::RuleConfig* rule) {
   std::vector<RateLimit> limits;

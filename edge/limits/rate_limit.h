@@ -32,7 +32,7 @@ class RateLimit {
     const wire::Json* claims;  // verified token claims; nullptr if there are none
   };
 
-  // Limits with the same id share their counts.
+  // Returns the limit's ID. Limits with the same ID share their counters.
   std::uint64_t id() const { return id_; }
   // Returns the normalised path patterns of the limit's rule. Empty means all paths.
   const std::vector<std::string>& paths() const { return paths_; }

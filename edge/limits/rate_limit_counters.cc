@@ -76,7 +76,7 @@ int RateLimitCounters::receive_counts(std::string_view edge, std::string_view te
   if (!message) return 400;
   const RateLimitPeers::MessageStatus message_status =
       peer_tracker_.record_message(edge, message->id, now_ms);
-  // The sender is not yet a known peer, so this edge sends it no counts either.
+  // Reject counts from an edge that is not yet a known peer, because this edge sends it no counts either.
   if (message_status == RateLimitPeers::MessageStatus::kUnknownSender) return 409;
   if (message_status == RateLimitPeers::MessageStatus::kNew) {
     for (const wire::RateLimitUsage& count : message->counts)

@@ -31,12 +31,12 @@ class RateLimitCounters {
     RateLimitPeers::Member member;
     http::ServerEndpoint server;
   };
-  // Sets the other edges of the region; pass none if there is no region-wide limit. For `hop`, see
-  // RateCountSender::configure().
+  // Sets the other edges of the region; pass an empty list if there is no region-wide limit. `hop` is the
+  // Meridian-Hop header value that identifies this edge.
   [[nodiscard]] Result<void> set_peers(std::vector<Peer> peers, std::string peer_header);
   void report_metrics(stats::MetricSink& to) const;
 
-  // --- Thread-safe methods ---
+  // table() and the following public methods are thread-safe.
   RateLimitTable& table() { return table_; }
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
   double quota_share() const { return peer_tracker_.quota_share(); }

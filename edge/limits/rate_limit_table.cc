@@ -24,7 +24,8 @@ KeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query&
   return nullptr;
 }
 
-// Returns nullptr if the set is full of keys that are being limited.
+// Inserts a counter for a new key, evicting the least used counter if the set is full. Returns nullptr if all
+// keys in the set are being limited.
 KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded) {
   for (Entry& entry : set) entry.count.advance_time(now_ms);
   std::erase_if(set, [](const Entry& entry) { return entry.count.used_fraction() <= 0; });
@@ -41,7 +42,8 @@ KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_
   return &set.back().count;
 }
 
-// Returns false if the shard has too many unsent counts to record this one.
+// Queues a count for the other edges of the region. Returns false if the shard already has too many unsent
+// counts.
 bool RateLimitTable::record_unsent(Shard& shard, const Query& query, std::int32_t passed) {
   if (!query.is_shared) return true;
   if (shard.unsent.size() >= kMaxUnsent && !shard.unsent.contains(query.key)) return false;

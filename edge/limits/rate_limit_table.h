@@ -54,7 +54,7 @@ class RateLimitTable {
     std::uint64_t key;
     KeyRateCounter count;
   };
-  using Set = std::vector<Entry>;  // in insertion order
+  using Set = std::vector<Entry>;  // one set of the set-associative table, in insertion order
   struct alignas(64) Shard {
     // Guards the sets and their unsent counts. Held to search one set and to change one key.
     Mutex mutex;

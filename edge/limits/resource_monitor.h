@@ -35,7 +35,7 @@ class ResourceMonitor {
   std::atomic<std::int64_t>& add_worker() { return lags_us_.emplace_back(0); }
   void report_metrics(stats::MetricSink& to) const;
 
-  // --- Thread-safe methods ---
+  // is_enabled() and the following public methods are thread-safe.
   bool is_enabled() const { return is_enabled_; }
   LoadShedPolicy::Thresholds shed_thresholds() const { return {lag_us_, queue_}; }
   double memory_usage() const { return memory_usage_; }
@@ -58,7 +58,8 @@ class ResourceMonitor {
   const int statm_fd_;  // /proc/self/statm; kept open because no descriptor may be free when it is needed
   std::uint64_t memory_bytes_ = UINT64_MAX;
   int descriptor_limit_ = 0;
-  // Fraction of descriptors available to idle clients, including half of the reserve.
+  // Fraction of the file descriptor limit that idle client connections may fill: all but half of the
+  // `reserve` setting.
   double clients_descriptors_ = 0;
   std::deque<double> last_descriptors_;
   std::int64_t next_trim_ms_ = 0;

@@ -4,7 +4,8 @@
 
 namespace meridian::edge::limits {
 
-// A worker's current load shedding steps. Each step begins only when the previous step is fully applied.
+// How much load a worker currently sheds: first it limits concurrent streams, then sheds cache misses, then
+// hits. Each step begins only when the previous step is fully applied.
 struct ShedLevel {
   // Maximum fraction of cache hits to shed. Shedding a hit saves little, so some are always served.
   static constexpr double kMaxHits = 0.9;

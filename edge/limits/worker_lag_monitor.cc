@@ -18,8 +18,8 @@ std::uint64_t sum_of(const stats::ThreadCounters& counters, stats::Counter<Label
 
 }  // namespace
 
-// Posts twice: the first post may inherit an earlier post's position in the kernel's ready list, but a full
-// round lies between it and the second.
+// Each measurement posts two tasks to the event loop and times the interval between them, which covers one
+// full pass. A single task could inherit an earlier post's position in the kernel's ready list.
 WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources,
                                    stats::ThreadCounters& counters, ShedLevel& pressure,
                                    std::function<void()> out_of_memory)

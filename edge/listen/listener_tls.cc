@@ -108,7 +108,7 @@ Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
   if (config.ticket_secret_file.empty()) return std::string();
   const Result<std::string> content = read_file_prefix(config.ticket_secret_file, kMaxBytes);
   std::string secret = content ? *content : std::string();
-  // Some tools append a newline when they copy a file.
+  // Strip trailing newlines from the secret, because some tools append one when they copy a file.
   secret.erase(secret.find_last_not_of("\r\n") + 1);
   if (secret.size() >= kMinBytes) return secret;
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,

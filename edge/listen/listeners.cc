@@ -105,15 +105,15 @@ Result<void> Listeners::set_up_peer_tls(BoundListener& entry, const config::Peer
   return {};
 }
 
-// Existing sockets, of this process or of its predecessor, are reused.
+// Reuses existing sockets, whether this process opened them or inherited them in an upgrade.
 Result<Listeners::PendingListeners> Listeners::open(const std::shared_ptr<const SiteTable>& sites,
                                                     InheritedSockets& inherited) const {
   const config::EdgeConfig& config = sites->config();
   Result<std::string> ticket_secret = read_ticket_secret(config);
   if (!ticket_secret) return Failure(ticket_secret.error());
   auto made = std::make_shared<std::vector<BoundListener>>();
-  // All addresses are checked before the first is opened, because they may share a port with each other. The
-  // check is skipped if this process or its predecessor already listens.
+  // Check that no other process uses the ports. Check all before opening any, because the addresses may share
+  // a port. Skip the check if this process has sockets already, opened or inherited.
   if (current_->empty() && inherited.empty()) {
     for (const config::ListenConfig& wanted : config.listen) {
       if (auto free = ListenSocket::check_port_unused(wanted.address); !free) return Failure(free.error());
@@ -146,7 +146,8 @@ Result<Listeners::PendingListeners> Listeners::open(const std::shared_ptr<const 
     }
     if (why_not && (!is_for_edges || config.peers->tls)) return Failure(*why_not);
     if (why_not) {
-      // The control plane assigned this address. The edge can serve clients without it, so this is no error.
+      // Only log the failure to open the peer listener. The control plane assigned its address, and the edge
+      // can serve clients without it.
       logger_.error("other edges cannot reach this one: " + why_not->context);
       made->pop_back();
       continue;

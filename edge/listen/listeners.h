@@ -24,6 +24,7 @@ struct BoundListener {
   SocketAddress configured_address;  // the configured address; the port may be 0
   config::ListenConfig config;
   std::shared_ptr<const std::vector<ListenSocket>> sockets;  // one socket per worker
+
   // SNI state; set only for a client listener with TLS.
   std::shared_ptr<SniTlsContext> sni;
   std::shared_ptr<const SniSettings> sni_settings;
@@ -32,7 +33,7 @@ struct BoundListener {
   std::string client_ca_file;
 
   bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
-  // Returns nullptr if the listener has no TLS.
+  // Returns the TLS handshake counters, or nullptr if the listener has no TLS.
   const TlsServerContext::HandshakeCounters* handshake_counters() const;
   // The certificate that expires first, among those from files or from the cluster.
   struct CertificateExpiry {
@@ -71,8 +72,8 @@ class Listeners {
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 
  private:
-  // Returns the current listener whose sockets go to `entry`, an element of `next`, or nullptr if there is
-  // none.
+  // Returns the current listener whose sockets `entry` will reuse, or nullptr if there is none. `entry` is an
+  // element of `next`.
   const BoundListener* find_listener_to_replace(const BoundListener& entry,
                                                 const std::vector<BoundListener>& next) const;
   [[nodiscard]] Result<void> set_up_client_tls(BoundListener& entry, const BoundListener* old,

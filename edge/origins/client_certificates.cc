@@ -6,7 +6,8 @@
 namespace meridian::edge {
 namespace {
 
-// If two origin groups have read one file at different times, the earlier expiry counts.
+// Adds an origin group's client certificate to `to`. If two groups have read the same file at different
+// times, keeps the earlier expiry.
 void add(const upstream::SharedGroup& origins, std::map<std::string, ValidityPeriod>& to) {
   const std::string& file = origins.options().tls.certificate_file;
   if (file.empty() || origins.tls() == nullptr) return;

@@ -40,7 +40,8 @@ void BodyDigestSender::send_head(const http::OutgoingResponseHead& start) {
   std::optional<wire::PeerResponseHeader> fill = wire::parse_peer_response_header(value);
   if (!fill) return inner_->send_head(start);
 
-  // A multipart body can be resumed only at certain offsets, and withdraw_body_bytes() may stop at any.
+  // Allow withdrawing queued bytes only from a body of known length that is not multipart. A multipart body
+  // can be resumed only at certain offsets.
   can_withdraw_bytes_ = start.has_length && (start.status != 206 || fields.has(http::FieldId::kContentRange));
   fill->has_digest = true;
   if (start.has_length) fill->length = start.length;

@@ -56,8 +56,6 @@ PeerFetch::~PeerFetch() {
   while (!attempts_.empty()) drop_attempt(*attempts_.back());
 }
 
-// --- Starting attempts
-
 void PeerFetch::try_next_route_step() {
   if (next_ >= route_.size) return send_to_origin();
   send_to_peer(route_.steps[next_++]);
@@ -75,8 +73,8 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
     peer_header.role = step.role;
   }
   std::string lines;
-  // This header precedes the client's, because the first duplicate directive wins. min-fresh excludes stale
-  // responses, which would make the other edge revalidate with the origin.
+  // Put this Cache-Control header before the client's, because the first duplicate directive wins. min-fresh
+  // excludes stale responses, which would make the peer revalidate with the origin.
   if (step.is_cache_only) http::append_field(lines, "Cache-Control", "only-if-cached, min-fresh=1");
   lines += spec_.edge_lines;
   http::append_field(lines, wire::PeerRequestHeader::kField,
@@ -116,8 +114,6 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::Request& requ
                                             : peers_->upstream_group(step.edge).start_fetch(request, added));
 }
 
-// --- Hedging
-
 void PeerFetch::arm_hedge_timer(const PeerRequestAttempt& attempt) {
   hedge_timer_.cancel();
   if (attempts_.size() > 1) return;
@@ -134,10 +130,9 @@ void PeerFetch::send_hedged_request() {
   try_next_route_step();
 }
 
-// The edge is working on the request, so do not hedge: another edge would have to wait for the same upstream.
+// Cancels the hedge timer, because the peer is working on the request. Another edge would have to wait for
+// the same upstream.
 void PeerFetch::on_attempt_activity(PeerRequestAttempt&) { hedge_timer_.cancel(); }
-
-// --- Attempt completion
 
 void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::ResponseHead& head,
                                 std::optional<std::uint64_t> length, bool no_body) {
@@ -146,16 +141,15 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
     const std::string_view fill_header = head.fields.value(http::FieldId::kMeridianFill);
     const std::optional<wire::PeerResponseHeader> fill =
         has_one_fill_header ? wire::parse_peer_response_header(fill_header) : std::nullopt;
-    // A relayed request that bypasses the cache has no key that both edges must agree on.
+    // Skip the cache key check for a relayed request that bypasses the cache, because it has no key.
     const bool is_pass = spec_.peer_header.relay == wire::PeerRelayMode::kPass;
     if (!fill || (!is_pass && fill->key_hash != spec_.key_hash)) {
       record_rejection(head, has_one_fill_header && head.status >= 400 ? wire::parse_peer_refusal(fill_header)
                                                                        : std::nullopt);
       const bool refused = refusal_.has_value();
-      // A healthy edge does not respond like this, so count a failure. Exempt 4xx: an edge that rejects a
-      // request as too long or malformed just has stricter limits, and a client must not be able to make it
-      // look broken. A circuit breaker trial has so far been counted as a success, because a response
-      // arrived.
+      // Count an invalid response as a circuit breaker failure, even for a trial request that was already
+      // counted as a success. Exempt 4xx: the peer may just have stricter request limits, and a client must
+      // not be able to make it look broken.
       const auto pass = attempt.fetch().info().trial ? CircuitBreaker::Admission::kTrial
                                                      : CircuitBreaker::Admission::kNormal;
       if (!refused && head.status / 100 != 4)
@@ -165,7 +159,8 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
                                {ErrorCode::kInvalid, ErrorSource::kOrigin, true,
                                 "the other edge refused, or answered for another key"});
     }
-    // The peer has different rules for the site, or runs a release without this field.
+    // Reject the response if the peer has different rules for the site, or runs a release that does not
+    // report them.
     if (fill->rules != spec_.peer_header.rules)
       return on_attempt_failed(
           attempt, HopEnd::kRefused,
@@ -183,14 +178,15 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       return on_attempt_failed(
           attempt, HopEnd::kFailed,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the origin fails for the shield"});
-    // Only a response that the edge had to fetch shows the origin's state; a cache hit does not.
+    // Use the response to assess the origin only if the peer had to fetch it (and so sent heartbeats). A
+    // cache hit shows nothing about the origin.
     if (attempt.has_sent_heartbeat() && !is_shield_step(attempt.step()))
       record_non_shield_result(head.status < 500 && !is_stale_answer(*fill));
     const PeerTable& table = peers_->table();
     const bool is_from_here = table.edges()[attempt.step().edge].region == table.region();
     peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.step().is_cache_only,
                                       attempt.silent_ms()};
-    // The origin itself responded, not a relay's cache.
+    // Without a Meridian-Fill header, the response came from the origin itself and not from a relay's cache.
   } else if (!head.fields.has(http::FieldId::kMeridianFill)) {
     record_non_shield_result(head.status < 500);
   }
@@ -232,8 +228,9 @@ void PeerFetch::record_non_shield_result(bool has_succeeded) {
     spec_.shield.on_change(true);
 }
 
-// An earlier release rejects the role of a cache-bypassing relayed request with 400, before it forwards
-// anything. A 400 from the origin has a Via header, even through an edge that does not trust this edge.
+// Records why a peer rejected the request, and whether the origin certainly did not process it. An older
+// release rejects a cache-bypassing relayed request with 400 before forwarding it. A 400 from the origin
+// differs by its Via header.
 void PeerFetch::record_rejection(const http::ResponseHead& head,
                                  std::optional<wire::PeerRefusalReason> refusal) {
   refusal_ = refusal;
@@ -249,8 +246,8 @@ void PeerFetch::verify_body(std::optional<std::uint64_t> length) {
                                                    });
 }
 
-// Suspends the edge for a while, so that the client's next request takes another path. Its circuit breaker
-// would not open, because it has counted the response head as a success.
+// Suspends a peer whose body failed digest verification, so that the next request takes another path. Its
+// circuit breaker would not open, because the response head counted as a success.
 Error PeerFetch::handle_digest_failure(wire::BodyRecordError error, std::uint64_t verified_bytes) {
   const PeerTable& table = peers_->table();
   const std::uint16_t edge = winner_->step().edge;
@@ -295,21 +292,19 @@ void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const
   }
   const bool was_last = attempt.is_origin_request();
   const Error kept = error;
-  // The attempt has ended, so it yields no further health information. After a cache miss, keep it until its
-  // response is read to the end, so that the connection can be reused.
+  // Remove the failed attempt. If it was a cache miss, keep it alive until its response is read to the end,
+  // so that the connection can be reused.
   const auto found = std::find_if(attempts_.begin(), attempts_.end(),
                                   [&](const auto& one) { return one.get() == &attempt; });
   std::unique_ptr<PeerRequestAttempt> over = std::move(*found);
   attempts_.erase(found);
   if (end == HopEnd::kAbsent) peers_->adopt_detached_attempt(std::move(over));
   peer_response_.reset();
-  // Another attempt is still running.
+  // Wait for the other attempt if one is still running.
   if (!attempts_.empty()) return;
   if (was_last || is_route_exhausted()) return handler_.on_error(kept);
   try_next_route_step();
 }
-
-// --- upstream::Fetch interface
 
 void PeerFetch::send_body(std::string_view bytes) {
   if (!attempts_.empty()) attempts_.back()->fetch().send_body(bytes);

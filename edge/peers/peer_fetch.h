@@ -34,7 +34,7 @@ struct PeerRequestSpec {
   wire::PeerRequestHeader peer_header;  // the Meridian-Hop value; its role is set separately for each edge
   std::shared_ptr<upstream::AttemptTracer> attempt_tracer;  // see upstream::Request
   std::uint64_t key_hash = 0;
-  // Only a request to a relay can have a body or be an upgrade.
+  // True if the request has a body. Only a request to a relay can have a body or be a protocol upgrade.
   bool has_body;
   std::optional<std::uint64_t> body_length;
   bool upgrade;
@@ -72,6 +72,7 @@ class PeerFetch final : public upstream::Fetch {
     wire::PeerResponseHeader fill;
     bool is_same_region = false;          // true if the response came from an edge of this region
     bool is_from_previous_owner = false;  // true if the response came from the key's previous owner
+
     // Time between the edge's last heartbeat and its response; added to the response's age.
     std::int64_t delay_ms = 0;
   };
@@ -82,7 +83,8 @@ class PeerFetch final : public upstream::Fetch {
   std::optional<wire::PeerRefusalReason> refusal_reason() const { return refusal_; }
   bool is_request_unprocessed() const { return is_unprocessed_; }
 
-  // A request with a body requires a route of one edge, and no origin.
+  // Sends request body bytes. A request with a body must have a route of exactly one edge, and no origin
+  // fallback.
   void send_body(std::string_view bytes) override;
   void finish_body(std::string_view trailer_block) override;
   bool writable() const override;
@@ -131,7 +133,8 @@ class PeerFetch final : public upstream::Fetch {
   std::unique_ptr<BodyDigestVerifier> verifier_;
   std::optional<wire::PeerRefusalReason> refusal_;
   bool is_unprocessed_ = false;
-  // True if the shield has failed and the request is being repeated on the next path.
+  // True if the shield has failed and the request is being retried on another path, to learn whether only the
+  // shield is affected.
   bool is_comparing_ = false;
   Timer hedge_timer_;
   upstream::FetchInfo no_info_;

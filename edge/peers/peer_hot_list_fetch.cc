@@ -10,7 +10,8 @@ namespace meridian::edge {
 namespace {
 
 constexpr unsigned kMaxTries = 5;
-// Retry delay. An edge builds its list once for all requesters, so it may be ready by then.
+// Delay before requesting the hot list again. The peer builds its list once for all requesters, so it may be
+// ready by then.
 constexpr std::int64_t kListRetryMs = 1000;
 
 }  // namespace
@@ -71,7 +72,7 @@ void PeerHotListFetch::end() {
   done_();
 }
 
-// Text after the last line feed may be a truncated line, and is ignored.
+// Ignores text after the last line feed, because it may be a truncated line.
 std::optional<std::string_view> PeerHotListFetch::next_line() {
   const std::size_t end = text_.find('\n', next_);
   if (end == std::string::npos) return std::nullopt;

@@ -15,9 +15,8 @@ class PeerFetch;
 class WorkerPeerConnections;
 
 // One attempt of a PeerFetch: a request to an edge or to the origin. An attempt that loses a hedged race may
-// continue until its edge responds or times out, to learn that edge's health; otherwise a frozen edge would
-// never count as failed, because another is always faster. Owned by its PeerFetch and then by the
-// WorkerPeers. Used on one event loop only.
+// continue until its edge responds or times out. Otherwise a frozen edge would never count as failed. Owned
+// by its PeerFetch and then by the WorkerPeers. Used on one event loop only.
 class PeerRequestAttempt final : public upstream::FetchHandler {
  public:
   // For an attempt to the origin, `step.role` is kNone.

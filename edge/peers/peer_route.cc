@@ -18,9 +18,9 @@ std::uint64_t in_flight_requests(const RegionRing& region, const StateOf& get_ed
   return total;
 }
 
-// Adds a region's edges in the key's ring order, stopping at this edge, because later edges have a weaker
-// claim to the key. Unusable edges are skipped. An overloaded edge is used only if there is no alternative,
-// not even this edge.
+// Adds a region's edges to the route in the key's ring order. Stops at this edge, because later edges rank
+// below it for the key. Skips unusable edges. Adds an overloaded edge only if no other edge, including this
+// edge, is available.
 void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery& query,
                 const StateOf& get_edge_status, PeerRoute& to) {
   if (region.edges.empty()) return;
@@ -57,9 +57,8 @@ void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery
   }
 }
 
-// If this edge is responsible for the key, adds the key's previous owners, which may have a fresh response
-// even if this edge's hot copy has expired. They respond only from their cache, so no loop arises even if
-// their member lists differ.
+// If this edge owns the key, adds the key's previous owners to the route, because they may still cache a
+// fresh response. They are queried cache-only, so no loop arises even if their member lists differ.
 void add_previous_owners(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   const bool may_query = query.own != nullptr && query.own->self &&
                          wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
@@ -82,8 +81,8 @@ bool is_allowed(const RegionRing& region, const RouteQuery& query) {
   return !query.may_serve || query.may_serve(region);
 }
 
-// Adds the fallback region for `lost`, which is nullptr for this edge's own region. Adds nothing if this
-// region is itself the fallback; the origin is then next.
+// Adds the edges of the region that replaces the dead region `lost` (nullptr means this edge's own region).
+// Adds nothing if this region is the replacement; the origin is then next.
 void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const RouteQuery& query,
                          const StateOf& get_edge_status, PeerRoute& to) {
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
@@ -98,8 +97,8 @@ void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const Rou
   }
 }
 
-// A recovered region has stale or empty caches, so it refills from its former fallback regions. Uses the last
-// role, so that a client's request and another region's shield request can share one fetch.
+// Adds the region from which this region refills its caches after an outage. Uses kShieldPeer, the last role
+// of a peer chain, so that a client's request and another region's shield request can share one fetch.
 void add_refill_region(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   if (query.fallbacks == nullptr || key_fraction(query.hash) < query.own_share) return;
   const PeerRequestRole role = PeerRequestRole::kShieldPeer;
@@ -111,8 +110,8 @@ void add_refill_region(const RouteQuery& query, const StateOf& get_edge_status, 
 
 PeerRoute choose_peer_route_for_key(const RouteQuery& query, const StateOf& get_edge_status) {
   PeerRoute route;
-  // Within the region, a client's request goes to the key's owner. So does a shield request from a region
-  // whose member list differs from ours. A request is forwarded at most once per region.
+  // Forward the request to the key's owner in this region, at most once. This applies to client requests, and
+  // to shield requests from a region with a different member list.
   const PeerRequestRole inside = query.incoming_role == PeerRequestRole::kNone ? PeerRequestRole::kPeer
                                  : query.incoming_role == PeerRequestRole::kShield
                                      ? PeerRequestRole::kShieldPeer
@@ -128,8 +127,8 @@ PeerRoute choose_peer_route_for_key(const RouteQuery& query, const StateOf& get_
   if (!wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShield)) return route;
   if (query.shield_share >= 1 || key_fraction(query.hash) < query.shield_share)
     add_region(*query.shield, PeerRequestRole::kShield, query, get_edge_status, route);
-  // The fallback region follows the shield in case that fails, and replaces it for keys that the shield does
-  // not get.
+  // Add the shield's fallback region. It is tried if the shield fails, and for keys that are not sent to the
+  // shield.
   if (query.fallbacks != nullptr)
     add_fallback_region(query.shield, PeerRequestRole::kShield, query, get_edge_status, route);
   return route;

@@ -12,8 +12,6 @@
 #include "lib/wire/peer_headers.h"
 #include "lib/wire/rendezvous_hash.h"
 
-// Which edges are asked for a key, in which order, before the origin is: docs/internals/peer-protocol.md, as
-// pure functions.
 namespace meridian::edge {
 
 // The consistent hash ring of one region's edges. Immutable.
@@ -27,7 +25,7 @@ struct RegionRing {
 };
 
 // A hash ring of the fleet's regions, which picks the fallback for a dead region. The fallback differs by
-// key, so that no region gets all the load, and every edge picks the same one.
+// cache key, to spread the load, and all edges agree on it.
 struct FallbackRegions {
   wire::RendezvousHash ring;               // hash ring whose members are regions
   std::vector<const RegionRing*> regions;  // region for each ring index; nullptr for this edge's own region
@@ -48,8 +46,9 @@ struct RouteQuery {
   const RegionRing* shield = nullptr;  // the site's shield, if that is another region
   double shield_share = 1;             // fraction of keys fetched through the shield; 0 if the shield is dead
   const FallbackRegions* fallbacks = nullptr;  // nullptr if there are no fallback regions
-  // If no other region is the shield: the fraction of keys that this region fetches directly from the origin.
-  // It fetches the other keys from the region that was its fallback while it was dead.
+
+  // Fraction of keys that this region fetches directly from the origin while it recovers from an outage. The
+  // other keys come from the regions that replaced it. Used only if no other region is the shield.
   double own_share = 1;
   // Returns true if the site may be served from the given region (`serve_from`). If empty, all regions are
   // allowed.

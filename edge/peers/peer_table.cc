@@ -98,14 +98,14 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
     table->own_ring_ = *std::move(ring);
   }
   for (const config::RegionConfig& region : config.regions) {
-    // This edge's own region is configured by `peers`.
+    // Skip this edge's own region, whose ring was built from `peers` above.
     if (region.name == config.region) continue;
     auto ring = table->make_ring(region.name, region.edges, false, previous);
     if (!ring) return Failure(std::move(ring.error()));
     table->regions_.push_back(*std::move(ring));
   }
-  // Without `health`, earlier verdicts no longer apply. Nor does a verdict on this region apply between its
-  // own edges: on recovery, each of them would contact the origin separately.
+  // Apply health verdicts only if `health` is configured, and only to edges of other regions. Otherwise each
+  // edge of a recovering region would contact the origin separately.
   if (lost != nullptr && config.health) {
     table->availability_ = lost->region_availability(config.region);
     for (PeerEdge& edge : table->edges_) {
@@ -278,7 +278,7 @@ std::optional<std::int64_t> PeerTable::hedge_delay_ms(std::uint16_t edge) const 
   return std::max(config_.hedge_least_ms, (*usual_us + 999) / 1000);
 }
 
-// Match by edge name, because the origin may be a cache that adds its own Cache-Status member.
+// Matches Cache-Status members by edge name, because the origin may be a cache that adds its own member.
 bool PeerTable::was_cached_by_peer(const http::FieldList& response) const {
   std::string joined;
   bool found = false;

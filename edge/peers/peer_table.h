@@ -32,6 +32,7 @@ struct PeerEdge {
   // Upstream group with this edge as its only target; holds the circuit breaker and connection slots.
   std::shared_ptr<upstream::SharedGroup> group;
   std::shared_ptr<LatencySketch> latency;  // time from a request to the edge's first heartbeat or response
+
   // Availability of the peer's region; nullptr if that is this edge's region or there are no health verdicts.
   std::shared_ptr<const RegionAvailability> availability = {};
   // The time at which the edge gave up its keys because it is draining; see wire::RendezvousMember.
@@ -81,7 +82,7 @@ class PeerTable {
   std::vector<std::string> draining_edges(std::int64_t wall_ms) const;
   // Returns the ring of a site's shield, or nullptr if the site has none or this region is the shield.
   const RegionRing* shield_ring(const config::SiteConfig& site) const;
-  // Returns nullptr if the site has no shield in another region.
+  // Returns the monitor of the site's shield, or nullptr if the site has no shield in another region.
   ShieldHealthMonitor* shield_monitor(const config::SiteConfig& site) const;
   // Adds a site's shield and the fallback regions to a route query. If `may_refill` is true and there is no
   // shield, a recovering region refills its cache from other regions.
@@ -117,7 +118,8 @@ class PeerTable {
 
   config::PeersConfig config_;
   std::string region_;
-  // Nullptr if certificates come from files or are not used.
+  // Mutual TLS credentials issued by the control plane; nullptr if certificates come from files or are not
+  // used.
   std::shared_ptr<const PeerCredentials> credentials_;
   std::vector<PeerEdge> edges_;
   // Networks whose clients are trusted as edges; empty if certificates are used.

@@ -29,7 +29,8 @@ void RegionOutageTracker::set_drained(const std::set<std::string>& regions) {
   }
 }
 
-// Marks all regions, which is harmless: direct_origin_share() is called only for this edge's own region.
+// Marks all regions, although only this edge's own region matters: direct_origin_share() is called for no
+// other.
 void RegionOutageTracker::mark_verdicts_uncertain() {
   const MutexLock lock(mutex_);
   for (const auto& [name, availability] : regions_) availability->mark_uncertain(clock_.mono_ms());
@@ -48,7 +49,8 @@ void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t sin
   const std::shared_ptr<RegionAvailability> availability = find_or_create(verdict->region);
   if (verdict->state == wire::RegionHealthState::kDead)
     return availability->mark_unavailable(clock_.mono_ms());
-  // A region that was always healthy has no verdict, so a new verdict in a snapshot implies a missed outage.
+  // Do nothing unless the region is recovering. A changed verdict in a snapshot implies a missed outage,
+  // because a region that was always healthy has no verdict.
   if (!availability->is_unavailable() && !(is_last && is_changed)) return;
   // Backdate the recovery, because the journal replays old verdicts at each start.
   availability->mark_recovered(clock_.mono_ms() - std::max<std::int64_t>(clock_.wall_ms() - since_ms, 0));

@@ -36,8 +36,8 @@ class RegionAvailability {
   // region.
   double direct_origin_share(std::int64_t now_ms) const {
     if (now_ms - doubted_ms_.load(std::memory_order_relaxed) < kUncertainMs) return 0;
-    // Without a control plane leader the verdict is never revoked, so stop refilling after kRefillMs; the
-    // caches are full by then.
+    // Limit refilling to kRefillMs even if the region is still marked dead. Without a control plane leader
+    // the verdict is never revoked, and the caches are full by then.
     if (is_unavailable()) return now_ms - lost_ms_.load(std::memory_order_relaxed) < kRefillMs ? 0 : 1;
     return ramp_up_share(kRefillMs, now_ms);
   }
@@ -51,7 +51,8 @@ class RegionAvailability {
     is_unavailable_.store(false, std::memory_order_relaxed);
   }
   void mark_uncertain(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
-  // Ends a period of assumed recovery that began before `heard_ms`.
+  // Clears the mark set by mark_uncertain(), if it was set before `heard_ms`, the time up to which the health
+  // verdicts are known.
   void clear_uncertainty(std::int64_t confirmed_ms) {
     std::int64_t doubted_ms = doubted_ms_.load(std::memory_order_relaxed);
     if (doubted_ms < confirmed_ms)
@@ -109,6 +110,7 @@ class RegionOutageTracker final : public ControlSubscriber {
   const Clock& clock_;
   RegionDrainTracker drains_;
   std::map<std::string, std::int64_t> verdict_since_ms_;  // `since_ms` of the latest verdict, by region
+
   // Guards `regions_` and `drained_`. Held while an entry is looked up or added, and while all entries are
   // updated.
   Mutex mutex_;

@@ -17,7 +17,8 @@ bool ShieldHealthMonitor::record_failure(bool is_stale, std::uint64_t key_hash, 
   const MutexLock lock(mutex_);
   if (is_bypassed_) return true;
   if (failures_ < kFailuresToCompare) ++failures_;
-  // Do not repeat after a stale response, which is better than the error that the next path may return.
+  // Retry on another path only after several failures. Never retry after a stale response, which is better
+  // than a possible error.
   return failures_ == kFailuresToCompare && !is_stale && try_claim_trial_request(key_hash, now_ms);
 }
 
@@ -26,7 +27,7 @@ bool ShieldHealthMonitor::record_success() {
   failures_ = 0;
   comparisons_ = 0;
   if (!is_bypassed_) return false;
-  // This trial has cost the origin no extra request, so the next one need not wait.
+  // Allow the next test request to the shield at once, because a successful test adds no load on the origin.
   trial_ms_ = kNever;
   if (++successes_ < kSuccessesToReturn) return false;
   is_bypassed_ = false;

@@ -7,8 +7,8 @@
 
 namespace meridian::edge {
 
-// Decides whether this edge bypasses a site's shield because only the shield gets 5xx from the origin. The
-// evidence is a comparison: a request that has failed at the shield is repeated on the next path. See
+// Decides whether this edge bypasses a site's shield because the origin returns 5xx to the shield alone. To
+// find out, it retries requests that failed at the shield on another path. See
 // docs/internals/peer-protocol.md. Thread-safe.
 class ShieldHealthMonitor {
  public:
@@ -16,8 +16,8 @@ class ShieldHealthMonitor {
   static constexpr unsigned kComparisonsToBypass = 2;
   static constexpr unsigned kSuccessesToReturn = 3;
   static constexpr std::int64_t kTrialMs = 1000;
-  // Trial interval for a key that has failed on both paths, so that one broken URL does not use up all
-  // trials.
+  // Interval between test requests to the shield for a key that has failed on both paths, so that one broken
+  // URL does not use up all tests.
   static constexpr std::int64_t kBrokenKeyTrialMs = 5000;
 
   // Returns true if a request may go to the shield. During a bypass, an admitted request is a trial of the
@@ -43,9 +43,11 @@ class ShieldHealthMonitor {
   Mutex mutex_;
   bool is_bypassed_ GUARDED_BY(mutex_) = false;
   unsigned failures_ GUARDED_BY(mutex_) = 0;  // failures since the shield's last success
+
   // Requests that failed at the shield but succeeded elsewhere, since the shield's last success.
   unsigned comparisons_ GUARDED_BY(mutex_) = 0;
-  // Successful trials during a bypass, since the last request that succeeded only elsewhere.
+  // Successful test requests to the bypassed shield, since the last request that succeeded only on another
+  // path.
   unsigned successes_ GUARDED_BY(mutex_) = 0;
   std::int64_t trial_ms_ GUARDED_BY(mutex_) = kNever;
   std::optional<std::uint64_t> broken_key_ GUARDED_BY(mutex_);

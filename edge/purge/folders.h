@@ -10,11 +10,9 @@
 #include <emmintrin.h>
 #endif
 
-// Bit operations for finding a key's folders: its prefixes that end with "/".
 namespace meridian::edge {
 
-// Returns the bit for `length` in a set of lengths modulo 64. Bit i stands for the lengths whose last byte is
-// at index i.
+// Returns the bit that represents a prefix length in a 64-bit set of lengths: bit (length - 1) modulo 64.
 constexpr std::uint64_t prefix_length_bit(std::size_t length) {
   return std::uint64_t{1} << ((length - 1) % 64);
 }

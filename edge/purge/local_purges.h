@@ -22,8 +22,8 @@ class LocalPurges {
     index_.set_applied_seq(seq);
     return seq;
   }
-  // Sets whether another process of this edge may be serving too. That process's purges are unknown here, so
-  // every cached response is then revalidated before use.
+  // Sets whether another process of this edge may be serving too, as during an upgrade. That process's purges
+  // are unknown here, so every cached response is then revalidated before use.
   void set_other_process_running(bool on) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     has_other_process_ = on;

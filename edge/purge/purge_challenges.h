@@ -9,11 +9,12 @@
 
 namespace meridian::edge {
 
-// Decides which clients may learn whether a response predates a purge: those that send the SHA-256 preimage
-// of a recent purge's challenge (wire::Purge). Thread-safe.
+// Authorizes clients to check whether a cached response predates a purge. A client must send the SHA-256
+// preimage of the challenge in a recent purge (wire::Purge). Thread-safe.
 class PurgeChallenges {
  public:
-  // Number of challenges kept. A few suffice, because a verification follows its purge within moments.
+  // Number of recent purge challenges retained. A few suffice, because a client verifies its purge within
+  // moments.
   static constexpr std::size_t kMaxChallenges = 256;
 
   // Adds a challenge. A duplicate keeps its position in the eviction order.

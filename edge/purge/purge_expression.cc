@@ -9,7 +9,8 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-// Marker bytes that represent anchors and wildcards within the expanded strings.
+// Marker bytes that stand for the regular expression's anchors and wildcards in the literal strings to which
+// it is expanded.
 constexpr char kBegin = 1;
 constexpr char kEnd = 2;
 constexpr char kAnyText = 3;
@@ -42,7 +43,7 @@ class ExpressionReader {
 
  private:
   struct Group {
-    Texts finished;  // strings from the alternatives before the current one
+    Texts finished;  // strings matched by this group's earlier alternatives
     Texts current = {""};
   };
 
@@ -118,8 +119,8 @@ class ExpressionReader {
     return true;
   }
 
-  // A "?" makes the preceding item optional. Before a word character it starts a URL query instead, and the
-  // expression is rejected.
+  // Appends each of `items` to each string of the current alternative. A following "?" makes the items
+  // optional. Returns false if the "?" starts a URL query instead, or the size limit is exceeded.
   bool append(Texts items) {
     if (rest_.starts_with('?')) {
       rest_.remove_prefix(1);
@@ -149,7 +150,8 @@ bool is_any(std::string_view text) {
   return !text.empty() && text.find_first_not_of(kAny) == std::string_view::npos;
 }
 
-// Converts an expanded string to a literal name. Returns "" if it contains anchors or wildcards.
+// Converts a string expanded from a regular expression to a literal name. Returns "" if it contains anchors
+// or wildcards.
 std::string to_literal_name(std::string_view text) {
   std::string name(text);
   std::replace(name.begin(), name.end(), kAnyCharacter, '.');

@@ -6,8 +6,8 @@
 
 #include "lib/base/hash.h"
 
-// Hashes for the targets of purges. If two names share a hash, an object may be fetched again unnecessarily,
-// and nothing worse happens: objects that match a purge are always found.
+// Hash functions for purge targets. A hash collision only causes an unnecessary refetch; a purged object is
+// never missed.
 namespace meridian::edge {
 
 // Returns a site's number in ObjectMeta: a hash of its name, so that it is the same on every edge and across

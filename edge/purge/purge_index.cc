@@ -27,17 +27,19 @@ bool raise(std::atomic<std::uint64_t>& to, std::uint64_t seq) {
   return true;
 }
 
-// The hash used for record kinds that have no name.
+// Placeholder hash for records that have no URL or tag to hash, such as a purge of everything.
 constexpr std::uint64_t kNameless = 0x9E3779B97F4A7C15ULL;
 
-// Returns the hash of the record which shows that some purged prefix ends inside this folder, not at its "/".
+// Returns the hash of a directory's marker record. The marker shows that a purged prefix extends into the
+// directory without ending in "/".
 std::uint64_t directory_marker_hash(std::uint64_t folder_hash) { return ~folder_hash; }
 
 std::uint64_t newest_in(const PurgeTable::RecordValue& words) {
   return std::max(words.hard_seq, words.soft_seq);
 }
 
-// The third word of a record holds the site that the record is restricted to, and the time of its soft purge.
+// Packs the third word of a record: the site that the record is restricted to, and the time of its soft
+// purge.
 std::uint64_t pack_site_and_time(std::uint32_t site, std::int64_t time_s) {
   return std::uint64_t{site} << 32U |
          static_cast<std::uint64_t>(std::clamp<std::int64_t>(time_s, 0, UINT32_MAX));
@@ -87,8 +89,8 @@ class PurgeIndex::MatchAccumulator {
   std::int64_t since_s_ = 0;
 };
 
-// Calls `visit` with the kind and hash of each name by which a newer purge could match the object. Stops and
-// returns true as soon as `visit` returns true.
+// Calls `visit` with the kind and hash of each target (site, URL, tag, prefix) by which a newer purge could
+// match the object. Stops and returns true as soon as `visit` returns true.
 template <class Look>
 bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeableObjectInfo& subject,
                                         std::uint64_t fill_seq, const Look& visit) const {
@@ -114,8 +116,8 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const Purgeabl
   return false;
 }
 
-// Visits the folders whose "/" positions, relative to `at`, are set in `ends`, and the purged prefixes that
-// extend beyond such a "/" without ending in one.
+// Calls `visit` for the key's directory prefixes, and for purged prefixes that extend into those directories.
+// `ends` is a bit mask of the "/" positions, relative to `at`.
 template <class Look>
 bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends,
                                      PrefixHasher& hashes, const Look& visit) const {
@@ -136,7 +138,8 @@ bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, s
 PurgeIndex::PurgeIndex(Options options)
     : options_(options), seed_(options.seed == 0 ? random_seed() : options.seed) {}
 
-// The lowest bit of a tag hash encodes its header field, and is ignored here.
+// Returns the table key of a record. Ignores the lowest bit of `hash`, which in a tag hash only identifies
+// the source header.
 PurgeTable::Key PurgeIndex::make_record_key(Kind kind, std::uint64_t hash, std::uint32_t site) const {
   hash |= 1U;
   const std::uint64_t what = std::uint64_t{site} << 8U | static_cast<std::uint64_t>(kind);
@@ -145,9 +148,7 @@ PurgeTable::Key PurgeIndex::make_record_key(Kind kind, std::uint64_t hash, std::
   return spread << 32U | (hash & 0xFFFFFFFFU);
 }
 
-// --- Checking objects
-
-// Check the filter first, because usually no purge matches any of the object's names.
+// Checks the Bloom filter first, because usually no purge matches the object.
 PurgeCheckResult PurgeIndex::check_against_newer_purges(const PurgeableObjectInfo& subject,
                                                         PurgeLogPosition age) const {
   const bool may_concern = records_.read_consistent([&](PurgeTable::View records) {
@@ -187,8 +188,6 @@ std::uint64_t PurgeIndex::find_newest_matching_purge(const PurgeableObjectInfo& 
   return newest > began_seq ? newest : 0;
 }
 
-// --- Statistics
-
 void PurgeIndex::count_purge_hit(std::uint64_t seq) {
   HitCount& hits = hits_[seq % kRecent];
   std::uint64_t held = hits.seq.load(std::memory_order_relaxed);
@@ -214,13 +213,11 @@ std::vector<PurgeIndex::PurgeHitCount> PurgeIndex::recent_purge_hit_counts() con
   return all;
 }
 
-// --- Applying purges
-
 void PurgeIndex::apply(std::span<const SequencedPurge> purges) {
   MutexLock lock(writers_);
   for (const SequencedPurge& each : purges) {
     challenges_.add(each.purge.challenge);
-    // Skip purges at or below the floor: all objects that old are revalidated anyway.
+    // Skip purges at or below the purge floor, because all objects that old are revalidated anyway.
     if (each.seq <= floor_.load(std::memory_order_relaxed)) continue;
     const PurgeStamp mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
     for (const wire::PurgeTarget& target : each.purge.targets) {
@@ -277,7 +274,7 @@ void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheK
   if (target.scope == PurgeScope::kUrl)
     return put_record(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
   if (!renamed) return add_prefix(url, site, mark);
-  // If the prefix ends inside a query, the rest cannot be determined, so it matches every query of this path.
+  // The prefix ends inside a query that the site rewrites, so purge this path with every query.
   const std::size_t query = url.find('?');
   put_record(Kind::kUrl, hash_bytes(url.substr(0, query)), site, mark);
   add_prefix(url.substr(0, query + 1), site, mark);
@@ -363,7 +360,8 @@ void PurgeIndex::set_purges_missing(bool on) {
   changes_.fetch_add(1, std::memory_order_release);
 }
 
-// Raises the floor first, so that no reader misses the purges that are dropped afterwards.
+// Evicts the purges up to `floor`. Raises the purge floor first, so that concurrent readers revalidate
+// instead of missing an evicted purge.
 void PurgeIndex::evict_up_to(std::uint64_t floor) {
   if (!raise(floor_, floor)) return;
   raise_newest_seq(floor);
@@ -372,9 +370,9 @@ void PurgeIndex::evict_up_to(std::uint64_t floor) {
   other_lengths_.evict_up_to(floor);
 }
 
-// Evicts half of the site-restricted records: the oldest ones of the sites that have the most, so that a
-// flood of purges for one site does not affect the others. These sites get their own floor. Returns false,
-// and changes nothing, if that would free too few records.
+// Evicts half of the site-restricted records: the oldest records of the sites that have the most. Each
+// trimmed site gets its own purge floor, so that its flood of purges does not affect other sites. Returns
+// false, and changes nothing, if that would free too few records.
 bool PurgeIndex::evict_from_largest_sites() {
   std::unordered_map<std::uint32_t, std::vector<std::uint64_t>> seqs_by_site;
   records_.for_each([&](const PurgeTable::RecordValue& words) {

@@ -26,7 +26,7 @@ enum class PurgeStatus : std::uint8_t {
   // Soft-purged: the object is stale from the time of the purge, and is served only if the site allows stale
   // responses.
   kSoftPurged,
-  kUnknown,     // older than the purges still in the index; must be revalidated before use
+  kUnknown,     // the object predates the oldest purge in the index, so it must be revalidated before use
   kHardPurged,  // hard-purged; treated as a cache miss
 };
 
@@ -41,7 +41,7 @@ struct PurgeCheckResult {
 struct PurgeableObjectInfo {
   std::string_view key;        // the primary cache key: "scheme://host[:port]/path[?query]"
   std::uint64_t key_hash = 0;  // hash_of_key() of `key`
-  std::uint32_t site = 0;      // see site_number()
+  std::uint32_t site = 0;      // hash of the site's name; see site_number()
   TagHashes tags = {};
 };
 
@@ -80,10 +80,10 @@ class CacheKeyRules {
   virtual std::string canonical_host_url(std::string_view url) const = 0;
 };
 
-// All purges that may still affect an object, indexed by target. An object is checked when it is looked up,
-// with a few probes: for its URL, the folders of the URL, its site and its tags. The cost of applying a purge
-// is independent of the number of cached objects. The result equals wire::matches(), except that it may match
-// more: when two names share a hash, or when a prefix ends within a query that the site rewrites.
+// Indexes by target all purges that may still affect a cached object. Each cache hit is checked with a few
+// hash lookups: for its URL, the URL's directories, its site and its tags. The cost of applying a purge is
+// independent of the number of cached objects. The result equals wire::matches(), but may also match on a
+// hash collision, or when a prefix ends within a query that the site rewrites.
 //
 // Reads are thread-safe, without locks, allocation or writes. Writers are serialized. Purges are visible to
 // all readers once apply() has returned. Purges may arrive in any order, and more than once.
@@ -99,8 +99,7 @@ class PurgeIndex {
   PurgeIndex(const PurgeIndex&) = delete;
   PurgeIndex& operator=(const PurgeIndex&) = delete;
 
-  // --- Writer interface, for the follower of the purge log
-  // Puts the purges into effect, but does not yet report them as applied.
+  // Puts the purges into effect. Does not advance applied_seq(); call set_applied_seq() for that.
   void apply(std::span<const SequencedPurge> purges) EXCLUDES(writers_);
   void apply(std::uint64_t seq, const wire::Purge& purge, std::int64_t time_s) EXCLUDES(writers_);
   // Applies a purge that cannot be parsed, as a hard purge of everything.
@@ -115,11 +114,11 @@ class PurgeIndex {
   bool has_missing_purges() const { return has_missing_purges_.load(std::memory_order_acquire); }
   // Sets the rules by which sites derive cache keys from URLs.
   void set_key_rules(std::shared_ptr<const CacheKeyRules> rules) EXCLUDES(writers_);
-  // Invalidates these sites' objects that are older than the marks, because purges may no longer match them.
-  // Objects that another edge has checked against the marks remain valid.
+  // Invalidates each listed site's objects that predate its cutoff, because purges may no longer match their
+  // keys. Objects that another edge has checked after the cutoff remain valid.
   void invalidate_sites(std::span<const SitePurgeCutoff> marks) EXCLUDES(writers_);
 
-  // --- Reader interface
+  // Returns the sequence number up to which all purges are in effect and durable.
   std::uint64_t applied_seq() const { return applied_.load(std::memory_order_acquire); }
   PurgeCheckResult check_object(const PurgeableObjectInfo& subject, PurgeLogPosition age) const {
     if (age.fill_seq >= newest_.load(std::memory_order_acquire)) return {};
@@ -153,13 +152,13 @@ class PurgeIndex {
   void add_watcher(Watcher& watcher) EXCLUDES(watchers_mutex_);
   void remove_watcher(Watcher& watcher) EXCLUDES(watchers_mutex_);
 
-  // Count an object that was dropped, or is being revalidated, because of purge `seq`.
+  // record_dropped_object() counts an object removed because of purge `seq`; record_revalidation() counts an
+  // object revalidated because of it.
   void record_dropped_object(std::uint64_t seq, std::uint64_t bytes);
   void record_revalidation(std::uint64_t seq) { count_purge_hit(seq); }
 
-  // --- Statistics
-  // The number of objects that a purge has affected so far. hits() returns these, unordered, for the last
-  // kRecent purges that affected any.
+  // The number of cached objects that a purge has affected so far. hits() returns these, unordered, for the
+  // last kRecent purges that affected any.
   struct PurgeHitCount {
     std::uint64_t seq = 0;
     std::uint64_t objects = 0;
@@ -184,17 +183,16 @@ class PurgeIndex {
     kPrefix,
     kWithin,  // a folder that contains the end of a longer purged prefix
     kTag,
-    kAnyTag,      // has no name; records the newest purges of any tag
-    kSite,        // purge of a whole site; has no name
-    kSiteCutoff,  // has no name; see invalidate_sites()
-    kAll,         // purge of everything; has no name
-    kSiteFloor,   // has no name; the site's purges up to this one have been evicted from the index
+    kAnyTag,      // the newest purge of any tag, for objects whose tag list is incomplete
+    kSite,        // purge of a whole site
+    kSiteCutoff,  // a site's cutoff; see invalidate_sites()
+    kAll,         // purge of everything
+    kSiteFloor,   // the sequence number up to which a site's purges have been evicted from the index
     kCount,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCount);
   static constexpr std::uint32_t kAnySite = 0;
-  // The data of one purge that is merged into a record. PurgeTable::RecordValue holds the newest hard purge,
-  // the newest soft purge, and the site with the time.
+  // The properties of one purge that the index stores in a record.
   struct PurgeStamp {
     std::uint64_t seq;
     bool hard;
@@ -269,7 +267,7 @@ class PurgeIndex {
   mutable Mutex writers_;
   std::shared_ptr<const CacheKeyRules> rules_ GUARDED_BY(writers_);
   std::shared_ptr<const CacheKeyRules> earlier_rules_ GUARDED_BY(writers_);
-  // The value that `newest_` has when no purges are missing.
+  // Sequence number of the newest known purge. `newest_` has this value unless purges are missing.
   std::uint64_t known_newest_ GUARDED_BY(writers_) = 0;
 };
 

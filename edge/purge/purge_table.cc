@@ -7,7 +7,8 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::size_t kMinSlots = 1024;
-// Gives the Bloom filter at least 32 bits per name, for a false positive rate of at most 1 in 256.
+// Table slots per 64-bit word of the Bloom filter. Gives at least 32 bits per record, for a false positive
+// rate of at most 1 in 256.
 constexpr std::size_t kSlotsPerFilterWord = 4;
 
 void clear(std::atomic<std::uint64_t>* words, std::size_t count) {

@@ -17,8 +17,8 @@ namespace meridian::edge {
 // counter and retries.
 class PurgeTable {
  public:
-  // The upper 32 bits select the slot. The lower 32 bits come from the name's hash alone and index the Bloom
-  // filter.
+  // A record's key. The upper 32 bits select the slot. The lower 32 bits come from the purge target's hash
+  // alone and index the Bloom filter.
   using Key = std::uint64_t;
   struct RecordValue {
     std::uint64_t hard_seq = 0;
@@ -35,7 +35,7 @@ class PurgeTable {
     explicit Slots(std::size_t count);
     const std::size_t mask;
     const std::size_t name_mask;
-    const std::unique_ptr<Word[]> names;  // Bloom filter with two bits per name
+    const std::unique_ptr<Word[]> names;  // Bloom filter with two bits per purge target
     const std::unique_ptr<Word[]> keys;   // 0 marks an empty slot
     const std::unique_ptr<Value[]> values;
   };
@@ -50,7 +50,8 @@ class PurgeTable {
    public:
     explicit View(const Slots& slots)
         : names_(slots.names.get()), name_mask_(slots.name_mask), slots_(&slots) {}
-    // Checks the Bloom filter. Returns false if no key has a name with this hash. The lowest bit is ignored.
+    // Checks the Bloom filter. Returns false if no record has a target with this hash. The lowest bit is
+    // ignored.
     bool may_contain(std::uint64_t hash) const {
       const std::uint64_t word = names_[(hash >> 7U) & name_mask_].load(std::memory_order_acquire);
       return has_bit(word, hash >> 1U) && has_bit(word, hash >> 26U);
@@ -82,8 +83,8 @@ class PurgeTable {
     }
   }
 
-  // --- Writer interface ---
-  // Calls `change` to edit the key's value, which is all zero for a new key. `key` must not be 0.
+  // Calls `change` to edit the key's value, which is all zero for a new key. `key` must not be 0. For the
+  // writer thread only.
   void update(Key key, const std::function<void(RecordValue&)>& change);
   // Drops the entries for which `keep` returns false.
   void retain_if(const std::function<bool(const RecordValue&)>& keep);

@@ -164,8 +164,8 @@ constexpr Request::StepFunction Request::step_function(Step step) {
   return nullptr;
 }
 
-// Steps never nest. If a step triggers a resume() and then continues, the next step sees the new state
-// anyway.
+// Runs steps until the request must wait. A nested call from inside a step is deferred, and is dropped if
+// that step continues anyway.
 void Request::resume(Step step) {
   struct Row {
     StepFunction run = nullptr;
@@ -184,7 +184,8 @@ void Request::resume(Step step) {
   is_running_ = true;
   const Row* row = &kRows[static_cast<std::size_t>(step_)];
   do {
-    // kWait is no step's successor, so it ends this loop too.
+    // Run steps while each is a valid successor of the previous step. kWait never is, so it ends the loop
+    // too.
     while ((row->successors >> static_cast<unsigned>(step) & 1U) != 0) {
       row = &kRows[static_cast<std::size_t>(step)];
       deferred_step_ = Step::kWait;
@@ -217,9 +218,11 @@ Step Request::choose_site() {
       if (!digest_sender_) digest_sender_ = std::make_unique<BodyDigestSender>();
       request_state_.exchange = &digest_sender_->wrap_exchange(*request_state_.exchange, *this);
     }
-    // The requesting edge may have identified the client, by credentials that it has removed.
+    // Treat a cache-bypassing relayed request as authenticated. The requesting edge may have checked
+    // credentials and removed them.
     if (edge->relay == wire::PeerRelayMode::kPass) request_state_.is_identified = true;
-    // Forwarded requests carry their client's scheme, so no client can reach these internal routes.
+    // Serve internal paths only to an edge's own requests, which have no scheme. Forwarded client requests
+    // always carry a scheme, so they cannot reach these paths.
     if (edge->scheme.empty() && peer_query_.is_internal_path()) return peer_query_.handle_query();
     if (edge->min_seq > context_.purges().applied_seq()) return wait_for_missing_purges();
   }
@@ -255,7 +258,8 @@ Step Request::wait_for_missing_purges() {
 Step Request::check_access() {
   const http::RequestHead& request = request_state_.head();
   const config::SiteConfig& config = request_state_.site->config;
-  // The bytes after a CONNECT may be meant for the tunnel, and must not be parsed as a request.
+  // Close the connection after a CONNECT, because the following bytes may be tunnel data and must not be
+  // parsed as a request.
   if (request.method == http::Method::kConnect) request_state_.exchange->close_after_response();
   if (request.method == http::Method::kConnect || request.method == http::Method::kTrace) {
     return rejection_.reject(
@@ -325,7 +329,8 @@ Step Request::run_admission_step() {
 Step Request::make_cache_key() {
   const http::RequestHead& request = request_state_.head();
   const bool bypass = request_state_.bypasses_cache();
-  // Unsafe requests also need a key, to invalidate it. The target "*" (OPTIONS) has none.
+  // Skip the cache key for a safe request that bypasses the cache. An unsafe request still needs it for
+  // invalidation.
   if (bypass && http::is_safe_method(request.method)) {
     request_state_.clear_cache_key();
     // There is no cache key, but hash the path so that hash-based load balancing sends one path to one

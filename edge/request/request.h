@@ -60,7 +60,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   Step open_tunnel();
   Step send_error_response();
 
-  // http::ExchangeHandler
+  // Implementation of http::ExchangeHandler.
   void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override {
     cache_.forwarder().send_request_body(bytes, last, trailers);
   }

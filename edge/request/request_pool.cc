@@ -8,8 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Maximum buffering time of the access log, and so the most by which lines of different workers are out of
-// order.
+// Maximum time for which access log lines are buffered. This also bounds how far the lines of different
+// workers can be out of order.
 constexpr std::int64_t kLogFlushMs = 10;
 
 // Returns true if the edge generated the response itself.
@@ -30,7 +30,7 @@ void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, st
   to.sent_bytes.add(sent_bytes);
   if (status == stats::StatusClass::k4xx || status == stats::StatusClass::k5xx)
     to.errors[static_cast<std::size_t>(side_at_fault(outcome, status))].add(1);
-  // The edge's own responses would distort the site's latency.
+  // Exclude responses that the edge generated itself from the site's latency histogram.
   if (outcome.status == 0 || is_locally_generated(outcome)) return;
   const auto from = outcome.cache.is_forwarded() ? stats::AnsweredFrom::kOrigin : stats::AnsweredFrom::kCache;
   to.first_byte[static_cast<std::size_t>(from)].observe(outcome.first_byte_ms * 1000);

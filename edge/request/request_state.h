@@ -23,11 +23,13 @@ namespace meridian::edge {
 class ClientRequestState {
  public:
   http::Exchange* exchange = nullptr;  // nullptr once the request has ended
+
   // Indexes of the site's access requirements that the client has met; nullptr if none applied.
   const std::vector<std::uint32_t>* met_requirements = nullptr;
   // Claims of a verified token, or {"sub": name} for a password login.
   std::shared_ptr<const wire::Json> claims;
   bool is_identified = false;  // true if the edge passes the client's identity to the origin
+
   // Header lines that describe the client's certificate to the origin. They make the request bypass the
   // cache.
   std::string identity_lines;
@@ -74,6 +76,7 @@ class RequestRoute {
   http::MissReason bypass = http::MissReason::kNone;  // why the request bypasses the cache
   bool is_in_region = false;                          // the request used the site's regional host name
   std::string region_url;  // the request's URL in the client's own region; see RegionRedirect
+
   // True if the client is to be redirected to its region when the body is large enough.
   bool may_redirect_to_region = false;
 

@@ -33,7 +33,8 @@ class ActiveSites {
   // Activates a table that was rebuilt without loading a configuration.
   void replace(std::shared_ptr<const SiteTable> table);
 
-  // These functions reconfigure a background thread from the active table.
+  // update_origin_probes() and update_key_sources() apply the active configuration to their background
+  // threads.
   void update_origin_probes() { origin_prober_.configure(config()); }
   void update_access_key_sources() { keys_.apply_config(config()); }
   void stop_origin_probes() { origin_prober_.stop(); }
@@ -44,7 +45,7 @@ class ActiveSites {
   const config::EdgeConfig& config() const { return table_->config(); }
   // Returns the IDs of the sites whose content must not leave their regions.
   std::set<std::uint32_t> region_restricted_site_ids() const;
-  // Returns nullptr unless the edge joins a cluster.
+  // Returns the credentials for peer connections, or nullptr unless the edge joins a cluster.
   const std::shared_ptr<PeerCredentials>& credentials() const { return credentials_; }
   DnsFailureTracker& dns_failures() { return dns_failures_; }
   const DnsFailureTracker& dns_failures() const { return dns_failures_; }

@@ -9,8 +9,8 @@
 namespace meridian::edge {
 namespace {
 
-// The time limit for loading the index of a predecessor's SSD tier. The predecessor serves meanwhile, and
-// gets the tier back if the limit is exceeded.
+// Time limit for loading the SSD index during an upgrade. The previous process keeps serving meanwhile, and
+// gets the SSD tier back if the limit is exceeded.
 constexpr std::int64_t kSsdTakeoverLimitMs = 45'000;
 
 memcached::Options pool_options(const config::MemcachedConfig& from) {
@@ -131,8 +131,8 @@ void CacheStack::watch_predecessor_removals(PredecessorProcess& predecessor) {
       [this](std::string_view key) { apply_predecessor_removal(key); });
 }
 
-// The predecessor has removed or replaced the key. A worker may be reading it from SSD at this moment, so the
-// steps follow the order that ColdTierLookup::still_valid() relies on.
+// Removes a key that the previous process has removed or replaced. A worker may be reading it from SSD at
+// this moment, so the steps follow the order that ColdTierLookup::still_valid() relies on.
 void CacheStack::apply_predecessor_removal(std::string_view key) {
   const std::uint64_t primary_hash = primary_key_hash(key);
   fills_.invalidate(primary_hash);

@@ -57,23 +57,24 @@ class CacheStack {
   // Blocks until the predecessor has released its SSD tier and this process has opened it. If that fails, the
   // tier is opened after the predecessor has exited. Requires a configured SSD tier.
   void take_over_ssd_tier(PredecessorProcess& predecessor);
-  // Applies the removals that the predecessor reports while it drains.
+  // Applies the cache removals that the previous process reports while it drains after an upgrade.
   void watch_predecessor_removals(PredecessorProcess& predecessor);
   // Stops the attempts to open the SSD tier.
   void stop_opening_ssd();
-  // Copies RAM to the SSD tier for at most `limit_ms`, and then calls `done`. Calls it at once if there is no
-  // tier or a successor has it.
+  // Copies the RAM cache to the SSD tier for at most `limit_ms`, then calls `done`. Calls `done` at once if
+  // there is no SSD tier or a successor process owns it.
   void flush_to_ssd(std::int64_t limit_ms, std::function<void()> done);
 
-  // The two steps of a shutdown. Call the first before the workers stop. Call the second after they have
-  // stopped and before their loops are destroyed, because the compression threads post to those loops.
+  // stop_maintenance() must be called before the workers stop. stop_compression() must be called after they
+  // have stopped and before their event loops are destroyed, because the compression threads post to those
+  // loops.
   void stop_maintenance();
   void stop_compression() { variant_encoder_.reset(); }
 
   const RamTier& ram() const { return ram_; }
   const ColdTiers& cold_tiers() const { return cold_tiers_; }
   const MissRatioCurve& miss_ratio() const { return miss_ratio_; }
-  // Both return nullptr unless an SSD tier is configured.
+  // ssd() and ssd_handover() return nullptr unless an SSD tier is configured.
   SsdTierController* ssd() const { return ssd_.get(); }
   SsdHandover* ssd_handover() const { return handover_.get(); }
   void report_metrics(stats::MetricSink& to);

@@ -16,8 +16,8 @@ class GeoDatabases {
  public:
   using CurrentConfig = std::function<const config::EdgeConfig&()>;
 
-  // Reads all files before it returns. `on_change` gets the first locator inside this call, and later ones on
-  // the main loop.
+  // Reads all database files before returning. `on_change` receives the first locator during this call, and
+  // later locators on the main loop.
   GeoDatabases(EventLoop& main_loop, CurrentConfig config, geo::DatabaseReloader::LocatorCallback on_change,
                Logger logger);
 

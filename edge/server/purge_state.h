@@ -18,14 +18,14 @@ class PurgeState {
   // `is_upgrade` is true if the previous process still runs.
   PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Logger logger);
 
-  // Compares the sites' cache-key rules with the previous ones. Where they differ, earlier purges may have
-  // missed stored responses, and the index is marked accordingly. At the start, call it after the journal has
-  // been replayed.
+  // Compares the sites' cache key rules with the previous rules. Invalidates the older responses of sites
+  // whose rules changed, because earlier purges may have missed them. At startup, call this after the journal
+  // has been replayed.
   void record_cache_key_rules(const SiteTable& sites);
-  // Switches to the sites of a reload.
+  // Applies the cache key rules of a reloaded site table.
   void set_sites(const std::shared_ptr<const SiteTable>& sites);
 
-  // Sets whether another process of this edge serves, or may begin to at any moment.
+  // Sets whether another process of this edge is serving, or may start to, as during an upgrade.
   void set_upgrade_in_progress(bool overlaps, const SiteTable& sites);
   // Takes ownership of the shared files. Call once this process is certain to serve.
   void take_over_from_predecessor(const SiteTable& sites);

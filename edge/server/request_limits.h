@@ -17,7 +17,8 @@ class RequestLimits {
   // The RAM tier of `cache` shrinks when the process is short of memory.
   RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache, Logger logger);
 
-  // Applies the overload settings, and exchanges counts with the region's edges if a limit is regional.
+  // Applies the overload settings. If any rate limit is region-wide, sets up the exchange of counts with the
+  // region's edges.
   void configure(const SiteTable& sites);
 
   limits::RateLimitCounters& rate_limit_counters() { return rate_limit_counters_; }

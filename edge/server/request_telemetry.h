@@ -21,7 +21,7 @@ class RequestTelemetry {
                                                                       Logger logger);
 
   AccessLog& access_log() { return *log_; }
-  // Returns nullptr if tracing is off.
+  // Returns the trace exporter, or nullptr if tracing is off.
   TraceExporter* trace_exporter() { return tracing_.get(); }
   void report_metrics(stats::MetricSink& to);
 

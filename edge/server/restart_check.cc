@@ -42,7 +42,8 @@ bool is_same(const std::optional<Block>& a, const std::optional<Block>& b) {
   return a.has_value() == b.has_value() && (!a || is_same(*a, *b));
 }
 
-// Ignores the write budget, which a reload can change.
+// Returns true if the SSD and memcached settings are equal, ignoring the write budget, which a reload can
+// change.
 bool same_cold_tiers(config::CacheConfig a, const config::CacheConfig& b) {
   if (a.ssd && b.ssd) a.ssd->write_budget_bytes = b.ssd->write_budget_bytes;
   return is_same(a.ssd, b.ssd) && is_same(a.memcached, b.memcached);

@@ -19,7 +19,8 @@ void raise_descriptor_limit() {
   setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-// Any counter that changes shows that the worker makes progress.
+// Returns each worker's event loop with a progress indicator for the address lease: the sum of the worker's
+// counters.
 std::vector<AnnouncedAddressLease::Worker> workers_for_address_lease(const std::vector<EventLoop*>& loops,
                                                                      const WorkerCounters& counters) {
   std::vector<AnnouncedAddressLease::Worker> workers;
@@ -36,8 +37,6 @@ std::vector<AnnouncedAddressLease::Worker> workers_for_address_lease(const std::
 }
 
 }  // namespace
-
-// --- Start and shutdown
 
 Server::Server(EventLoop& main_loop, Load load, Logger logger)
     : main_loop_(main_loop),
@@ -57,7 +56,8 @@ Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, I
   // Apply the persisted purges before any cache tier is opened.
   if (auto joined = server->join_fleet(!inherited.empty()); !joined) return Failure(joined.error());
   if (auto created = server->create_cache(); !created) return Failure(created.error());
-  // The predecessor's SSD tier is taken as late as possible, but before the first request can arrive.
+  // In an upgrade, take over the previous process's SSD tier as late as possible, but before the first
+  // request can arrive.
   const bool inherits_ssd =
       server->cache_->ssd() != nullptr && predecessor != nullptr && predecessor->can_reply();
   if (!inherits_ssd) server->cache_->open_ssd();
@@ -210,11 +210,9 @@ Server::~Server() {
   // 5. The members are destroyed in reverse order of declaration.
 }
 
-// --- Reload
-
 Result<std::string> Server::reload() {
   Result<std::string> reloaded = reload_and_record_result();
-  // The new file may have removed the reason for refusing the fleet configuration.
+  // Retry a rejected fleet configuration, because the reloaded local file may have resolved the conflict.
   if (reloaded && fleet_config_loader().status().refused) apply_fleet_config();
   return reloaded;
 }
@@ -289,8 +287,6 @@ void Server::update_peers() {
   limits_->configure(sites());
 }
 
-// --- Control plane events
-
 void Server::apply_fleet_config() {
   const std::shared_ptr<const FleetConfigOverlay>& overlay = subscriptions_->desired_config();
   if (overlay == nullptr || !overlay->has_fleet_config() || is_draining()) return;
@@ -306,8 +302,8 @@ void Server::update_drain_prefetch() {
   if (!is_draining()) steering_->update_drain_prefetch(sites(), main_loop_.clock().wall_ms());
 }
 
-// A new table has new connection pools, so connections that were opened with the previous certificate close
-// long before it expires. Running requests finish on them.
+// Rebuilds the site table, and with it the peer connection pools, so that connections with the previous
+// certificate close before it expires. Running requests finish on the old connections.
 void Server::renew_peer_connections() {
   if (is_draining()) return;
   if (const auto replaced = replace_sites(config()); !replaced)
@@ -321,23 +317,20 @@ Result<void> Server::announce_addresses() {
                              compute_bgp_announcements(config(), subscriptions_->fleet_announce_state()));
 }
 
-// --- Upgrade
-
 void Server::take_over_from_predecessor() {
   if (agent_) agent_->claim_pid_file();
   purges_->take_over_from_predecessor(sites());
 }
 
 void Server::hand_over_to_successor() {
-  // This comes first, because RouteAnnouncer::hand_over_devices() continues a drain that has already begun.
+  // Mark this process as replaced first, because RouteAnnouncer::hand_over_devices() continues a drain that
+  // has already begun.
   drain_->mark_replaced_by_successor();
   announcer_.hand_over_devices();
   certificates_.release_directory_lock();
   if (agent_) agent_->control().release_journal();
   purges_->hand_over_to_successor();
 }
-
-// --- Admin listener
 
 std::shared_ptr<TlsServerContext> Server::admin_tls() const {
   return config().admin.has_tls ? sites_.credentials()->admin_tls() : nullptr;

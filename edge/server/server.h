@@ -33,9 +33,9 @@
 
 namespace meridian::edge {
 
-// One edge process. This class connects the components and calls them in the right order at the start, in a
-// reload, in an upgrade and at shutdown. All other state and logic is in the components, none of which knows
-// this class. Main thread only.
+// One edge process. Connects the components and calls them in the right order at startup, in a reload, in an
+// upgrade and at shutdown. All other state and logic is in the components, which do not depend on this class.
+// Main thread only.
 class Server {
  public:
   // Reads the edge's configuration file, at the start and for each reload.
@@ -61,8 +61,8 @@ class Server {
   void drain(std::function<void()> done) { drain_->begin(std::move(done)); }
   bool is_draining() const { return drain_->has_begun(); }
 
-  // Upgrade steps in the new process. take_over_from_predecessor() is also called after an ordinary start.
-  // After it, this process serves regardless of what happens to its predecessor, and owns the shared files.
+  // Completes an upgrade in the new process: from now on it owns the shared files, and serves whatever
+  // happens to the previous process. Also called after an ordinary start.
   void take_over_from_predecessor();
   // Applies the predecessor's cache removals while it drains. Call after the predecessor has been notified
   // that this process serves.
@@ -70,14 +70,15 @@ class Server {
     cache_->watch_predecessor_removals(predecessor);
   }
 
-  // Upgrade steps in the old process. Sets whether a successor serves, or may begin to at any moment.
+  // Sets whether a successor process is serving, or may start to at any moment. Called in the old process
+  // during an upgrade.
   void set_successor_may_serve(bool on) { purges_->set_upgrade_in_progress(on, sites()); }
-  // Leaves new connections to the successor, and then calls `done`.
+  // Stops accepting connections, so that the successor process gets all new ones. Then calls `done`.
   void stop_listening(std::function<void()> done) { workers_->stop_listening(std::move(done)); }
   // Leaves the shared files and the network devices to the successor. Call drain() next.
   void hand_over_to_successor();
 
-  // Returns nullptr if the admin listener uses plain HTTP.
+  // Returns the admin listener's TLS context, or nullptr if it uses plain HTTP.
   std::shared_ptr<TlsServerContext> admin_tls() const;
   // Sets the admin listener's port for the reports to the control plane.
   void set_admin_port(std::uint16_t port);
@@ -85,7 +86,7 @@ class Server {
   const config::EdgeConfig& config() const { return sites_.config(); }
   const SiteTable& sites() const { return *sites_.table(); }
   const FleetConfigLoader& fleet_config_loader() const { return loader_.fleet_config_loader(); }
-  // Returns nullptr if the edge has no `control`.
+  // Returns the control thread, or nullptr if the edge has no `control` section.
   const ControlThread* control() const { return agent_ ? &agent_->control() : nullptr; }
   // Returns the changed configuration keys that take effect only after a restart.
   const std::vector<std::string>& keys_needing_restart() const {
@@ -124,9 +125,9 @@ class Server {
 
   void report_metrics(stats::MetricSink& to);
 
-  // A component holds references only to components above it, so the reverse order is safe for destruction.
-  // There are two exceptions. Callbacks may reach downwards: ~Server() first stops all threads, and the main
-  // loop does not run afterwards. The workers also use `passwords_` and `certificates_`; see there.
+  // Each component references only components declared above it, so destruction in reverse order is safe.
+  // There are two exceptions. Callbacks may use later members, so ~Server() first stops all threads. The
+  // workers also use `passwords_` and `certificates_`; see the comment on those.
   EventLoop& main_loop_;
   const Logger logger_;
   const std::unique_ptr<stats::Registry> registry_;
@@ -147,8 +148,8 @@ class Server {
   const std::shared_ptr<CertificateStore> certificate_store_ = std::make_shared<CertificateStore>();
   std::unique_ptr<Listeners> listeners_;
   std::unique_ptr<WorkerPool> workers_;
-  // The threads of these two post to the workers' loops. They are destroyed after the workers' requests and
-  // before the loops.
+  // The threads of `passwords_` and `certificates_` post to the workers' event loops. They are destroyed
+  // after the workers' requests and before those loops.
   PasswordChecker passwords_;
   CertificateThread certificates_;
   std::unique_ptr<GeoDatabases> geo_;

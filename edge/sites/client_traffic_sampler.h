@@ -22,10 +22,10 @@ class ClientTrafficSampler {
     std::uint64_t round_trips_us = 0;
   };
 
-  // `is_wanted` is true while the counts are needed, and must outlive this object.
+  // `is_wanted` is true while steering needs the samples. The flag must outlive this object.
   explicit ClientTrafficSampler(const std::atomic<bool>& is_wanted);
 
-  // These functions return true if the next request or connection is to be sampled.
+  // Return true if the next request, or the next connection, should be sampled.
   bool should_sample_request() { return --requests_left_ == 0 && schedule_next_sample(requests_left_); }
   bool should_sample_connection() {
     return --connections_left_ == 0 && schedule_next_sample(connections_left_);

@@ -48,8 +48,8 @@ class EffectiveSiteCache {
     upstream::UpstreamGroupOptions options;
     std::shared_ptr<upstream::SharedGroup> group;
   };
-  // The cache is cleared at this many rule combinations: with so many, hardly any two requests share a
-  // combination.
+  // Maximum number of cached rule combinations. The cache is cleared at this size, because hardly any two
+  // requests then share a combination.
   static constexpr std::size_t kMaxCachedSites = 20'000;
 
   [[nodiscard]] Result<std::shared_ptr<upstream::SharedGroup>> origin_group_for(

@@ -21,9 +21,9 @@ class FailingSiteDetector {
 
   explicit FailingSiteDetector(const SiteSeriesRegistry& series) : series_(series) {}
 
-  // Returns the config::site_host_hash() of each site for which at least a quarter of the uncached requests
-  // between two refreshes ended with 5xx. If there are more than wire::EdgeCondition::kMaxSites, returns a
-  // subset that rotates every second.
+  // Returns the host hashes (config::site_host_hash()) of the failing sites: those with 5xx for at least a
+  // quarter of their uncached requests since the last refresh. Above wire::EdgeCondition::kMaxSites, returns
+  // a subset that rotates every second.
   std::vector<std::uint64_t> failing_site_host_hashes(std::int64_t now_ms) EXCLUDES(mutex_);
 
  private:
@@ -36,7 +36,8 @@ class FailingSiteDetector {
   std::int64_t refreshed_ms_ GUARDED_BY(mutex_) = -kRefreshMs;
   std::map<std::string, SiteErrorCounts, std::less<>> counted_
       GUARDED_BY(mutex_);  // counter values at the last refresh, by series name
-  // Time of the latest failure, by site token.
+
+  // Time of each site's latest failure, keyed by the site's host hash.
   std::map<std::uint64_t, std::int64_t> failed_ms_ GUARDED_BY(mutex_);
 };
 

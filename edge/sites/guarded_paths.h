@@ -9,17 +9,17 @@
 
 namespace meridian::edge {
 
-// The paths covered by guards, that is, by `require`, `limit` and `client_certificate`. A guard covers every
-// spelling of its patterns (PathInterpretations), and also trailing path info, because many servers route
-// "/login.php/x" to "/login.php". Immutable.
+// Matches request paths against the patterns of guards: rules with `require`, `limit` or
+// `client_certificate`. A pattern also covers equivalent paths (PathInterpretations) and trailing path info,
+// because many servers route "/login.php/x" to "/login.php". Immutable.
 class ProtectedPathMatcher {
  public:
   explicit ProtectedPathMatcher(const std::vector<PathPatternMatcher::Pattern>& patterns);
 
-  // Sets `to` to the numbers of the guards that cover any of the path's interpretations in `readings`,
-  // ascending and without duplicates.
+  // Sets `to` to the IDs of the guards that match any of `readings`, the forms into which origins may
+  // normalize a path. The IDs are sorted and unique.
   void find(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const;
-  // As find(), but leaves out the guards that cover the path only as path info.
+  // Like find(), but omits guards that match only a prefix of the path, with the rest as path info.
   void find_without_path_info(std::span<const std::string_view> readings,
                               std::vector<std::uint32_t>& to) const;
 

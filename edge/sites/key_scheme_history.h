@@ -12,18 +12,17 @@
 namespace meridian::edge {
 
 // Tracks each site's cache key scheme (hosts and query normalization) and the last purge before the scheme
-// changed. URL and prefix purges up to that one may have used different keys. Persisted in a file, because
-// the journal and the SSD tier also survive restarts. Main thread only.
+// changed. Earlier URL and prefix purges may have used different keys. Persisted in a file, because the
+// journal and the SSD tier also survive restarts. Main thread only.
 class CacheKeySchemeHistory {
  public:
   // An empty path disables saving. If the file is missing or unreadable, the sites' previous key schemes are
   // unknown.
   explicit CacheKeySchemeHistory(std::string file);
 
-  // Switches to a new site table. `newest` is the last purge applied under the previous table. Returns for
-  // each site the last purge, if any, that may have missed its cached responses: URL purges while its key
-  // scheme differed, and tag or site purges while a host belonged to another site or the site had another
-  // name.
+  // Records the key schemes of a new site table. `newest` is the last purge applied under the previous table.
+  // Returns, for each site whose hosts, name or query rules have changed, the last purge that may have missed
+  // its cached responses.
   std::vector<SitePurgeCutoff> update_key_schemes(const SiteTable& table, std::uint64_t newest);
   // Saves the current key schemes to the file.
   [[nodiscard]] Result<void> save();

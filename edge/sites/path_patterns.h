@@ -43,8 +43,8 @@ class PathPatternMatcher {
     bool empty() const { return patterns_.empty(); }
 
    private:
-    // Mixes into `hash` the bytes from offset `from` to offset `to`, counted from the index's end of the
-    // text.
+    // Mixes the bytes from offset `from` to offset `to` into `hash`. Offsets count from the start of `text`
+    // in a prefix index, and from its end in a suffix index.
     static std::uint64_t mix(std::uint64_t hash, std::string_view text, std::size_t from, std::size_t to);
     // Calls `visit` with the hash of the text's prefix or suffix of each length in `lengths_`, in ascending
     // order.
@@ -56,7 +56,8 @@ class PathPatternMatcher {
     std::vector<std::uint32_t> lengths_;    // distinct lengths of the literals, ascending
     std::vector<IndexedPattern> patterns_;  // the patterns, sorted by the hash of their literal
     std::vector<std::uint64_t> hashes_;     // hash of each entry of `patterns_`
-    // For each slot, the index of its first pattern, or of the next slot's if it is empty.
+
+    // For each hash slot, the index in `patterns_` at which that slot's patterns begin.
     std::vector<std::uint32_t> first_;
     unsigned shift_ = 0;
   };

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 namespace {
 
-// Returns `text` itself if nothing in it is encoded, and otherwise a view of `buffer`.
+// Decodes form URL encoding. Returns `text` itself if nothing is encoded, and otherwise a view of `buffer`.
 std::string_view form_decoded(std::string_view text, std::string& buffer) {
   if (text.find_first_of("%+") == std::string_view::npos) return text;
   buffer.clear();
@@ -26,7 +26,7 @@ bool has_one_name_reading(std::string_view name) {
                       [](char c) { return c == '.' || c == ' ' || c == '\0' || is_bracket(c); });
 }
 
-// PHP skips leading spaces, and ends a name at a NUL.
+// Trims a parameter name as PHP does: skips leading spaces, and ends the name at a NUL.
 std::string_view trimmed_name(std::string_view name) {
   name = name.substr(0, name.find('\0'));
   return name.substr(std::min(name.find_first_not_of(' '), name.size()));
@@ -105,14 +105,15 @@ bool value_matches(std::string_view pattern, std::string_view encoded) {
   return pattern == "*" || http::matches_pattern(pattern, form_decoded(encoded, buffer));
 }
 
-// Returns true if some interpretation of the query has a parameter of this name whose value matches, or with
-// `matches` false, does not match.
+// Returns true if an application might parse the query as having this parameter with a matching value or, if
+// `matches` is false, with a different value.
 bool any_reading_has(std::string_view query, std::string_view name, std::string_view value,
                      NameCase name_case, bool matches) {
   const auto test = [&](std::string_view found, std::string_view encoded) {
     return may_be_read_as(found, name, name_case) && value_matches(value, encoded) == matches;
   };
-  // A condition with ";" in its value targets an origin that does not split the query at ";".
+  // Also try splitting the query at ";", unless the wanted value contains ";", which shows that the origin
+  // does not split there.
   const bool splits = query.find(';') != std::string_view::npos && value.find(';') == std::string_view::npos;
   return any_parameter(query, "&", test) || (splits && any_parameter(query, "&;", test));
 }

@@ -45,9 +45,9 @@ bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
   return is_found;
 }
 
-// Whether a matching condition applies or lifts a protection (denial, authentication, rate limit). Origin
-// applications may interpret a request differently, so matching fails safe: a condition that applies a
-// protection matches any interpretation, and one that lifts it must match unambiguously.
+// Whether a matching condition applies or lifts a protection (denial, authentication, rate limit). Origins
+// may parse a request differently, so matching fails safe: a condition that applies a protection matches
+// loosely, and a condition that lifts it must match unambiguously.
 enum class GuardEffect : std::uint8_t { kNone, kApplies, kLifts };
 
 GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConfig& condition) {
@@ -66,7 +66,8 @@ GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConf
   return is_when ? GuardEffect::kLifts : GuardEffect::kApplies;
 }
 
-// Django and Werkzeug convert a method to upper case, and most apps answer HEAD with the code for GET.
+// Returns true if an origin may handle `method` as `wanted`. Django and Werkzeug upper-case the method, and
+// most applications handle HEAD as GET.
 bool may_be_handled_as(std::string_view method, std::string_view wanted) {
   if (wanted == "GET" && http::equals_ignoring_case(method, "HEAD")) return true;
   return http::equals_ignoring_case(method, wanted) &&
@@ -157,7 +158,8 @@ bool any_key_evaluates_to(const config::RuleConfig& rule, const RuleConditionCon
             [&] { return has_entry(condition.systems, subject.client_location().asn); });
 }
 
-// Scheme and host are part of every cache key. The query is not, because a site may drop it from the key.
+// Returns true if the condition tests an attribute outside the cache key. Scheme and host are always in the
+// key; the query is not, because a site may drop it.
 bool is_set_beyond_key(const RuleConditionConfig& condition) {
   return !condition.headers.empty() || !condition.cookies.empty() || !condition.networks.empty() ||
          !condition.query.empty() || !condition.methods.empty() || config::needs_client_location(condition);

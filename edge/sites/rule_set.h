@@ -37,25 +37,24 @@ class RuleSet {
   // Serializes the match, so that a peer with the same rules can reproduce it without knowing the client.
   // Returns an empty string unless `is_selective` is set.
   std::string serialize_match(const Match& match) const;
-  // Reproduces the match of the requesting edge. Both edges have the same rules if serialize_match() of the
-  // result equals the text passed in.
+  // Rebuilds the rule match that the requesting edge has serialized as `choice`. Both edges have the same
+  // rules if serialize_match() of the result equals `choice`.
   void match(std::string_view path, std::string_view choice, Match& match) const;
 
   // Returns true if a request's rate limits depend on its path.
   bool has_path_rate_limits() const { return has_path_rate_limits_; }
-  // Finds the rate limits for all interpretations of a path (PathInterpretations). Returns false if they
-  // equal those of `match`. Otherwise `to.rules` holds the last rule, if any, that sets `limit` for the path
-  // or an alternative spelling of it, and `to.added_limits` holds the other rules that cover the path.
-  // `scratch` is a reusable buffer.
+  // Finds the rate limit rules for `readings`, the forms into which origins may normalize a path. Returns
+  // false if they equal those of `match`. Otherwise `to.rules` holds the last rule, if any, that sets `limit`
+  // for an equivalent path, and `to.added_limits` holds the other rules that cover the path. `scratch` is a
+  // reusable buffer.
   bool find_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
                         const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const;
-  // Adds the rate-limit rules that cover further path interpretations. Call after find_rate_limits(). Returns
-  // false if there are none.
+  // Adds the rate limit rules that match `readings`, further normalized forms of the path. Call after
+  // find_rate_limits(). Returns false if there are none.
   bool add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject, Match& to,
                        std::vector<std::uint32_t>& scratch) const;
 
-  // Client certificate requirements from rules that cover any interpretation of a path, in addition to the
-  // rules in `match`.
+  // The client certificate requirements of all rules that match a path or any equivalent path.
   struct ClientCertRequirement {
     bool is_required = false;
     std::span<const std::string> names;  // allowed certificate names; empty allows any

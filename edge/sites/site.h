@@ -38,13 +38,16 @@ struct Site {
   bool has_base_path = false;           // an origin URL has a base path, which requests must not escape
   SiteFileCache::ErrorPages error_pages;      // the site's custom error pages
   config::HeaderValues::Value https_headers;  // `response_headers` plus Strict-Transport-Security
+
   // CA for client certificates; nullptr if none are requested.
   std::shared_ptr<const ClientCaStore> client_ca;
   std::shared_ptr<const RuleSet> rules;  // nullptr if the site has no rules, or they are already applied
-  // Nullptr if neither the site nor its rules require authentication.
+
+  // Access control requirements; nullptr if neither the site nor its rules have any.
   std::shared_ptr<const SiteAccessPolicy> access;
   std::vector<limits::RateLimit> limits;
-  // These fields are set only in a Site that has rules applied; see RuleSet::Match.
+  // The rule set whose rules were applied. This and the following fields are set only in a Site with rules
+  // applied; see RuleSet::Match.
   std::shared_ptr<const RuleSet> applied_rule_set;
   std::optional<std::string> selector;
   std::string serialized_match;             // serialized rule match; see RuleSet::serialize_match()

@@ -15,13 +15,12 @@
 
 namespace meridian::edge {
 
-// The authentication requirements of a site and its rules, by path. Other rule settings match only the cache
-// key's path; a requirement matches every way an origin application may interpret the request path.
-// Immutable.
+// The access control requirements of a site and its rules, by path. Unlike other rule settings, a requirement
+// matches every path that an origin may treat as equivalent to the request path. Immutable.
 class SiteAccessPolicy {
  public:
-  // Returns nullptr if the site requires no authentication. `rules` may be nullptr. For `reach`, see
-  // make_requirement().
+  // Builds the policy. Returns nullptr if the site has no access requirements. `rules` may be nullptr.
+  // `reach` restricts the addresses of key servers; see make_requirement().
   [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
       const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
       const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kMaxErrorPageBytes = std::size_t{16} * 1024 * 1024;
 
-// Returns 0 for a file that cannot be used. The code that loads the file reports why.
+// Returns the hash of a PEM file's content, or 0 if it is unusable. The code that loads the file reports why.
 std::uint64_t hash_of_pem_file(const std::string& path) {
   if (path.empty() || !check_pem_file_size(path)) return 0;
   const Result<std::string> text = read_bounded_file(path, kMaxPemFileBytes);

@@ -26,7 +26,7 @@ class SiteFileCache {
   std::uint64_t content_hash(std::initializer_list<std::string_view> names) EXCLUDES(mutex_);
   // Loads NNN.html and Nxx.html from the directory. Fails if one of these files cannot be read.
   [[nodiscard]] Result<ErrorPages> load_error_pages(const std::string& folder) EXCLUDES(mutex_);
-  // Returns nullptr if `ca_file` is not set.
+  // Loads the CA and CRL for verifying client certificates. Returns nullptr if `ca_file` is not set.
   [[nodiscard]] Result<std::shared_ptr<const ClientCaStore>> load_client_ca(const std::string& ca_file,
                                                                             const std::string& crl_file)
       EXCLUDES(mutex_);

@@ -41,7 +41,8 @@ struct alignas(64) SiteCounters {
 struct SiteErrorCounts {
   std::uint64_t errors = 0;    // 5xx responses and abandoned requests
   std::uint64_t uncached = 0;  // 5xx responses, plus all other responses that came from an origin
-  // Token of the last failed site, from each event loop that saw a failure.
+
+  // Host hash of the site that failed last, from each event loop that saw a failure.
   std::vector<std::uint64_t> last_failed;
 };
 
@@ -83,7 +84,8 @@ class SiteMetricSeries {
   const std::shared_ptr<OriginTotals>& origin_totals(const std::string& target);
 
  private:
-  // Totals of removed origins are retained up to this many entries, because an origin may be added back.
+  // Number of origins above which the totals of removed origins are discarded. Until then they are retained,
+  // because an origin may be added back.
   static constexpr std::size_t kMaxOrigins = 1024;
 
   const std::string name_;

@@ -89,7 +89,7 @@ void SiteMetrics::set_site_table(std::shared_ptr<const SiteTable> table) {
 
 template <class Then>
 void SiteMetrics::accumulate_origin_counters(const Then& then) {
-  // Requests that began before a reload continue on the old origin groups, which no site references any more.
+  // Keep counting for origins that a reload has removed, until the requests that still use them have ended.
   for (auto at = snapshots_.begin(); at != snapshots_.end();) {
     TargetSnapshot& seen = at->second;
     const bool is_gone = seen.round != round_;
@@ -126,7 +126,7 @@ void SiteMetrics::accumulate_origin_server(const TargetStateSnapshot& target,
   add_delta(target, seen.counts, totals.counts);
   // Several rules of a site may name the same server; count its probes only once.
   const bool is_known = !series->is_shared() && std::exchange(totals.probed_round, round_) == round_;
-  std::uint64_t counted = 0;  // discards probes already counted for another target
+  std::uint64_t counted = 0;  // sink for probe counts that another rule's origin group has already added
   add_delta(target.probes, seen.probes, is_known ? counted : totals.probes);
   add_delta(target.failed_probes, seen.failed_probes, is_known ? counted : totals.failed_probes);
 }

@@ -21,7 +21,7 @@ class SiteMetrics {
   void report(stats::MetricSink& to);
 
  private:
-  // Snapshot of a target's counters from when they were last added to the totals of its series.
+  // An origin server's counter values at the time they were last added to its metric totals.
   struct TargetSnapshot {
     std::shared_ptr<const upstream::TargetCounters> counters;
     upstream::TargetCountersSnapshot counts;
@@ -31,7 +31,7 @@ class SiteMetrics {
     std::uint64_t round = 0;
   };
   // Adds the counter increments since the last call to the totals, and calls `then` with each site and its
-  // targets.
+  // origin servers.
   template <class Then>
   void accumulate_origin_counters(const Then& then);
   void accumulate_origin_server(const upstream::TargetStateSnapshot& target,

@@ -19,6 +19,7 @@ namespace meridian::edge {
 // Dependencies of a SiteTable besides the configuration. Each may be nullptr.
 struct SiteTableDependencies {
   std::shared_ptr<const PeerCredentials> credentials = {};  // passed on to PeerTable
+
   // Health state of origins that have `health_check`. If nullptr, origins are not probed.
   std::shared_ptr<upstream::ServerHealthRegistry> health = {};
   RegionOutageTracker* region_outages = nullptr;  // passed on to PeerTable; must outlive the table
@@ -34,9 +35,9 @@ class SiteTable {
   [[nodiscard]] static Result<std::shared_ptr<const SiteTable>> make(const config::EdgeConfig& config,
                                                                      const SiteTable* previous,
                                                                      const SiteTableDependencies& parts = {});
-  // find() returns the site index for a host (without port, case-insensitive): the exact match, else the
-  // longest wildcard, else "*". It returns kNone if no site matches, and kRegionHost for a site's
-  // region-specific host name, which region_hosts() resolves.
+  // Special results of find(). kNone means that no site matches the host. kRegionHost means a site's regional
+  // host name, which region_hosts() resolves. Otherwise find() returns the index of the exact match, else the
+  // longest wildcard, else "*".
   static constexpr std::size_t kNone = static_cast<std::size_t>(-1);
   static constexpr std::size_t kRegionHost = kNone - 1;
   std::size_t find(std::string_view host) const;

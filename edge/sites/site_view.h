@@ -38,7 +38,7 @@ struct SiteView {
   std::shared_ptr<const SiteTable> table;
   // The table's sites, followed by their variants with rules applied. Element addresses are stable.
   std::vector<std::unique_ptr<const WorkerSite>> sites;
-  // Maps the matched rules of one site to the index in `sites` of the resulting variant.
+  // Maps the matched rules of one site to the index in `sites` of that site with those rules applied.
   struct RuleVariantIndex {
     std::vector<std::uint32_t> by_single_rule;  // indexed by the single matching rule; 0 means not built yet
     std::unordered_map<std::string, std::size_t> by_rule_combination;
@@ -73,7 +73,7 @@ class CurrentSites {
                                                         const RuleSet::Match& match);
 
  private:
-  // When a view holds this many rule variants, later requests get a fresh view.
+  // Maximum number of cached rule combinations per SiteView. Beyond it, later requests get a fresh SiteView.
   static constexpr std::size_t kMaxRuleVariants = 20'000;
 
   std::unique_ptr<const WorkerSite> make_worker_site(std::shared_ptr<const Site> site, SiteView& view) const;

@@ -18,6 +18,7 @@ struct BodyEncodingInfo {
   coding::Digest digest = {};     // digest of the body as the origin sent it
   std::uint64_t stored_hash = 0;  // hash of the stored bytes
   std::uint32_t plain_bytes = 0;  // size of the body as the origin sent it
+
   // The stored content coding. For a response, kPlain means that compression does not shrink its body.
   coding::Coding coding = coding::Coding::kPlain;
   coding::CompressionEffort effort = coding::CompressionEffort::kFast;

@@ -18,7 +18,7 @@ std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Objec
       std::from_chars(head.data(), head.data() + head.size(), length).ec != std::errc()) {
     return std::nullopt;
   }
-  // An invalidated object has no response head on SSD.
+  // Skip the slice if its response is not on SSD, for example after an invalidation.
   const std::uint64_t hash = hash_of_key(key.object);
   if (!ssd.may_contain(hash)) return std::nullopt;
   SliceForSsd found{
@@ -46,7 +46,7 @@ bool ColdTiers::set_ssd(std::unique_ptr<SsdTier> ssd) {
         return false;
       }
       missed.swap(missed_);
-      // The backlog is empty: publish the tier, so that later removals reach it directly.
+      // No queued removals remain, so publish the SSD tier. Later removals then reach it directly.
       if (missed.empty()) {
         owned_ssd_ = std::move(ssd);
         ssd_.store(owned_ssd_.get(), std::memory_order_release);

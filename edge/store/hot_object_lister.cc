@@ -27,7 +27,7 @@ bool add_fields(std::string_view lines, wire::HotObject& to) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(line.size());
     const std::size_t colon = line.find(':');
-    // This variant was selected by site rules, not by a header.
+    // Reject a variant that site rules selected, because no request header reproduces it.
     if (line.empty() || colon == 0) return false;
     if (colon == std::string_view::npos) continue;
     const std::string_view name = line.substr(0, colon);

@@ -22,10 +22,11 @@ namespace meridian::edge {
 // URL and headers.
 std::optional<wire::HotObject> to_hot_object(const Object& object);
 
-// Lists the most requested responses in RAM for edges in other regions that take over this region's clients
-// (docs/concepts/steering.md). Objects have only a small saturating hit counter. If the list cannot hold all
-// objects, the highest counters are lowered once, and objects requested again within half a second rank
-// first. Runs on the main event loop.
+// Lists the most requested responses in RAM, for the edges that take over this region's clients
+// (docs/concepts/steering.md). Runs on the main event loop.
+//
+// Objects have only a small saturating hit counter. If not all objects fit in the list, the saturated
+// counters are lowered once, so that objects requested again within half a second rank first.
 class HotObjectLister {
  public:
   static constexpr std::size_t kMaxObjects = 10'000;
@@ -37,8 +38,9 @@ class HotObjectLister {
   HotObjectLister(const HotObjectLister&) = delete;
   HotObjectLister& operator=(const HotObjectLister&) = delete;
 
-  // request_list() is thread-safe. It calls `done` on `loop`, which must outlive this object, with the
-  // serialized list (see wire::HotObject). Callers within a few seconds of each other get the same list.
+  // The serialized list of hot objects (see wire::HotObject). request_list() passes it to `done` on `loop`,
+  // which must outlive this object. request_list() is thread-safe, and callers within a few seconds get the
+  // same list.
   using Text = std::shared_ptr<const std::string>;
   using Done = std::function<void(const Text&)>;
   void request_hot_list(EventLoop& loop, Done done);

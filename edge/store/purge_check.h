@@ -6,7 +6,6 @@
 #include "edge/purge/purge_index.h"
 #include "edge/tiers/ram_tier.h"
 
-// This header checks stored objects against the purges issued after they were fetched. Thread-safe.
 namespace meridian::edge {
 
 class ColdTiers;

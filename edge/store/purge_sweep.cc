@@ -41,8 +41,7 @@ void PurgeSweeper::tick() {
   timer_.arm(is_scanning_ ? kTickMs : kIdleMs);
 }
 
-// Objects stored from now on are fetched or validated by an edge that has applied at least the current
-// purges.
+// Starts a scan. Only the objects and fetches that exist now can predate the current purges.
 void PurgeSweeper::begin_scan() {
   walked_seq_ = purges_.newest_purge_seq();
   min_fill_seq_ = std::min(purges_.applied_seq(), min_ssd_fill_seq());
@@ -72,14 +71,16 @@ void PurgeSweeper::remove_if_purged(const Object& object) {
   const PurgeCheckResult purge_check = check_purges(purges_, object);
   if (purge_check.status == PurgeStatus::kHardPurged)
     return remove_purged(ram_, &cold_, purges_, object, purge_check);
-  // Slices and encoded variants are purged through their response, and a variant list is never served.
+  // Ignore the age of slices and encoded variants, which are purged through their response, and of Vary
+  // variant lists, which are never served.
   if (is_slice(object.meta()) || is_marker(object.meta())) return;
   std::uint64_t seq = object.meta().fill_seq;
   if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).purge_checked_seq);
   min_fill_seq_ = std::min(min_fill_seq_, seq);
 }
 
-// Check SSD again: an object moving between SSD and RAM during the scan is then seen in at least one of them.
+// Ends the scan, and evicts the purges that no object predates. Checks SSD again, so that an object that
+// moved between SSD and RAM during the scan is seen in at least one tier.
 void PurgeSweeper::end_scan() {
   ++completed_scans_;
   walked_ms_ = loop_.now_ms();

@@ -13,17 +13,17 @@
 
 namespace meridian::edge {
 
-// Incrementally scans all objects in RAM after a purge and removes the purged ones. Once no stored object or
-// in-flight fetch is older than a purge, the sweep raises the floor of the purge index, which can then
-// discard that purge. Purged objects on SSD are removed when a request finds them or their segment is
-// reclaimed; SSD only reports the age of its objects. Runs on the main event loop.
+// Incrementally scans the RAM cache after a purge and removes the purged objects. Once no cached object or
+// running fetch predates a purge, lets the purge index discard that purge. SSD is not scanned: its purged
+// objects are removed on access or when their segment is reclaimed. Runs on the main event loop.
 class PurgeSweeper {
  public:
   struct Options {
     std::uint64_t objects_per_s = 0;
     bool has_ssd = false;  // an SSD tier is configured, even if not open yet
   };
-  // Calls `done`, on the same loop, with the minimum began_seq() of all in-flight fetches.
+  // Calls `done`, on the same event loop, with the lowest purge sequence number at which any running fetch
+  // began.
   using QueryOldestFetch = std::function<void(std::function<void(std::uint64_t)> done)>;
   PurgeSweeper(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
                QueryOldestFetch query_oldest_fetch);

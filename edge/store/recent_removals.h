@@ -20,8 +20,8 @@ class RecentRemovals {
  public:
   // Records an invalidation. `hash` is the hash of the primary cache key.
   void record_removal(std::uint64_t hash, std::int64_t now_s);
-  // Returns true if the key was invalidated at or after `response_time_s`. With `with_forgotten`, also
-  // returns true if a discarded entry might apply.
+  // Returns true if the key was invalidated at or after `response_time_s`. If `with_forgotten` is true, also
+  // returns true if an evicted invalidation record might apply.
   bool was_removed_since(std::uint64_t hash, std::int64_t response_time_s, bool with_forgotten) const;
 
   // Returns the time of the key's invalidation, or nullopt if none is recorded.

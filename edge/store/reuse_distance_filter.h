@@ -7,9 +7,9 @@ namespace meridian::edge {
 
 // Decides which keys served from a slow tier are worth promoting to RAM: those requested again within a given
 // number of bytes of other hits (the stack distance; Mattson et al., "Evaluation techniques for storage
-// hierarchies", 1970). An object that returns later would evict others and be evicted before the copy pays
-// off. Each of n workers counts only its own hits, about 1/n of the total. Approximate: keys that share a
-// slot replace each other. Use on one event loop only.
+// hierarchies", 1970). An object with a longer distance would be evicted before its next hit. Each of n
+// workers counts only its own hits, about 1/n of the total. Approximate: keys that share a slot replace each
+// other. Use on one event loop only.
 class ReuseDistanceFilter {
  public:
   // Records a hit of `bytes`. Returns true if the key's previous hit was at most `window_bytes` ago; the key

@@ -40,8 +40,8 @@ std::string_view strong_validator(const http::FieldList& fields, std::int64_t re
     const std::optional<http::EntityTag> tag = http::parse_etag(validators.etag);
     return tag && !tag->weak ? validators.etag : std::string_view();
   }
-  // All encoded variants of a response share one date but differ in their bytes; see
-  // edge/encodings/variant_headers.h.
+  // Do not use Last-Modified for a response that an edge compressed: all encoded variants share that date but
+  // differ in their bytes. See edge/encodings/variant_headers.h.
   if (fields.has(http::FieldId::kContentEncoding) && fields.value(http::FieldId::kAcceptRanges) == "none")
     return {};
   const std::optional<std::int64_t> modified = http::parse_http_date(validators.last_modified, 0);
@@ -89,8 +89,8 @@ void append_slice_request_headers(const ByteSpan& requested, std::string_view va
 
 namespace {
 
-// Cannot collide with other keys: a primary key contains no line feed, and no Vary name is empty. See also
-// part_key().
+// Separates a slice's numbers from its object's key. Cannot collide with other keys: a primary key contains
+// no line feed, and no Vary name is empty. See also part_key().
 constexpr std::string_view kSliceKeySeparator = "\n\nslice ";
 constexpr int kHex = 16;
 

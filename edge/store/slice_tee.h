@@ -13,8 +13,8 @@ namespace meridian::edge {
 // soon as its last byte arrives. Buffers at most one slice. Runs on the worker's event loop.
 class SliceCacheWriter {
  public:
-  // The incoming bytes are the range `part` of the detached body of `object`. `meta` belongs to the response
-  // that delivers them.
+  // `part` is the byte range of the body of `object` that will be appended. `meta` belongs to the response
+  // that delivers that range.
   SliceCacheWriter(Store& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
                    const ObjectMeta& meta, std::function<bool()> still_valid);
   // Returns true if `bytes` more bytes still fit within the expected range.

@@ -35,8 +35,8 @@ bool is_worth_copying_to_ssd(const ObjectMeta& meta, const PurgeCheckResult& pur
   // Slices and variant lists live as long as the responses they belong to.
   if (is_slice(meta) || (meta.flags & kObjectVaryIndex) != 0) return true;
   if (is_outdated && when == CopyPhase::kDrain) return true;
-  // An unknown purge state, as after an upgrade, is ignored here: the process that loads the copy checks it
-  // again.
+  // Treat an unknown purge status, as after an upgrade, as unpurged. The process that loads the copy checks
+  // it again.
   const bool is_unsure = purge_check.status == PurgeStatus::kUnknown;
   const http::StoredFreshness times =
       stored_freshness(meta, is_unsure ? PurgeCheckResult() : purge_check, now_s);
@@ -61,7 +61,8 @@ void SsdCopier::resume() {
   if (options_.bytes_per_s > 0) timer_.arm(options_.pause_ms);
 }
 
-// Starts afresh after a drain, ignoring flushes requested before that drain ended.
+// Renews the liveness token of flush callbacks after a drain, so that flushes requested before the drain
+// ended are ignored.
 void SsdCopier::renew_callback_guard() {
   if (!cancellation_.is_cancelled()) return;
   cancellation_.renew();
@@ -105,7 +106,8 @@ void SsdCopier::flush(SsdTier& ssd) {
 }
 
 void SsdCopier::on_flushed(bool is_written) {
-  // A drain may have begun while the previous scan's flush was outstanding.
+  // Wait if more flushes are outstanding, or if a drain has started a new scan since this flush was
+  // requested.
   if (--flushes_ > 0 || (is_draining() && is_scanning_)) return;
   if (is_draining()) return end_drain(is_written);
   if (is_written) ++completed_scans_;
@@ -136,7 +138,7 @@ void SsdCopier::begin_scan() {
 }
 
 void SsdCopier::end_drain(bool is_written) {
-  // This was the last scan, unless the shutdown is cancelled.
+  // Stop copying and ignore outstanding flushes. Only resume() or another drain restarts it.
   timer_.cancel();
   cancellation_.cancel();
   Counts& counts = this->counts();
@@ -247,8 +249,9 @@ bool SsdCopier::continue_copy() {
   return true;
 }
 
-// Removing or replacing an object in RAM checks SSD afterwards, and the SSD log calls this both before and
-// after publishing the copy, so one side always sees the other's change.
+// Returns true if the object is still cached in RAM and not purged or invalidated. The SSD log calls this
+// before and after publishing a copy, and RAM removals check SSD afterwards, so one side always sees the
+// other's change.
 bool SsdCopier::is_still_cached(const Object& object) const {
   return ram_.holds_instance(object) && !cold_.is_hard_purged(object) &&
          !cold_.recent_removals().was_removed_since(primary_key_hash(object.key()),

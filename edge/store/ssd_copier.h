@@ -97,11 +97,11 @@ class SsdCopier {
   std::array<Counts, 2> counts_;  // indexed by CopyPhase
   std::uint64_t completed_scans_ = 0;
 
-  // State of the current scan.
+  // True while a scan of the RAM cache is running. The following members hold the scan's state.
   bool is_scanning_ = false;
-  int flushes_ = 0;        // number of outstanding disk flushes
-  int frequency_ = 0;      // hit count of the objects being scanned now
-  int min_frequency_ = 0;  // the scan ends after this hit count
+  int flushes_ = 0;    // number of outstanding disk flushes
+  int frequency_ = 0;  // hit count of the objects in the current pass; passes run from the highest count down
+  int min_frequency_ = 0;  // lowest hit count that the scan covers
   RamTier::ScanCursor scan_cursor_;
   std::vector<Ref<const Object>> batch_;
   std::size_t next_ = 0;           // index of the next object in `batch_`

@@ -48,7 +48,8 @@ class SsdTierController {
   Logger logger_;
   std::unique_ptr<SsdOpenOperation> opening_;
   Timer retry_;
-  std::string last_error_;    // error of the last attempt; empty during the first quick retries
+  // Error from the last attempt to open the tier; empty during the first quick retries.
+  std::string last_error_;
   std::string logged_error_;  // the last error that was logged
   int tries_ = 0;
   bool start_empty_ = false;

@@ -11,9 +11,9 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::uint64_t kMaxChunksSampled = 256;
-// An object is promoted if SSD served at most 1/kWindowShare of the RAM capacity between two of its hits. A
-// copy into RAM costs about what three RAM hits save (bench/tiers, 64 KiB), so it must be likely to get that
-// many before eviction.
+// Sets the window for promotion from SSD to RAM: between two hits of an object, SSD may serve at most
+// 1/kWindowShare of the RAM capacity. A copy into RAM costs about what three RAM hits save (bench/tiers, 64
+// KiB), so it must be likely to get that many before eviction.
 constexpr std::uint64_t kWindowShare = 4;
 // Minimum freshness lifetime for rewriting a revalidated object to a cold tier. With less, it would be stale
 // again before it is read from there.
@@ -44,8 +44,8 @@ Ref<const Object> deep_copy(const Object& object, const std::shared_ptr<PageFile
   return copy;
 }
 
-// Returns the object in RAM that is the same response with a differently encoded body, if a compression
-// thread has replaced it.
+// Returns the re-encoded copy of `response` that a compression thread has put in RAM in its place, or an
+// empty Ref if there is none.
 Ref<const Object> find_reencoded(RamTier& ram, const Object& response) {
   if (!ram.has_key(response.key_hash(), response.key())) return {};
   Ref<const Object> now = ram.find(response.key_hash(), response.key());
@@ -109,7 +109,7 @@ Ref<Object> Store::with_updated_head(const Object& stale, const ObjectMeta& meta
   if (const std::optional<BodyEncodingInfo> encoding_info = body_encoding_info(stale))
     set_body_encoding_info(*encoding_info, noted_head, noted_meta);
   Ref<Object> fresh = stale.with_new_head(noted_meta, noted_head);
-  // Unless it is written through below, SSD gets the new head on eviction from RAM.
+  // Decide whether to write the new head to SSD immediately. Otherwise it is written on eviction from RAM.
   if (!fresh) return fresh;
   const bool writes_through =
       ssd_ && fresh->detached_body() == nullptr && meta.lifetime_s >= kMinRewriteLifetimeS &&
@@ -287,7 +287,7 @@ Ref<const Object> Store::promote_to_ram(Ref<const Object> object, const std::fun
     return object;
   }
   const bool from_ssd = object->has_cold_copy();
-  // Always promote a variant list: every lookup of a variant needs it.
+  // Always promote a Vary variant list to RAM, because every lookup of a variant needs it.
   const bool is_list = (object->meta().flags & kObjectVaryIndex) != 0;
   if (from_ssd && !is_list && !is_reused_soon(*object)) return object;
   if (object->body_size() > ram_.max_object_bytes()) return object;

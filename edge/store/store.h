@@ -77,13 +77,15 @@ class Store {
   bool holds_instance(const Object& object) const { return ram_.holds_instance(object); }
   // Stores a marker or a variant list in RAM.
   void put(Ref<const Object> object) { ram_.put(std::move(object)); }
-  // Stores a response (see RamTier::put_if) and invalidates the copies of its key in other tiers.
+  // Stores a response in RAM if `still_valid` returns true, and invalidates the key's copies in other tiers.
+  // Returns true if it was stored.
   bool put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid);
   // Returns a copy of `stale` with an updated response head, for replace(). Returns an empty Ref if the head
   // is too large.
   Ref<Object> with_updated_head(const Object& stale, const ObjectMeta& meta, std::string_view head) const;
-  // Replaces `stale`, from RAM or a cold tier, with its revalidated version `fresh`. Cold tiers that hold it
-  // get the new head too: immediately if that is cheap or worthwhile, otherwise on eviction from RAM.
+  // Replaces the `stale` object, found in any tier, with its revalidated version `fresh`. SSD and memcached
+  // copies get the new headers too: immediately if that is cheap or worthwhile, otherwise on eviction from
+  // RAM.
   void replace(const Object& stale, const Ref<const Object>& fresh, const std::function<bool()>& still_valid);
   std::uint64_t max_object_bytes() const { return ram_.max_object_bytes(); }
   // Records a RAM hit, which may copy a hot object to memcached.
@@ -99,7 +101,8 @@ class Store {
   // Removes the older copies of `key` from RAM and memcached. Call after committing an SSD fill.
   void on_ssd_fill_committed(std::string_view key);
 
-  // The following functions access bodies on SSD, and require an object with detached_body().
+  // Returns the location of the object's body. This and the following functions require an object whose body
+  // is stored separately (see detached_body()).
   static const DetachedBody& get_detached_body(const Object& object) {
     return *static_cast<const DetachedBody*>(object.detached_body());
   }
@@ -117,15 +120,17 @@ class Store {
   // request soon after the first copies the whole object to RAM.
   void record_detached_hit(const Ref<const Object>& object);
 
-  // Bodies that are filled slice by slice, in any order (edge/store/slice_plan.h).
+  // The following functions handle large bodies that are cached slice by slice, in any order
+  // (edge/store/slice_plan.h).
 
-  // Stores the response head of a sliced body that has no slices yet. `replaces` is the object now in RAM
-  // under this key, or nullptr. Returns an empty Ref if another object was stored first or no tier accepts
-  // slices of that size. The slice functions below expect such an object.
+  // Stores the response head of a large body whose slices will be stored later, and returns the object to
+  // pass to the slice functions below. `replaces` is the object now in RAM under this key, or nullptr.
+  // Returns an empty Ref if another object was stored first or no tier accepts slices of that size.
   Ref<const Object> begin_sliced_object(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                         std::uint64_t length, std::uint64_t slice_bytes,
                                         const Object* replaces, const std::function<bool()>& still_valid);
-  // Returns true if the object was created while SSD was closed and should now be stored there.
+  // Returns true if a sliced object was created while the SSD tier was not open, and that tier can now store
+  // it.
   bool should_move_to_ssd(const Object& object) const;
   // Stores the head of an object whose body is partly on SSD.
   void put_detached_head(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
@@ -199,9 +204,10 @@ class Store {
   EventLoop* loop_ = nullptr;
   std::unique_ptr<SsdReader> ssd_;
   std::unique_ptr<MemcachedTier> memcached_;
-  ReuseDistanceFilter ssd_reuse_filter_;  // tracks SSD hits to decide on promotion
+  // Detects objects that are read from SSD twice in a short time, which are promoted to RAM.
+  ReuseDistanceFilter ssd_reuse_filter_;
   VariantListCache variant_lists_;
-  std::string slice_key_;                        // scratch buffer
+  std::string slice_key_;                        // reusable buffer for building a slice's cache key
   std::unordered_set<std::uint64_t> promoting_;  // key hashes of bodies being promoted from SSD to RAM
 };
 

@@ -38,7 +38,7 @@ Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectM
   const bool is_first =
       made && ram_.put_if(made, [&] { return still_valid() && ram_.find(hash, key).get() == replaces; });
   if (!is_first) return {};
-  // The object may have been invalidated or replaced in RAM meanwhile.
+  // Check that the new object is still current: it may have been invalidated or replaced in RAM meanwhile.
   const auto is_current = [&] { return still_valid() && ram_.find(hash, key).get() == made.get(); };
   const bool shown = on_ssd && cold_->ssd()->publish_chunked_object(*large, is_current);
   // Any SSD copy is now outdated, unless it belongs to a later fill.

@@ -139,8 +139,8 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
   return own;
 }
 
-// The BodyEncodingInfo is the last record. It reuses the record type of `vouched_seq` with a different size,
-// so that older releases skip it.
+// Reads the last record appended to the head. A BodyEncodingInfo record shares its type byte with
+// `vouched_seq` but has a different size, so that older releases skip it.
 std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
   RecordType what{};
   std::string_view bytes;

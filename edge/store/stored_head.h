@@ -8,9 +8,9 @@
 #include "lib/http/message.h"
 
 // Storage format of a response head. The Date and Via lines are omitted when they can be derived from the
-// metadata, which saves 56 bytes per object, a fifth of a small object's overhead. Edge-only lines are added,
-// such as our targeted cache-control field (RFC 9213): a later 304 need not repeat that field, and
-// Cache-Control would otherwise take over.
+// metadata, which saves 56 bytes per object, a fifth of a small object's overhead. Lines that only edges read
+// are appended, such as our targeted cache-control field (RFC 9213). That field must be stored because a
+// later 304 need not repeat it, and Cache-Control would then apply instead.
 namespace meridian::edge {
 
 // Edge-only metadata of a stored head, appended after the header lines sent to clients. Uses no space when
@@ -18,9 +18,10 @@ namespace meridian::edge {
 struct EdgeOnlyFields {
   std::string lines = {};  // our targeted cache-control header lines (RFC 9213)
   std::string tags = {};   // the response's purge tags, encoded as TagHashes
-  bool more_tags = false;  // the tag list was truncated
-  // For a response from a peer: the last event that the peer had applied when it checked the response against
-  // purges. Otherwise 0.
+  bool more_tags = false;  // true if `tags` was truncated
+
+  // Purge log position up to which a peer edge had checked this response against purges. 0 if the response
+  // did not come from a peer.
   std::uint64_t purge_checked_seq = 0;
 
   TagHashes tag_hashes() const { return {tags, more_tags}; }

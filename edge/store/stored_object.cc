@@ -15,7 +15,7 @@ http::StoredFreshness stored_freshness(const ObjectMeta& meta, const PurgeCheckR
                                        std::int64_t now_s) {
   http::StoredFreshness times = stored_freshness(meta);
   if (purge_result.status == PurgeStatus::kSoftPurged) {
-    // The purge's timestamp may come from a clock that is ahead of ours.
+    // Limit the purge time to now, because it may come from a clock that is ahead of ours.
     const std::int64_t age_s = times.current_age_s(std::min(purge_result.stale_since_s, now_s));
     times.lifetime_s = static_cast<std::uint32_t>(std::min<std::int64_t>(times.lifetime_s, age_s));
   } else if (purge_result.status == PurgeStatus::kUnknown) {
@@ -78,8 +78,8 @@ std::string copy_body(const Object& object) {
   return body;
 }
 
-// Returns true if the index lists the variant. An unlisted variant survived from an older index, so later
-// invalidations missed it (RFC 9111 section 4.4) and it must not be used.
+// Returns true if the Vary variant index lists the variant. An unlisted variant is left over from an older
+// index and may have missed invalidations (RFC 9111 section 4.4), so it must not be used.
 bool lists_variant(Store& tier, const Ref<const Object>& index, std::string_view variant) {
   return tier.variant_lists().contains_variant(index, hash_of_key(variant), variant);
 }
@@ -116,8 +116,8 @@ bool marker_alive(const Object& marker, std::int64_t now_s) {
   return stored_freshness(marker.meta()).remaining_ttl_s(now_s) > 0;
 }
 
-// Extends a hit-for-miss marker past half its lifetime. If it expired, requests would be collapsed and wait
-// for one fetch again. A cacheable response replaces the marker.
+// Renews a hit-for-miss marker once half its lifetime has passed. If it expired, requests would be collapsed
+// and wait for one fetch again. A cacheable response replaces the marker.
 void renew_marker(Store& tier, const Object& marker, std::int64_t now_s) {
   ObjectMeta meta = marker.meta();
   if (2 * stored_freshness(meta).remaining_ttl_s(now_s) >= std::int64_t{meta.lifetime_s}) return;
@@ -140,7 +140,8 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
   found.absent = !found.object;
   if (!found.object) return found;
   if (!is_marker(found.object->meta())) {
-    // This response was stored before the site had rules that distinguish requests, so it must not be used.
+    // Ignore a response without variants if the site's rules now select a variant per request: it predates
+    // those rules.
     if (policy.selector) found.object.reset(), found.may_use_partial = false;
     return found;
   }

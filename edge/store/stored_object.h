@@ -63,15 +63,16 @@ void partial_response_key(std::string_view key, std::string& to);
 
 struct CacheLookupResult {
   Ref<const Object> object;
-  http::MissReason reason = http::MissReason::kUriMiss;  // set if no object was found
+  http::MissReason reason = http::MissReason::kUriMiss;  // reason for the miss, if no object was found
   bool hit_for_miss = false;
-  // True if RAM has no entry for the key in `variant` (or the primary key, if `variant` is empty). A cold
-  // tier may have the response.
+  // True if RAM has no entry for the key that was looked up (the variant key, or else the primary key). A
+  // cold tier may still have the response.
   bool absent = false;
   PurgeCheckResult purge_result;  // the effect of purges on the object
   bool purged = false;            // an object was found, but a hard purge makes it count as missing
-  // True if partial responses of the variant may be used; false if the variant index does not list the
-  // variant.
+
+  // True if cached partial (206) responses may be used. False if the Vary variant index does not list the
+  // requested variant.
   bool may_use_partial = true;
 };
 
@@ -88,13 +89,13 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
 // stored today.
 bool is_allowed_by_store_policy(const Object& object, const http::StorePolicy& policy);
 
-// add_variant() records `names` as the key's newest Vary list and `variant` as its newest variant. It removes
-// the oldest variants beyond `max` and returns their number.
+// Options for add_variant(). That function records `names` as the key's newest Vary list and `variant` as its
+// newest variant. It evicts the oldest variants beyond `max` and returns how many it evicted.
 struct AddVariantOptions {
   std::size_t max = 1;
   std::uint32_t site = 0;
   std::int64_t now_s = 0;
-  std::uint64_t fill_seq = 0;  // fill_seq of the variant's response
+  std::uint64_t fill_seq = 0;  // last purge applied when the variant's response was requested
 };
 std::size_t add_variant(Store& tier, std::string_view key, std::string_view names, std::string_view variant,
                         const AddVariantOptions& with);

@@ -17,7 +17,8 @@ void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to);
 // Reports the estimated miss ratio of the tier at other capacities.
 void report_miss_ratio(std::string_view tier, const MissRatioCurve& curve, std::uint64_t capacity_bytes,
                        stats::MetricSink& to);
-// `era`: of the log that they are from; see docs/serve/purging.md.
+// Reports the purge index's metrics. Sequence numbers are reported relative to `era`, the generation of the
+// purge log; see docs/serve/purging.md.
 void report_purges(const PurgeIndex& purges, std::uint64_t era, stats::MetricSink& to);
 std::string_view name_of(ssd::DiskHealth::State state);
 

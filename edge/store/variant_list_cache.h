@@ -27,8 +27,9 @@ class VariantListCache {
 
  private:
   struct IndexedList {
-    Ref<const Object> list;  // reference held so that its address cannot be reused
+    Ref<const Object> list;  // the variant index object; this reference prevents reuse of its address
     std::string text;        // contiguous copy, if the list is stored in several pieces
+
     // (hash, offset) of each key, sorted; built lazily by contains_variant().
     std::vector<std::pair<std::uint64_t, std::uint32_t>> places;
     std::string_view items() const { return text.empty() ? list->inline_body() : std::string_view(text); }

@@ -33,8 +33,8 @@ class AccessLog {
   }
   // Returns the number of lines lost to write errors since the last call.
   std::uint64_t take_lost_line_count() { return enabled() ? writer_->reset_lost_line_count() : 0; }
-  // Queues a worker's lines; the log must be enabled. Returns false if the buffer is full and the lines were
-  // dropped.
+  // Queues a worker's log lines for writing; the log must be enabled. Returns false if the buffer is full and
+  // the lines were dropped.
   bool submit_lines(std::string_view lines) { return writer_->write(lines); }
 
  private:

@@ -13,7 +13,7 @@ namespace {
 // overall top list.
 constexpr std::size_t kKeyCounters = 4 * live::kMaxKeys;
 
-// Returns the request's contribution to a top list, or 0 if it does not belong there.
+// Returns the amount that the request adds to its key in a top-N query, or 0 if the query does not count it.
 std::uint64_t top_list_amount(live::TopBy by, const live::FinishedRequest& request,
                               const RequestRecord& record) {
   switch (by) {
@@ -28,8 +28,8 @@ std::uint64_t top_list_amount(live::TopBy by, const live::FinishedRequest& reque
   }
 }
 
-// Returns the request's key in a top list. Omits the query string, which may hold secrets and would split one
-// page into many keys.
+// Returns the key under which a top-N query counts the request. Omits the query string, which may hold
+// secrets and would split one page into many keys.
 std::string top_list_key(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record,
                          const RequestLogFormatter& writer) {
   if (by == live::TopBy::kClient) {

@@ -36,7 +36,7 @@ class LiveRequestCollector {
     std::optional<live::TopKeys> keys;
   };
   std::vector<QueryState> open_;
-  live::RequestFilter::Statuses statuses_;  // status codes that any query matches
+  live::RequestFilter::Statuses statuses_;  // HTTP status codes that at least one active query matches
 };
 
 }  // namespace meridian::edge

@@ -32,8 +32,8 @@ class RequestLogFormatter {
   const std::string& region() const { return region_; }
   // Returns the client address, anonymized as configured; empty if addresses are not logged.
   std::string anonymized_ip(const std::string& ip) const;
-  // Return the redacted target and client address. Filters match against these, so that redacted data cannot
-  // be searched for.
+  // redacted_target() and anonymized_client() return the values as they are logged. Query filters match
+  // against these values, so that redacted data cannot be searched for.
   std::string_view redacted_target(std::string_view target, std::string& memory) const {
     return redactor_.redact(target, memory);
   }

@@ -20,9 +20,11 @@ struct RequestOutcome {
   std::string_view limit;  // name of the rate limit that the request exceeded
   std::int64_t first_byte_ms = 0;
   std::string error;  // human-readable error message
-  // The side at fault, for an error page that this edge has made.
+
+  // The party that caused the error, if this edge generated an error page.
   std::optional<stats::Side> fault = {};
   std::optional<stats::GrpcCode> grpc = {};  // final status of a gRPC call
+
   // The reason why the client did not get the best content coding that it accepts.
   std::optional<stats::Uncompressed> compression_skipped = {};
   std::optional<stats::Limit> compression_limit = {};
@@ -42,7 +44,8 @@ struct RequestRecord {
   std::string_view trace_id = {};  // 32 hex digits; empty if the request is not traced
   std::int64_t wall_ms = 0;
   std::int64_t duration_ms = 0;
-  bool completed = false;  // the whole response was sent
+  bool completed = false;  // true if the whole response was sent
+
   // Sampling weight: the number of requests that this record represents. 0 if the log is not sampled.
   std::int64_t weight = 0;
   // Target and Referer with credentials removed; if set, they are logged instead of the request's own.

@@ -17,8 +17,8 @@ class SpanJsonBuilder {
     std::string_view trace_id;
     std::string_view span_id;
     std::string_view parent_id;  // empty for a root span
-    std::string_view state;      // value of the tracestate header
-    std::int64_t began_ns = 0;   // nanoseconds since the Unix epoch
+    std::string_view state;      // value of the W3C tracestate header
+    std::int64_t began_ns = 0;   // start time in nanoseconds since the Unix epoch
     std::int64_t ended_ns = 0;
   };
   SpanJsonBuilder(const SpanHeader& frame, Kind kind, std::string_view name);

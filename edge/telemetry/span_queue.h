@@ -21,7 +21,8 @@ class SpanQueue {
   void set_non_empty_callback(std::function<void()> call) { filled_ = std::move(call); }
   void add(std::string span) EXCLUDES(mutex_);
 
-  // Comma-separated spans. They count against the queue's capacity until complete_batch() is called.
+  // A batch of comma-separated JSON spans. They count against the queue's capacity until complete_batch() is
+  // called.
   struct Batch {
     std::string json;
     std::uint64_t spans = 0;

@@ -29,7 +29,7 @@ class SpanSender {
     http::ServerEndpoint server;
     std::string target = {};
     std::string fields = {};       // serialized request headers, including Content-Type
-    std::string body_prefix = {};  // JSON envelope before and after the spans
+    std::string body_prefix = {};  // JSON text that precedes the spans in a request body
     std::string body_suffix = {};
     std::int64_t timeout_ms = 5000;
     Logger logger = {};

@@ -31,7 +31,7 @@ class Trace final : public upstream::AttemptTracer {
         {};                  // the request's traceparent; nullopt if the trace begins here
     std::string state = {};  // the request's tracestate
     bool is_sampled = false;
-    std::int64_t began_us = 0;       // on the event loop's monotonic clock
+    std::int64_t began_us = 0;       // request start time on the event loop's monotonic clock
     std::int64_t unix_epoch_us = 0;  // offset from the event loop's clock to Unix time
   };
   Trace(TraceExporter& tracing, QuickRandom& ids, const http::RequestHead& request, StartContext origin);
@@ -57,7 +57,8 @@ class Trace final : public upstream::AttemptTracer {
   struct BufferedAttempt {
     http::TraceParent parent;
     std::string target;
-    upstream::AttemptRecord attempt;  // its target view is invalid; use `target`
+    // `attempt.target` is a dangling view; read the `target` member above instead.
+    upstream::AttemptRecord attempt;
   };
   void export_attempt_span(const http::TraceParent& parent, const upstream::AttemptRecord& attempt);
   std::int64_t to_unix_ns(std::int64_t loop_us) const { return (start_.unix_epoch_us + loop_us) * 1000; }

@@ -18,8 +18,9 @@
 
 namespace meridian::edge {
 
-// The tracing state that the workers share, and the thread that sends spans to the collector. Created and
-// destroyed on the main thread, before and after the workers; otherwise any thread.
+// Exports trace spans: holds the tracing state shared by all workers and runs the thread that sends spans to
+// the collector. Create it on the main thread before the workers, and destroy it there after them. Other
+// methods are thread-safe.
 class TraceExporter {
  public:
   // Starts the sender thread. `config.tracing` must be set, and `records` must outlive the result.
@@ -46,7 +47,9 @@ class TraceExporter {
   const RequestLogFormatter& records_;
   const QueryRedactor query_redactor_;
   SpanQueue span_queue_;
-  std::atomic<std::uint64_t> used_{0};  // packs the current second and the budget used in it
+  // Tracing budget state: the current second in the high bits, and the traces counted in that second in the
+  // low bits.
+  std::atomic<std::uint64_t> used_{0};
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<SpanSender> sender_;

@@ -50,8 +50,8 @@ void Tracer::export_trace(Trace& trace, const RequestRecord& record) {
   TraceReason reason = trace.has_parent() ? TraceReason::kParent : TraceReason::kRatio;
   if (!trace.is_sampled())
     reason = is_slow(record.exchange, record.outcome) ? TraceReason::kSlow : TraceReason::kError;
-  // Read the real clock: the loop's cached time does not advance within an iteration, and most cache hits
-  // take only one.
+  // Read the real clock for the span's end time. The event loop's cached time does not advance within an
+  // iteration, and most cache hits finish within one iteration.
   trace.export_spans(record, loop_.clock().mono_ns() / 1000, reason);
 }
 

@@ -12,7 +12,7 @@
 
 namespace meridian::edge {
 
-// Decides which requests of one worker are traced. Belongs to that worker's loop.
+// Decides which requests of one worker are traced. Use only on that worker's event loop.
 class Tracer {
  public:
   Tracer(TraceExporter& tracing, EventLoop& loop);
@@ -24,8 +24,8 @@ class Tracer {
     requests_until_sample_ = draw_sample_interval();
     return true;
   }
-  // Begins a trace, or continues that of the request's traceparent if its sender is trusted, together with
-  // that trace's sampling decision.
+  // Starts tracing a request. If the sender is trusted, continues the trace in the request's traceparent
+  // header and adopts its sampling decision.
   std::shared_ptr<Trace> begin_trace(const http::Exchange& exchange, bool is_trusted,
                                      bool is_sampled_locally);
 

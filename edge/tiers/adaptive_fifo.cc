@@ -9,11 +9,11 @@ namespace meridian {
 namespace {
 
 constexpr std::size_t kMinRemembered = 64;
-// Ghost entries per stored object, at two bytes each. More entries detect more returning objects, but also
-// more that are not worth caching.
+// Number of ghost queue entries (two bytes each) per cached object. A longer ghost queue recognizes more
+// objects that are requested again after eviction, but also more that are not worth caching.
 constexpr std::size_t kGhostEntriesPerObject = 2;
-// Stored objects per history entry for objects refused by or evicted from the main queue. The history is
-// short, so that the admission bonus adapts quickly.
+// Sizes the histories of objects that the main queue refused or evicted: one entry per this many cached
+// objects. The histories are short, so that the admission bonus adapts quickly.
 constexpr std::size_t kObjectsPerHistoryEntry = 10;
 // The admission test applies only once the main queue is at least this full.
 constexpr double kNearlyFull = 0.8;
@@ -56,7 +56,8 @@ void AdaptiveFifo::adapt_admission_bonus(std::uint64_t hash) {
 }
 
 bool AdaptiveFifo::should_admit_to_main(EntryId newcomer, EntryAccessor& entries) const {
-  // With zero capacity even an empty queue counts as nearly full, but has no object to compare with.
+  // Admit the object if the main queue is empty, because there is nothing to compare it with. With zero
+  // capacity, the fullness check below would miss this case.
   if (main_.count == 0) return true;
   if (static_cast<double>(main_.bytes) < kNearlyFull * static_cast<double>(main_target_bytes_)) return true;
   return retention_score(newcomer, entries) + admission_bonus_ > retention_score(main_.oldest, entries);
@@ -116,8 +117,8 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_from_main_queue(En
     displaced_.add(entries.hash(id));
     return Victim{id, true};
   }
-  // Count one hit per reinsertion, so that the sketch includes hits that only the per-object counter
-  // recorded.
+  // Record one hit in the frequency sketch per reinsertion, because cache hits only update the per-object
+  // counter.
   sketch_.add(entries.hash(id));
   entries.set_frequency(id, frequency - 1);
   push(main_, id, bytes);

@@ -23,9 +23,10 @@ class AdaptiveFifo final : public EvictionPolicy {
  public:
   struct Options {
     double small_share = 0.03;  // the small queue's share of the capacity in bytes
-    // How strongly size lowers an object's score: 0 not at all, 1 proportionally. Large objects displace more
-    // hits than they earn. In bench/replay, this value improves the request hit ratio everywhere and hardly
-    // changes the byte hit ratio.
+
+    // Exponent by which size lowers an object's retention score: 0 ignores size, 1 divides by it. Large
+    // objects displace more hits than they earn. In bench/replay, the default improves the request hit ratio
+    // everywhere and hardly changes the byte hit ratio.
     double size_weight = 0.3;
   };
   explicit AdaptiveFifo(const Options& options) : options_(options) {}
@@ -69,7 +70,7 @@ class AdaptiveFifo final : public EvictionPolicy {
   void push(Queue& queue, EntryId id, std::uint64_t bytes);
   void unlink(Queue& queue, EntryId id, std::uint64_t bytes);
   // Pops the small queue's oldest object and either promotes it to the main queue (returning nullopt) or
-  // evicts it. Without `spare` it is evicted regardless of its hits.
+  // evicts it. If `spare` is false, the object is evicted even if it had hits.
   std::optional<Victim> try_evict_from_small_queue(EntryAccessor& entries, bool may_retain);
   std::optional<Victim> try_evict_from_main_queue(EntryAccessor& entries, bool may_retain);
 

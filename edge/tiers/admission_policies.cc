@@ -8,13 +8,15 @@
 namespace meridian {
 namespace {
 
-// Requests that one offer represents: the request that fetched the object, plus one if it had RAM hits.
+// Number of requests credited to a write candidate: one for the request that fetched it, or two if it also
+// had RAM hits.
 constexpr unsigned kSeen = 1;
 constexpr unsigned kSeenAndReused = 2;
 constexpr double kMinRequests = 2;
 constexpr double kMaxRequests = FrequencySketch::kMax;
 
-// Counts are small integers; adding a per-key fraction makes the threshold continuous.
+// Counts the candidate in the sketch and returns true if its frequency reaches `threshold`. A per-key
+// fraction is added to the integer count, so that fractional thresholds work.
 bool count_and_test_frequency(FrequencySketch& sketch, const AdmissionPolicy::Candidate& offer,
                               double threshold) {
   sketch.add(offer.hash, offer.reused ? kSeenAndReused : kSeen);

@@ -8,8 +8,8 @@
 
 namespace meridian {
 
-// Maps a key hash to a fixed number in [0, 1), so that a scarce write budget always favours the same keys
-// instead of a few requests of every key.
+// Maps a key hash to a fixed number in [0, 1). When the write budget is low, admission policies use it to
+// keep admitting the same subset of keys rather than random ones.
 double hash_to_unit_interval(std::uint64_t hash);
 
 // Admits all objects, except for a share of keys that grows as the write budget runs out.
@@ -35,12 +35,12 @@ class SecondHitAdmission final : public AdmissionPolicy {
   GhostQueue refused_;
 };
 
-// Aging window of the admission sketch, in offers per stored object. Most objects are offered only once, so a
-// short window reduces collisions.
+// Aging period of the admission policy's frequency sketch, in write candidates per stored object. Most
+// objects are candidates only once, so a short period reduces collisions.
 inline constexpr std::size_t kAdmissionSketchWindow = 3;
 
-// Admits objects that were requested often enough recently: at least twice, and more often when writes are
-// scarce. Serves the most bytes for a given budget.
+// Admission policy that accepts objects requested at least twice recently, or more often when the write
+// budget is low. Gives the best byte hit ratio for a given budget.
 class FrequencyAdmission final : public AdmissionPolicy {
  public:
   explicit FrequencyAdmission(std::size_t objects) { sketch_.reserve_objects(objects); }
@@ -52,9 +52,9 @@ class FrequencyAdmission final : public AdmissionPolicy {
   FrequencySketch sketch_{kAdmissionSketchWindow};
 };
 
-// Like FrequencyAdmission, but when writes are scarce, a large object must have been requested more often
-// than a small one, by the square root of its size relative to the usual one. Serves the most requests for a
-// given budget.
+// Like FrequencyAdmission, but favours small objects when the write budget is low: the required request count
+// grows with the square root of the object's size relative to the average. Gives the best request hit ratio
+// for a given budget.
 class SizeAwareAdmission final : public AdmissionPolicy {
  public:
   explicit SizeAwareAdmission(std::size_t objects) { sketch_.reserve_objects(objects); }

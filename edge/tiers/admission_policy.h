@@ -10,22 +10,21 @@ namespace meridian {
 // request counts, so that trace replay runs the same code as the tier. Not thread-safe: the tier calls it
 // under its writer lock. One call costs about one CPU cache miss and allocates nothing.
 //
-// A tier does not use a policy directly, but through an Admission (write_admission.h), which adds a write
-// budget.
+// Tiers use a policy through WriteAdmission (write_admission.h), which adds a write budget.
 class AdmissionPolicy {
  public:
   // A candidate for writing: an object evicted from RAM, or fetched from the origin and too large for RAM. An
   // object is offered once each time it is fetched from beyond this tier.
   struct Candidate {
-    std::uint64_t hash = 0;   // hash_of_key(key)
+    std::uint64_t hash = 0;   // hash of the object's cache key
     std::uint64_t bytes = 0;  // bytes to write, including head and overhead
-    bool reused = false;      // the object was requested again while it was in RAM
+    bool reused = false;      // true if the object was requested again while it was in RAM
   };
 
   virtual ~AdmissionPolicy() = default;
   virtual std::string_view name() const = 0;
-  // Returns true if the object should be written. `scarcity` is 0 with a full write budget and 1 when it is
-  // nearly exhausted; the policy gets stricter as it grows.
+  // Returns true if the object should be written. `scarcity` is the used fraction of the write budget, from 0
+  // to 1; the policy gets stricter as it grows.
   virtual bool admit(const Candidate& offer, double scarcity) = 0;
   // Returns the policy's memory usage.
   virtual std::size_t footprint_bytes() const = 0;

@@ -7,11 +7,10 @@
 
 namespace meridian {
 
-// Estimates how often each key was seen recently: a count-min sketch of 4-bit counters (Einziger et al.,
-// "TinyLFU", ACM Transactions on Storage 2017) in which all four counters of a key lie in one cache line.
-// Counts age: after every `window` additions per object of the limit each counter has been halved once, a
-// block at a time, so that no addition pays for all of them. 4 to 8 bytes for each object of the limit. Not
-// thread-safe.
+// Estimates how often each key was seen recently. This is a count-min sketch of 4-bit counters (Einziger et
+// al., "TinyLFU", ACM Transactions on Storage 2017) with all four counters of a key in one cache line. Every
+// counter is halved once per `window` additions per tracked object; this is done one block at a time to
+// spread the cost. Uses 4 to 8 bytes per tracked object. Not thread-safe.
 class FrequencySketch {
  public:
   static constexpr unsigned kMax = 15;
@@ -24,8 +23,8 @@ class FrequencySketch {
   // Sizes the sketch for this many objects. Grows by doubling and never shrinks.
   void reserve_objects(std::size_t objects);
   void add(std::uint64_t hash, unsigned times = 1);
-  // An upper estimate of how often the key was added recently; older additions count less. kMax stands for
-  // all higher numbers.
+  // Returns an upper estimate of how often the key was added recently; older additions count less. Saturates
+  // at kMax.
   unsigned estimate(std::uint64_t hash) const;
   std::size_t footprint_bytes() const { return blocks_.capacity() * sizeof(Block); }
 
@@ -46,9 +45,9 @@ class FrequencySketch {
   void halve_next_block();
 
   std::size_t window_;
-  std::vector<Block> blocks_;  // size is zero or a power of two
+  std::vector<Block> blocks_;  // counter blocks; their number is zero or a power of two
   std::size_t next_aged_ = 0;
-  std::size_t added_ = 0;  // additions since a block was last aged
+  std::size_t added_ = 0;  // additions since a block's counters were last halved
 };
 
 }  // namespace meridian

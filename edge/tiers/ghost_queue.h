@@ -7,10 +7,9 @@
 
 namespace meridian {
 
-// Remembers which objects were evicted lately, as 16-bit fingerprints: two bytes an entry. Buckets of one
-// cache line are small FIFO queues; together they hold about `limit` entries. An unknown object is mistaken
-// for a remembered one about once in 65536 / kWays lookups, which only means that it enters the main queue.
-// Not thread-safe.
+// Remembers recently evicted objects as 16-bit fingerprints. Each bucket is a small FIFO queue in one cache
+// line; set_limit() sets the total number of entries. About one lookup in 65536 / kWays is a false positive,
+// which merely admits an object to the main queue. Not thread-safe.
 class GhostQueue {
  public:
   static constexpr std::size_t kWays = 32;
@@ -30,7 +29,7 @@ class GhostQueue {
   static std::uint16_t make_fingerprint(std::uint64_t hash);
   Bucket& bucket_for_hash(std::uint64_t hash) { return buckets_[hash & (buckets_.size() - 1)]; }
 
-  std::vector<Bucket> buckets_;  // size is zero or a power of two
+  std::vector<Bucket> buckets_;  // hash buckets; their number is zero or a power of two
   std::size_t ways_ = 0;         // number of slots in use per bucket
 };
 

@@ -20,7 +20,7 @@ namespace meridian {
 class MissRatioCurve {
  public:
   struct Sample {
-    std::uint64_t hash = 0;  // hash_of_key(key)
+    std::uint64_t hash = 0;  // hash of the cache key
     std::uint64_t bytes = 0;
   };
   // Uses at most `memory_bytes`, including its own size. If that is too little for a useful sample, sampling
@@ -46,12 +46,13 @@ class MissRatioCurve {
 
   static constexpr std::size_t kMinSamples = 256;
   static constexpr std::size_t kMaxSamples = 16'384;
-  // All weights are halved after this many sampled requests per sample slot.
+  // The histogram weights are halved after kHalveAfter * `max_samples_` sampled requests, so that old traffic
+  // fades out.
   static constexpr std::size_t kHalveAfter = 64;
 
  private:
   static constexpr unsigned kStepsPerDoubling = 8;
-  static constexpr unsigned kFirstDoubling = 12;  // 4 KiB
+  static constexpr unsigned kFirstDoubling = 12;  // log2 of the smallest histogram bucket (4 KiB)
   static constexpr unsigned kDoublings = 36;
   static constexpr std::size_t kSteps = std::size_t{kStepsPerDoubling} * kDoublings;
   static constexpr std::uint32_t kNone = ~std::uint32_t{0};
@@ -76,7 +77,8 @@ class MissRatioCurve {
   void halve_weights() REQUIRES(mutex_);
   void mark_most_recent(std::uint32_t slot, std::uint64_t bytes) REQUIRES(mutex_);
   void compact_positions() REQUIRES(mutex_);
-  // Fenwick tree (1994) of bytes by position. Unsigned wraparound allows subtraction.
+  // fenwick_add() and fenwick_prefix_sum() maintain a Fenwick tree of object sizes, indexed by LRU position.
+  // To subtract, add the negated value; it wraps around.
   void fenwick_add(std::uint32_t position, std::uint64_t bytes) REQUIRES(mutex_);
   std::uint64_t fenwick_prefix_sum(std::uint32_t position) const REQUIRES(mutex_);
   std::size_t find(std::uint64_t hash) const REQUIRES(mutex_);
@@ -89,7 +91,7 @@ class MissRatioCurve {
   std::uint64_t threshold_ GUARDED_BY(mutex_);
   std::vector<SampledKey> sampled_keys_ GUARDED_BY(mutex_);
   std::vector<std::uint32_t> table_ GUARDED_BY(mutex_);  // open-addressing hash table of slot numbers
-  std::vector<HeapEntry> by_hash_ GUARDED_BY(mutex_);    // max-heap by hash
+  std::vector<HeapEntry> by_hash_ GUARDED_BY(mutex_);    // max-heap of the sampled keys, ordered by hash
   std::vector<std::uint64_t> sums_ GUARDED_BY(mutex_);   // Fenwick tree of bytes by position
   std::uint32_t last_position_ GUARDED_BY(mutex_) = 0;
   std::array<double, kSteps> weights_ GUARDED_BY(mutex_){};  // histogram of requests by stack distance
@@ -98,8 +100,8 @@ class MissRatioCurve {
   std::size_t since_halved_ GUARDED_BY(mutex_) = 0;
 };
 
-// Adds one thread's requests to the curve. Most requests cost an addition and a comparison. Belongs to one
-// thread.
+// Samples one thread's requests and adds them to a MissRatioCurve in batches. Most requests cost one addition
+// and one comparison. Not thread-safe.
 class MissRatioSampler {
  public:
   explicit MissRatioSampler(MissRatioCurve& curve) : curve_(curve), threshold_(curve.add({}, 0)) {}

@@ -12,14 +12,15 @@ namespace meridian {
 // The metadata of an object in a tier, besides its key and bytes. Plain data, written unchanged to disk and
 // to memcached. The layer above interprets the numbers (freshness, status).
 struct ObjectMeta {
-  std::uint64_t fill_seq = 0;  // applied_seq of the fetching edge when it sent the origin request; immutable
+  // Last purge that the fetching edge had applied when it sent the origin request; never changes.
+  std::uint64_t fill_seq = 0;
   std::int64_t response_time_s = 0;      // wall-clock time when the response arrived
   std::uint32_t initial_age_s = 0;       // corrected_initial_age of RFC 9111 section 4.2.3
   std::uint32_t lifetime_s = 0;          // freshness lifetime
-  std::uint32_t stale_revalidate_s = 0;  // stale-while-revalidate
-  std::uint32_t stale_error_s = 0;       // stale-if-error
+  std::uint32_t stale_revalidate_s = 0;  // stale-while-revalidate window (RFC 5861)
+  std::uint32_t stale_error_s = 0;       // stale-if-error window (RFC 5861)
   std::uint16_t status = 0;
-  std::uint16_t flags = 0;  // defined by the store layer
+  std::uint16_t flags = 0;  // bit flags defined by the store layer (ObjectFlag)
   std::uint32_t site = 0;   // id of the site that the object belongs to
   bool operator==(const ObjectMeta&) const = default;
 };
@@ -49,9 +50,8 @@ class Object final : public RefCounted {
   static Ref<Object> make_large(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                 std::span<const SharedBytes> body);
 
-  // Makes an object whose body is stored elsewhere, in a tier that returns it piece by piece; `body` refers
-  // to it. Key, head and metadata are stored here, so that the object can be checked, revalidated and kept in
-  // RAM like any other.
+  // Creates an object that holds only the key, head and metadata; `body` refers to a body that another tier
+  // returns piece by piece. Such an object can be checked, revalidated and cached in RAM like any other.
   static Ref<Object> make_detached(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                    std::uint64_t body_size, Ref<const RefCounted> body);
 
@@ -74,7 +74,8 @@ class Object final : public RefCounted {
   // Returns a copy with a new head and metadata, as after a 304. A large body is shared; an inline body is
   // copied.
   Ref<Object> with_new_head(const ObjectMeta& meta, std::string_view head) const;
-  // Marks that a cold tier also has the object, so that it need not be written there again. Any thread.
+  // Records that SSD or memcached also has the object, so that it need not be written there again.
+  // Thread-safe.
   void mark_cold_copy() const { head_and_copy_.fetch_or(kColdCopyBit, std::memory_order_relaxed); }
   // Clears the cold-copy flag, because the cold tier's copy is out of date.
   void clear_cold_copy() const { head_and_copy_.fetch_and(~kColdCopyBit, std::memory_order_relaxed); }
@@ -83,7 +84,8 @@ class Object final : public RefCounted {
   // is shared.
   void mark_hot_copy() { packed_ |= kHotCopyBit; }
   bool is_hot_copy() const { return (packed_ & kHotCopyBit) != 0; }
-  // A value that the purge check caches on the object. Thread-safe, initially 0, and never persisted.
+  // Returns the stamp in which the purge check caches its last result for this object. Thread-safe, initially
+  // 0, and never persisted.
   std::uint64_t purge_check_stamp() const { return purge_check_stamp_.load(std::memory_order_relaxed); }
   void set_purge_check_stamp(std::uint64_t stamp) const {
     purge_check_stamp_.store(stamp, std::memory_order_relaxed);

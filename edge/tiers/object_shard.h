@@ -11,11 +11,10 @@
 
 namespace meridian {
 
-// One part of the RAM tier's index: finds objects by key and counts their hits. A chained hash table of 20
-// bytes an object that grows by one bucket at a time (linear hashing: Litwin, VLDB 1980), so that no insert
-// ever rehashes everything. Readers come from any thread; the tier serialises writers among themselves. Owns
-// one reference to each object. Every function takes the lock for a few instructions and frees no object
-// under it.
+// One shard of the RAM tier's index: finds objects by key and counts their hits. A chained hash table with 20
+// bytes per object. It grows one bucket at a time (linear hashing: Litwin, VLDB 1980), so no insert rehashes
+// everything. Any thread may read; the tier serialises writers. Owns one reference to each object. Every
+// function holds the lock only briefly and frees no object under it.
 class alignas(64) ObjectShard {
  public:
   using NodeId = std::uint32_t;
@@ -40,19 +39,20 @@ class alignas(64) ObjectShard {
   // The following functions are for writers, which the caller must serialise.
   std::optional<NodeId> find_node(std::uint64_t hash, std::string_view key) const EXCLUDES(mutex_);
   InsertResult insert(std::uint64_t hash, Ref<const Object> object) EXCLUDES(mutex_);
-  // Replaces the node's object by another of the same key; its hits are kept.
+  // Replaces the node's object by another with the same key, and returns the old object. The hit count is
+  // preserved.
   Ref<const Object> replace_object(NodeId node, Ref<const Object> object) EXCLUDES(mutex_);
   Ref<const Object> extract(NodeId node) EXCLUDES(mutex_);
   // Returns the node's object. The reference is valid until a writer changes the node.
   const Object& object(NodeId node) const EXCLUDES(mutex_);
   unsigned frequency(NodeId node) const EXCLUDES(mutex_);
   void set_frequency(NodeId node, unsigned frequency) EXCLUDES(mutex_);
-  // Adds the objects of up to `max_nodes` nodes, beginning at `from`, to `to`; if a frequency is given, only
-  // those that have it. Returns the node to continue with; 0 after the last one.
+  // Appends the objects of up to `max_nodes` nodes, starting at `from`, to `to`. If `frequency` is set,
+  // appends only objects with that hit count. Returns the next node to scan, or 0 at the end.
   NodeId collect_objects(NodeId from, std::size_t max_nodes, std::optional<unsigned> frequency,
                          std::vector<Ref<const Object>>& to) const EXCLUDES(mutex_);
-  // Decrements the counts that are at their maximum, of up to `max_nodes` nodes from `from` on. Returns the
-  // node to continue with; 0 after the last one. Any thread.
+  // Decrements each saturated hit count in up to `max_nodes` nodes, starting at `from`. Returns the next node
+  // to scan, or 0 at the end. Thread-safe.
   NodeId decay_saturated_hit_counts(NodeId from, std::size_t max_nodes) EXCLUDES(mutex_);
   // Returns true if the object's key maps to this exact instance. Thread-safe.
   bool holds_instance(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);

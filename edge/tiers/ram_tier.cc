@@ -18,7 +18,7 @@ constexpr std::uint64_t kMaxShards = 256;
 // of a reduced capacity.
 constexpr std::uint64_t kMaxOverheadShare = 8;
 
-// The number of objects that one step of a walk reads under a shard's lock.
+// Number of objects that one scan step reads while holding a shard's lock.
 constexpr std::size_t kWalkStep = 64;
 
 unsigned shards_for(const RamTier::Options& options) {

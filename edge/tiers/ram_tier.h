@@ -21,12 +21,13 @@ class RamTier final : public Tier {
  public:
   struct Evicted {
     Ref<const Object> object;
-    bool reused = false;  // see EvictionPolicy::Victim::reused
+    bool reused = false;  // true if the object was requested again after it was cached
   };
   struct Options {
     std::uint64_t capacity_bytes = 256ULL << 20U;
     double max_object_share = 0.1;  // an object larger than this share of the capacity is refused
-    unsigned shards = 0;            // a power of two; 0 derives it from the capacity
+    unsigned shards = 0;            // number of index shards, a power of two; 0 derives it from the capacity
+
     // Called for each evicted object, on the thread whose insert caused the eviction, with no locks held.
     std::function<void(Evicted)> on_evict = {};
   };
@@ -53,8 +54,8 @@ class RamTier final : public Tier {
   bool replace(const Object& expected, Ref<const Object> next);
   std::uint64_t max_object_bytes() const { return max_object_bytes_.load(std::memory_order_relaxed); }
   std::uint64_t capacity_bytes() const { return capacity_bytes_.load(std::memory_order_relaxed); }
-  // Changes the capacity and evicts at once what no longer fits. After a large reduction the tier also
-  // forgets which objects were popular.
+  // Changes the capacity and immediately evicts objects that no longer fit. A large reduction also resets the
+  // popularity history.
   void set_capacity(std::uint64_t capacity_bytes);
 
   // Cursor for scan_step(), which scans all objects in small steps. Each step appends zero or more objects to
@@ -66,14 +67,14 @@ class RamTier final : public Tier {
   };
   bool scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
                  std::optional<unsigned> frequency = {}) const;
-  // Scans like scan_step() and decrements each saturated hit count, so that objects requested again soon
-  // stand out. The others lose one reinsertion before eviction.
+  // Advances the cursor like scan_step() and decrements each saturated hit count, so that a later scan can
+  // tell which objects were requested since. An object that is not requested again loses one reinsertion
+  // before eviction.
   bool decay_saturated_hit_counts(ScanCursor& place);
 
   std::string_view name() const override { return "ram"; }
   void get(std::string_view key, std::function<void(Ref<const Object>)> done) override;
-  // When an object is refused, an older one of the same key is removed: after put(), the key has this object
-  // or none.
+  // Stores the object. If the object is refused, any older object with the same key is removed.
   void put(Ref<const Object> object) override;
   void remove(std::string_view key) override;
   TierStats stats() const override;
@@ -101,13 +102,14 @@ class RamTier final : public Tier {
   bool has_key(const KeyLocation& place, std::string_view key) const {
     return shards_[place.shard].find_node(place.hash, key).has_value();
   }
-  // The caller must release the returned reference outside the lock.
+  // Stores the object and returns the object that it replaced, which the caller must release outside the
+  // lock.
   Ref<const Object> put_locked(const Ref<const Object>& object, std::uint64_t bytes, EvictedList& evicted)
       REQUIRES(writer_mutex_);
   void insert(const KeyLocation& place, const Ref<const Object>& object, std::uint64_t bytes)
       REQUIRES(writer_mutex_);
-  // Rebuilds the index and the queues for the newest objects that fit, because they were sized for far more
-  // objects.
+  // Rebuilds the index and the eviction queues after a large capacity reduction, keeping the newest objects
+  // that fit.
   void rebuild_index(EvictedList& evicted) REQUIRES(writer_mutex_);
   Ref<const Object> replace_entry_object(EntryId id, Ref<const Object> object, std::uint64_t bytes)
       REQUIRES(writer_mutex_);
@@ -122,12 +124,14 @@ class RamTier final : public Tier {
   const unsigned shard_bits_;
   const std::unique_ptr<ObjectShard[]> shards_;
   std::atomic<std::uint64_t> max_object_bytes_{0};
-  std::atomic<std::uint64_t> capacity_bytes_{0};  // written only under `writers_`
+  // Capacity of the tier; written only while `writers_` is locked.
+  std::atomic<std::uint64_t> capacity_bytes_{0};
 
   // Guards the eviction order and the byte totals. Held for one insertion or removal. Acquired before any
   // shard lock.
   mutable Mutex writer_mutex_;
-  std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writer_mutex_);  // identifies objects by id_of()
+  // Eviction policy; its entry ids come from id_of().
+  std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writer_mutex_);
   std::uint64_t object_bytes_ GUARDED_BY(writer_mutex_) = 0;
   std::uint64_t index_bytes_ GUARDED_BY(writer_mutex_) = 0;
   TierStats counts_ GUARDED_BY(writer_mutex_);

@@ -23,7 +23,8 @@ struct TierStats {
 class Tier {
  public:
   virtual ~Tier() = default;
-  virtual std::string_view name() const = 0;  // "ram", "ssd", "memcached"
+  virtual std::string_view name() const = 0;  // returns the tier's name: "ram", "ssd" or "memcached"
+
   // Looks up a key and calls `done` once, possibly synchronously. An empty Ref is a miss. Tier failures are
   // counted and reported as misses.
   virtual void get(std::string_view key, std::function<void(Ref<const Object>)> done) = 0;

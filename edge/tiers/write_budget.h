@@ -4,8 +4,8 @@
 
 namespace meridian {
 
-// Limits the number of written bytes: a token bucket that fills at the rate of the budget and holds one hour
-// of it. In any time t at most t times the rate, one hour's worth, and one object are written. Not
+// Token bucket that limits the bytes written to a tier. It refills at the budget's rate and holds one hour's
+// worth. Over any period, writes exceed that rate by at most one hour's worth plus one object. Not
 // thread-safe.
 class WriteBudget {
  public:
@@ -21,7 +21,7 @@ class WriteBudget {
   bool try_consume(std::uint64_t bytes, std::int64_t now_ms);
   // Deducts bytes unconditionally, for a write that cannot be skipped.
   void charge(std::uint64_t bytes, std::int64_t now_ms);
-  // Changes the budget; the remaining bytes change in proportion.
+  // Changes the daily write budget, and scales the remaining tokens in proportion.
   void set_rate(std::uint64_t bytes_per_day, std::int64_t now_ms);
 
  private:

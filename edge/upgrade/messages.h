@@ -4,22 +4,23 @@
 
 namespace meridian::edge {
 
-// The messages between a process and its successor during an upgrade (upgrade.h), each in a packet of its
-// own that begins with this byte. Different releases use this protocol with each other, so a value never
-// changes its meaning, and unknown values are ignored. The first releases know only kServing, and give their
-// successor a pipe, which cannot carry a reply.
+// Type byte of the packets exchanged between the old process and its successor during a binary upgrade
+// (upgrade.h). Different releases must interoperate, so a value never changes its meaning and unknown values
+// are ignored. The earliest releases support only kServing, over a one-way pipe.
 enum class UpgradeMessage : char {
-  // Messages sent by the successor.
+  // Messages sent by the new process to the old process.
   kServing = 'R',
-  kRequestSsd = 'S',       // answered by kSsdReleased or kSsdKept
-  kReturnSsd = 'B',        // answered by kSsdKept
-  kRequestRemovals = 'A',  // answered by all removals so far, then kEndOfRemovals
-  // Messages sent to the successor.
+  kRequestSsd = 'S',  // requests the SSD tier; the reply is kSsdReleased or kSsdKept
+  kReturnSsd = 'B',   // returns the SSD tier to the old process; the reply is kSsdKept
+
+  // Requests the cache keys removed so far; the reply is one kRemoved per key, then kEndOfRemovals.
+  kRequestRemovals = 'A',
+  // Messages sent by the old process to the new process.
   kSsdReleased = 'G',
   kSsdKept = 'K',
-  kRemoved = 'X',  // followed by the removed key
+  kRemoved = 'X',  // reports a removed cache key, which follows the type byte
   kEndOfRemovals = 'T',
-  kMayWrite = 'W',  // answers kServing: from now on the successor owns the tier
+  kMayWrite = 'W',  // reply to kServing: the new process now owns the SSD tier
 };
 // Maximum packet size: the type byte plus the longest key.
 inline constexpr std::size_t kMaxPacketBytes = 1 + (64 << 10);

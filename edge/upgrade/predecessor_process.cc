@@ -116,7 +116,7 @@ void PredecessorProcess::on_fd_ready(bool, bool) {
     const auto message = static_cast<UpgradeMessage>(packet->front());
     if (bytes > 0 && message == UpgradeMessage::kRemoved)
       removed_({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
-    // A predecessor that has exited cannot take the tier back either.
+    // Start writing on kMayWrite, or if the old process has exited and so cannot reclaim the SSD tier.
     if ((bytes <= 0 || message == UpgradeMessage::kMayWrite) && may_write_)
       std::exchange(may_write_, nullptr)();
     if (bytes <= 0) return close();

@@ -12,8 +12,8 @@
 
 namespace meridian::edge {
 
-// The new process's side of an upgrade (see upgrade.h). After an ordinary start there is no predecessor, and
-// every call behaves as if the predecessor had ended. On the main thread.
+// The new process's connection to the old process during a binary upgrade (see upgrade.h). After a normal
+// start there is no old process, and every call behaves as if it had exited. Use on the main thread.
 class PredecessorProcess final : public FdHandler {
  public:
   using KeyRemovedCallback = std::function<void(std::string_view key)>;
@@ -38,10 +38,11 @@ class PredecessorProcess final : public FdHandler {
   // Calls `removed` for each key that the predecessor has removed since it released the tier.
   void fetch_removed_keys(const KeyRemovedCallback& removed);
 
-  // Notifies the predecessor that this process serves, so that it drains.
+  // Notifies the old process that this process is serving requests, so that the old process starts draining.
   void announce_ready();
-  // Calls `may_write` once, perhaps inside this call, when this process finally owns the SSD tier. Calls
-  // `removed` on the loop for keys that the other process removes while it drains.
+  // Starts receiving the old process's messages on `loop`. Calls `may_write` once, possibly synchronously,
+  // when this process owns the SSD tier. Calls `removed` for each key that the old process removes while it
+  // drains.
   void watch_messages(EventLoop& loop, std::function<void()> may_write, KeyRemovedCallback removed);
 
  private:

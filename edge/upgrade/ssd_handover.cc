@@ -5,7 +5,8 @@
 namespace meridian::edge {
 namespace {
 
-// The successor cannot serve while it waits for the disk, so after this time it starts without the tier.
+// Time limit for flushing the SSD tier. The new process cannot serve while it waits, so after this time it
+// starts without the tier.
 constexpr std::int64_t kDiskFlushTimeoutMs = 10'000;
 constexpr std::int64_t kSsdRetryMs = 25;
 
@@ -53,8 +54,8 @@ void SsdHandover::flush_tier() {
   if (!is_wanted_) return resume_using_tier();
   state_ = State::kReleasing;
   timeout_.arm(kDiskFlushTimeoutMs);
-  // The feed starts before the log is closed, so that every later removal reaches the log, the successor, or
-  // both.
+  // Start recording removals before the SSD log is closed, so that every later removal reaches the log, the
+  // new process, or both.
   removed_key_feed().start_recording([this, &loop = loop_, token = cancellation_.token()] {
     loop.post([this, token] {
       if (!token.is_cancelled() && removed_) removed_();

@@ -12,8 +12,8 @@
 
 namespace meridian::edge {
 
-// Hands the SSD tier to the process that replaces this one (see upgrade.h), and takes it back if that process
-// does not get ready. Running responses can still read from the tier. On the main thread's loop.
+// Hands the SSD tier over to the new process during a binary upgrade (see upgrade.h), and reclaims it if that
+// process fails to start. Responses in progress can still read from the tier. Runs on the main event loop.
 // Destroy it before the copier and the tiers; the destructor waits for pending writes.
 class SsdHandover {
  public:
@@ -29,7 +29,8 @@ class SsdHandover {
   void release_tier(std::int64_t copy_ms, std::function<void(bool)> done);
   // Reclaims the tier and calls `done`, possibly synchronously, once this process owns it again.
   void reclaim_tier(std::function<void()> done);
-  // `removed` is called on the loop when the removal feed has keys for the successor.
+  // Sets the callback that runs on the event loop when there are removed cache keys to forward to the new
+  // process.
   void set_removals_callback(std::function<void()> removed) { removed_ = std::move(removed); }
   RemovalFeed& removed_key_feed() { return cold_.removal_feed(); }
 
@@ -45,12 +46,12 @@ class SsdHandover {
   ColdTiers& cold_;
   SsdCopier& copier_;
   State state_ = State::kOurs;
-  bool is_wanted_ = false;  // the successor is waiting for the tier or has it
+  bool is_wanted_ = false;  // true while the new process is waiting for the SSD tier or holds it
   std::function<void(bool)> released_;
   std::function<void()> taken_back_;
   std::function<void()> removed_;
   Timer timeout_;  // limits the time for flushing the tier to disk
-  Timer retry_;    // retries the lock until the kernel has closed the other process's file
+  Timer retry_;    // retries taking the file lock until the kernel has closed the other process's file
   std::thread writer_;
   CancellationSource cancellation_;
 };

@@ -20,7 +20,7 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::int64_t kSuccessorTimeoutMs = 60'000;
-// While this many packets are unsent, removed keys stay in the removal feed, which is bounded.
+// Maximum number of unsent packets. At this limit, further removed keys wait in the bounded removal feed.
 constexpr std::size_t kMaxUnsent = 4096;
 
 std::vector<char*> pointers_to(std::vector<std::string>& strings) {
@@ -47,9 +47,9 @@ std::vector<std::string> environment_with(const std::vector<std::string>& added)
   return variables;
 }
 
-// As fork(), but the new process is a child of this one's parent. When systemd stops a service, it waits only
-// for its own children, and kills others at once. It also cannot notice the crash of a process whose parent
-// still runs. `end` becomes a pidfd, which is readable when the new process has exited.
+// Like fork(), but makes the new process a sibling: a child of this process's parent. When systemd stops a
+// service, it waits only for its own children and kills other processes at once. It also cannot detect the
+// crash of a process whose parent still runs. Sets `end` to a pidfd of the new process.
 pid_t fork_sibling(int& end) {
   constexpr unsigned long kFlags = CLONE_PARENT | CLONE_PIDFD | SIGCHLD;
   return static_cast<pid_t>(::syscall(SYS_clone, kFlags, nullptr, &end, nullptr, nullptr));
@@ -108,8 +108,8 @@ Result<void> BinaryUpgrade::start(const std::vector<const ListenSocket*>& socket
   const std::vector<char*> argv = pointers_to(arguments);
   const std::vector<char*> envp = pointers_to(variables);
 
-  // Between fork and exec only async-signal-safe calls: other threads hold locks that the child will never
-  // see released.
+  // Make only async-signal-safe calls between fork and exec: locks held by other threads are never released
+  // in the child.
   const pid_t child = fork_sibling(child_pidfd_);
   if (child == 0) {
     for (const ListenSocket* socket : sockets) ::fcntl(socket->fd(), F_SETFD, 0);
@@ -162,7 +162,8 @@ void BinaryUpgrade::handle_message(UpgradeMessage message) {
   send_message(UpgradeMessage::kEndOfRemovals);
 }
 
-// The successor blocks until the reply arrives, so its timeout is suspended meanwhile.
+// Releases the SSD tier to the new process. That process blocks until the reply arrives, so its timeout is
+// suspended meanwhile.
 void BinaryUpgrade::release_ssd() {
   if (ssd_ == nullptr) return send_message(UpgradeMessage::kSsdKept);
   timeout_.cancel();
@@ -180,7 +181,8 @@ void BinaryUpgrade::send_removals_unless_full() {
 void BinaryUpgrade::send_removed_keys() {
   if (socket_ < 0 || ssd_ == nullptr) return;
   const std::optional<std::vector<std::string>> keys = ssd_->removed_key_feed().take_queued_keys();
-  // The feed has overflowed, so the successor would serve outdated responses.
+  // Abort if the queue of removed keys has overflowed, because the new process would serve outdated
+  // responses.
   if (!keys) return is_in_progress() ? finish(false) : close();
   for (const std::string& key : *keys) send_message(UpgradeMessage::kRemoved, key);
 }
@@ -191,7 +193,7 @@ void BinaryUpgrade::send_message(UpgradeMessage message, std::string_view key) {
   if (unsent_.size() == 1) send_queued_packets();
 }
 
-// Send errors are ignored: on_fd_ready() detects a successor that has exited.
+// Sends the queued packets. Errors are ignored, because on_fd_ready() detects a successor that has exited.
 void BinaryUpgrade::send_queued_packets() {
   const bool was_full = unsent_.size() >= kMaxUnsent;
   while (!unsent_.empty()) {
@@ -223,7 +225,8 @@ void BinaryUpgrade::abandon() {
   kill_successor();
 }
 
-// The successor never received kMayWrite, so the SSD tier is unchanged and can be taken back.
+// Kills the new process and reclaims the SSD tier. The tier is unchanged, because that process never received
+// kMayWrite.
 void BinaryUpgrade::kill_successor() {
   kill_and_wait(child_pidfd_);
   close();

@@ -21,8 +21,8 @@ namespace meridian::edge {
 // loop.
 class BinaryUpgrade final : public FdHandler {
  public:
-  // `program` and `arguments` are those that this process was started with; the program is looked up again by
-  // its path, so that it is the new binary. `ssd` is nullptr if there is no SSD tier.
+  // `program` and `arguments` are this process's command line. The program path is resolved again at each
+  // upgrade, so that the new binary is started. `ssd` is nullptr if there is no SSD tier.
   BinaryUpgrade(EventLoop& loop, std::string program, std::vector<std::string> arguments, SsdHandover* ssd);
   ~BinaryUpgrade();
 
@@ -32,7 +32,7 @@ class BinaryUpgrade final : public FdHandler {
   [[nodiscard]] Result<void> start(const std::vector<const ListenSocket*>& sockets, std::int64_t copy_ms,
                                    std::function<void(bool)> ended);
   bool is_in_progress() const { return ended_ != nullptr; }
-  // Kills a successor that does not serve yet. No callback is called.
+  // Kills the new process if it is not serving yet, without calling the `ended` callback.
   void abandon();
   // Returns the PID of the latest successor.
   int successor_pid() const { return child_; }
@@ -60,9 +60,9 @@ class BinaryUpgrade final : public FdHandler {
   std::int64_t copy_ms_ = 0;
   int socket_ = -1;
   int child_ = -1;
-  int child_pidfd_ = -1;  // pidfd; readable once the successor has exited
+  int child_pidfd_ = -1;  // pidfd of the new process; becomes readable when it exits
   std::deque<std::string> unsent_;
-  Timer timeout_;  // a successor that is silent for this long is abandoned
+  Timer timeout_;  // aborts the upgrade if the new process does not respond in time
   std::unique_ptr<FdWatch> watch_;
   std::function<void(bool)> ended_;
 };

@@ -15,7 +15,8 @@ struct Gathered {
   live::LiveRequestSource::Done done;
 };
 
-// Results are matched by ID, because a query may not have reached every worker yet.
+// Merges one worker's results into `to`. Matches them by query ID, because a query may not have reached every
+// worker yet.
 void merge_results(std::vector<live::PartialQueryResult> parts, std::vector<live::PartialQueryResult>& to) {
   for (live::PartialQueryResult& part : parts) {
     const auto same = std::find_if(to.begin(), to.end(),

@@ -8,8 +8,8 @@
 
 namespace meridian::edge {
 
-// Sends operators' queries about live requests to all workers, and merges the results. Used by the control
-// thread, which stops after the workers have stopped and before they are destroyed.
+// Sends operators' queries about live requests to all workers, and merges the results. Runs on the control
+// thread, which must stop after the workers stop and before they are destroyed.
 class LiveQueryDispatcher final : public live::LiveRequestSource {
  public:
   // Registers a worker. Call before the first query.

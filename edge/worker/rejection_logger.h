@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// Logs, at a limited rate, how many connections were rejected. Any thread.
+// Logs how many connections were rejected, with rate limiting. Thread-safe.
 class RejectionLogger {
  public:
   explicit RejectionLogger(Logger logger) : logger_(std::move(logger)) {}

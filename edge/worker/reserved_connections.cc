@@ -25,8 +25,8 @@ void ReservedConnections::drain_expired_connections() {
   if (!entries_.empty()) timer_.arm(kReservedLifetimeMs / 2);
 }
 
-// A request checks the load-shedding state before it first suspends, so the override is needed only during
-// this call.
+// Passes the request to the worker with load shedding forced on. A request reads that state before it first
+// suspends, so the override can end with this call.
 void ReservedConnections::on_request(http::Exchange& exchange) {
   exchange.close_after_response();
   const limits::ShedLevel usual = pressure_;

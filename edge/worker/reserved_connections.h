@@ -11,9 +11,9 @@
 
 namespace meridian::edge {
 
-// Hosts the connections that a worker accepts with descriptors from the reserve. Health checks and purges are
-// answered, and all other requests get 503. A connection closes after one request, or after a few seconds.
-// The worker owns the connections. Runs on the worker's loop.
+// Handles the connections that a worker accepts when only its reserve of file descriptors is left. Health
+// checks and purges are answered; all other requests get 503. A connection closes after one request or a few
+// seconds. The worker owns the connections. Runs on the worker's event loop.
 class ReservedConnections final : public http::ConnectionHost {
  public:
   // `pressure` is the load-shedding state that the worker's requests read.

@@ -111,7 +111,7 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
         proxied_.erase(&done);
         open_connections_.fetch_sub(1, std::memory_order_relaxed);
         if (its_fd >= 0) accept_client_socket(its_fd, client, *protocols, true);
-        // The other connections are draining already, or will be when the grace period ends.
+        // If the drain's grace period is already over, drain this new connection too.
         if (drained_ && !grace_timer_.armed()) drain_connections();
         check_drained();
       });
@@ -165,7 +165,7 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   counters_.add(stats::kAccepted, transport);
   counters_.adjust_gauge(stats::kConnections, +1, transport);
-  // The TCP handshake has provided a first RTT sample.
+  // Sample the client's RTT, which the kernel measured during the TCP handshake.
   if (traffic_ != nullptr && !is_proxied && traffic_->should_sample_connection())
     traffic_->record_rtt_sample(context_.client_locations().find(stream->peer()), tcp_rtt_us(stream->fd()));
   const http::ServerLimits& limits = context_.current_site_view()->limits;
@@ -210,8 +210,6 @@ void Worker::on_connection_closed(http::ServerConnection& connection) {
                                        detach_connection(connection))] { check_drained(); });
 }
 
-// Connection and descriptor limits.
-
 void Worker::record_rejected_connection(stats::Limit limit, const std::string& why) {
   counters_.add(stats::kConnectionsRefused);
   counters_.add(stats::kLimits, limit);
@@ -243,7 +241,7 @@ void Worker::close_expendable_connections() {
   constexpr std::int64_t kPauseMs = 100;
   const std::int64_t now_ms = loop_.now_ms();
   if (now_ms < next_idle_scan_ms_) return;
-  // A recent connection is spared, because its first request may be in flight.
+  // Skip connections that became idle only recently, because their first request may be in flight.
   const std::int64_t before_ms = now_ms - context_.current_site_view()->limits.header_timeout_ms;
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
   for (const auto& [connection, owned] : connections_) {
@@ -357,7 +355,7 @@ void Worker::drain(std::int64_t grace_ms, std::function<void()> empty) {
 }
 
 void Worker::drain_connections() {
-  // drain() may close a connection inside the call, which removes it from the map.
+  // Iterate over a copy, because drain() may close a connection and remove it from the map.
   std::vector<http::ServerConnection*> open;
   for (const auto& [connection, owned] : connections_) open.push_back(connection);
   for (http::ServerConnection* connection : open) {

@@ -71,9 +71,10 @@ class Worker final : public http::ConnectionHost,
   void attach(ProbeStatus& status) { probe_status_ = &status; }
   // Enables tracing. Call before the worker runs.
   void attach(TraceExporter& tracing);
-  // Sets the rate limit counters and the overload gauge. Call before the worker runs.
+  // Sets the rate limit counters and the overload monitor. Call before the worker runs.
   void attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
-  // Prefetches the responses that clients moving here from these draining regions or edges will request.
+  // Starts prefetching the responses that clients of these draining regions or edges will request once they
+  // move to this edge.
   void prefetch_for_drains(const std::set<DrainTarget>& places, const Logger& logger);
   // Sets the operators' active queries about live requests.
   void set_live_queries(const live::ActiveQueries& queries) { requests_.set_live_queries(queries); }
@@ -86,9 +87,9 @@ class Worker final : public http::ConnectionHost,
               bool is_reserved = false);
   void set_stopping() { is_stopping_ = true; }
   void stop_listening() { listeners_.clear(); }
-  // Finishes running requests and closes idle connections; `empty` is called when none is left. For
-  // `grace_ms`, new requests on keep-alive connections are still answered, with `Connection: close`. HTTP/2
-  // clients are notified at once.
+  // Starts a graceful shutdown: finishes running requests, closes idle connections, and calls `empty` when no
+  // connection is left. For `grace_ms`, new requests on keep-alive connections are still answered, with
+  // `Connection: close`. HTTP/2 clients are notified at once.
   void drain(std::int64_t grace_ms, std::function<void()> empty);
   // Aborts the tunnels and flushes the access log when a drain has timed out.
   void abort_drain();
@@ -96,7 +97,7 @@ class Worker final : public http::ConnectionHost,
   void destroy_connections();
 
   Store& store() { return context_.store(); }
-  // Returns the minimum began_seq() of the in-flight fetches; see RunningFetches.
+  // Returns the lowest purge sequence number at which any of this worker's in-flight fetches started.
   std::uint64_t min_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
@@ -143,7 +144,7 @@ class Worker final : public http::ConnectionHost,
   std::vector<std::unique_ptr<Listener>> listeners_;
   ReservedConnections reserved_;
   std::unordered_map<http::ServerConnection*, Connection> connections_;
-  // Connections that wait for their PROXY header. They count as open.
+  // Connections that are waiting for their PROXY protocol header. They count toward the connection limit.
   std::unordered_map<ProxyHeaderReader*, std::unique_ptr<ProxyHeaderReader>> proxied_;
   const int descriptor_limit_;
   const unsigned workers_;
@@ -154,7 +155,7 @@ class Worker final : public http::ConnectionHost,
   ClientTrafficSampler* traffic_ = nullptr;
   std::string bad_request_page_;
   const FleetHealth* const fleet_health_;
-  bool is_stopping_ = false;  // the process is draining and has no successor
+  bool is_stopping_ = false;  // true if the process is shutting down without a successor
   std::function<void()> drained_;
   Timer grace_timer_;
 };

@@ -20,7 +20,7 @@ void WorkerCpuMonitor::sample() {
   Sample now{loop_.clock().mono_ns(), {}};
   for (const clockid_t clock : clocks_) {
     timespec used{};
-    // A thread that has ended has no clock any more.
+    // Reading the clock fails if the thread has exited; discard the samples then.
     if (clock_gettime(clock, &used) != 0) return samples_.clear();
     now.used_ns.push_back(used.tv_sec * 1'000'000'000 + used.tv_nsec);
   }

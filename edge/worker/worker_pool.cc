@@ -61,13 +61,14 @@ void WorkerPool::stop() {
   }
 }
 
-// A request of one worker may read a fill of another, so all requests end before any worker is destroyed.
+// Ends the requests of all workers before any worker is destroyed, because a request may be reading another
+// worker's fetch.
 void WorkerPool::destroy_connections() {
   for (Thread& thread : threads_) thread.worker->destroy_connections();
 }
 
-// An address has one socket for each worker. Surplus sockets, inherited from a process with more workers, are
-// distributed round-robin.
+// Assigns listening sockets to worker `index`. Each address has one socket per worker. Surplus sockets,
+// inherited from a process with more workers, are distributed round-robin.
 void WorkerPool::listen(std::size_t index, const std::vector<BoundListener>& listeners) {
   for (const BoundListener& entry : listeners) {
     for (std::size_t i = index; i < entry.sockets->size(); i += threads_.size()) {
@@ -127,7 +128,7 @@ void WorkerPool::prefetch_for_drains(std::set<DrainTarget> places) {
 }
 
 void WorkerPool::query_min_fetch_purge_seq(std::function<void(std::uint64_t)> done) {
-  // Only the main loop reads and writes the minimum.
+  // `oldest` needs no lock, because only the main event loop accesses it.
   const auto oldest = std::make_shared<std::uint64_t>(UINT64_MAX);
   const auto answered = make_completion_barrier([oldest, done = std::move(done)] { done(*oldest); });
   post_to_all_workers([this, oldest, answered](Worker& worker) {

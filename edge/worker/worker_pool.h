@@ -33,7 +33,7 @@ class WorkerPool {
     TraceExporter* tracing;  // nullptr if tracing is off
     limits::RateLimitCounters& rates;
     limits::ResourceMonitor& overload;
-    WorkerCounters& counters;  // determines the number of workers
+    WorkerCounters& counters;  // per-worker counters; their count sets the number of workers
     LiveQueryDispatcher& live_queries;
     ProbeStatus& probe_status;
   };
@@ -65,7 +65,8 @@ class WorkerPool {
   void attach_ssd_tier();
   // Starts prefetching for draining regions or edges. One worker does this for the whole edge.
   void prefetch_for_drains(std::set<DrainTarget> places);
-  // Calls `done` with the lowest purge number at which a running fetch began, or UINT64_MAX if none runs.
+  // Calls `done` with the lowest purge sequence number at which any in-flight fetch started, or UINT64_MAX if
+  // there is no fetch.
   void query_min_fetch_purge_seq(std::function<void(std::uint64_t)> done);
 
   // Makes the health URL report that this edge is draining.

@@ -77,7 +77,7 @@ void Account::send_order(const QueuedRequest& call) {
     const std::int64_t its_ms = loop_.now_ms() + *clock_offset_ms_;
     const std::int64_t days = (loop_.wall_ms() - its_ms) / kSkewDayMs;
     if (days > 0 && call.due_ms > its_ms) {
-      // The next request samples the CA's clock again.
+      // Fail only this order. The next request to the CA measures the clock offset again.
       return complete_request(failed_http_result("the renewal is not due: the clock of this machine is " +
                                                  std::to_string(days) +
                                                  " d ahead of the authority's; set it"));
@@ -133,7 +133,8 @@ void Account::find_account() {
 }
 
 void Account::on_account(const HttpResult& answer) {
-  // Some CAs that require an external account binding return an error other than "accountDoesNotExist".
+  // Register after any permanent lookup error: some CAs that require an external account binding do not
+  // return "accountDoesNotExist".
   if (!std::exchange(needs_registration_, false) && !answer.error.empty() && !answer.is_transient()) {
     needs_registration_ = true;
     return;
@@ -183,7 +184,8 @@ Result<std::string> Account::registration_payload() const {
   if (!contact_.empty()) writer.key("contact").begin_array().string("mailto:" + contact_).end_array();
   if (!ca_settings_.eab_id.empty()) {
     std::string line;
-    // The fleet configuration may name any path, and reading a device or a pipe would block the event loop.
+    // Read the key only from a regular file. The configuration may name any path, and a device or a pipe
+    // would block the event loop.
     std::error_code error;
     if (std::filesystem::is_regular_file(ca_settings_.eab_key_file, error))
       std::ifstream(ca_settings_.eab_key_file) >> std::setw(kMaxBindingKeyBytes) >> line;

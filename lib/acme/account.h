@@ -24,8 +24,9 @@ class Account {
   // Handle of a pending request. Destroying the handle cancels the request.
   using RequestHandle = std::shared_ptr<Done>;
 
-  // Places a certificate order. `replaces` is the renewal_id() of the current certificate, or empty. Fails
-  // without ordering if `due_ms` has passed only because the local clock is far ahead of the CA's.
+  // Places a certificate order for the host `name`. `replaces` is the renewal_id() of the current
+  // certificate, or empty. `due_ms` is the renewal time; the call fails without ordering if that time has
+  // passed only because the local clock is far ahead of the CA's.
   [[nodiscard]] RequestHandle new_order(std::string name, std::string replaces, std::int64_t due_ms,
                                         Done done);
   // Sends a signed POST. An empty payload makes it a POST-as-GET.
@@ -72,9 +73,10 @@ class Account {
   wire::Json directory_;  // the CA's ACME directory; null until fetched
   std::string nonce_;
   std::string url_;
-  std::optional<std::int64_t> clock_offset_ms_;  // the CA's last Date header minus the local steady clock
-  bool needs_registration_ = false;              // the CA reported that no account has this key
-  std::deque<QueuedRequest> calls_;              // request queue; the front entry is in flight
+  // Offset of the CA's clock: its last Date header minus the local steady clock.
+  std::optional<std::int64_t> clock_offset_ms_;
+  bool needs_registration_ = false;  // the CA reported that no account has this key
+  std::deque<QueuedRequest> calls_;  // request queue; the front entry is in flight
   std::unique_ptr<Operation> running_;
   DeferredCall soon_;
 };

@@ -146,8 +146,8 @@ void Order::finalize(const std::string& url) {
                                      [this](const HttpResult& sent) { on_step_response(sent); });
 }
 
-// The CA rejects a step that an earlier process already performed, so poll the order status before treating
-// an error as final.
+// Handles the response to a validation or finalize request. An error is not final until the order status
+// confirms it, because the CA also rejects a step that an earlier process already performed.
 void Order::on_step_response(const HttpResult& answer) {
   if (answer.is_transient()) return fail_attempt(answer.error, true, answer.retry_after_ms);
   refusal_ = answer.error;

@@ -24,11 +24,13 @@ class Order {
     EventLoop& loop;
     Account& account;
     std::vector<std::string_view> challenges;  // challenge types in order of preference
+
     // Returns true if every edge can answer the challenge of the stored record.
     std::function<bool(const Record&)> has_propagated;
-    // Stores the record, and calls `then` unless the attempt has ended meanwhile.
+    // Callback that stores the certificate record and then calls `then`, unless the order attempt has ended
+    // meanwhile.
     std::function<void(const Record&, std::function<void()> then)> save;
-    // Exactly one of these two callbacks is called, once. The callback may destroy the order.
+    // Result callbacks: exactly one of `issued` and `failed` is called, once. Either may destroy the Order.
     std::function<void(Record)> issued;
     std::function<void(OrderFailure)> failed;
   };

@@ -61,8 +61,11 @@ void RenewalController::enqueue_host(std::string_view name) {
     if (accounts_.contains(record.ca_url)) renewal_polls_.emplace(host.next_poll_ms, key);
     return;
   }
-  // Hosts that keep failing sort last. Hosts with a waiting client sort first, then those that expire
-  // soonest. A host finishes its pass over the CAs before another host starts a pass.
+  // Order the due hosts by these criteria:
+  // 1. fewest failed passes over the list of CAs;
+  // 2. hosts in the middle of a pass first;
+  // 3. earliest expiry (a host without a certificate comes first);
+  // 4. on-demand hosts first, because a client is waiting.
   const std::size_t count = settings_->cas.size();
   host.rank = {record.failures / count, record.failures % count == 0, record.not_after_ms,
                !record.is_on_demand};
@@ -147,7 +150,8 @@ void RenewalController::start_order(const std::string& name) {
   job.order = std::make_unique<Order>(std::move(parts), hosts_.at(name).record);
 }
 
-// Continues in a later event loop iteration, so that the order is not destroyed inside its own call.
+// Stores the record, then runs `then` in a later event loop iteration, so that the Order is not destroyed
+// inside its own call.
 void RenewalController::save_order_progress(const Record& record, std::function<void()> then) {
   hosts_.at(record.name).record = record;
   parts_.record_store.save(record, [this, &loop = parts_.loop, job = std::weak_ptr(jobs_.at(record.name)),
@@ -171,7 +175,8 @@ void RenewalController::on_issued(const Record& record) {
       parts_.logger.info("obtained a certificate for " + record.name + " from " + record.ca_url);
       hosts_.at(record.name) = Host{record};
     } else {
-      // Keep the order however often the save fails: resuming it downloads the same certificate again.
+      // The certificate could not be saved. Keep the pending order, because resuming it downloads the same
+      // certificate again.
       ++parts_.counts.failed;
       parts_.logger.error("cannot store the certificate of " + record.name + ": " + saved.error().context);
       hosts_.at(record.name).record.retry_ms = parts_.loop.wall_ms() + settings_->retry_ms;

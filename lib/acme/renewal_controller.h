@@ -53,8 +53,8 @@ class RenewalController {
   };
   RenewalController(Environment parts, std::shared_ptr<const Settings> settings, const AccountKey& key);
 
-  // Applies new settings. Returns false if they require a new controller, which then resumes the pending
-  // orders.
+  // Applies new settings. Returns false if the CAs, the contact or the timeout changed; the caller must then
+  // create a new controller, which resumes the pending orders.
   [[nodiscard]] bool update_settings(std::shared_ptr<const Settings> settings);
   // Adds a stored or new record. Does nothing if the host name is already known.
   void add_record(Record record);
@@ -62,7 +62,8 @@ class RenewalController {
 
  private:
   using HostPriority = std::tuple<std::uint64_t, bool, std::int64_t, bool>;
-  // Per-host state. The last three members are the host's sort keys in the queues.
+  // Renewal state of one host. `next_poll_ms`, `attempt_ms` and `rank` are its sort keys in the scheduling
+  // queues.
   struct Host {
     Record record;
     std::int64_t next_poll_ms = 0;  // time of the next renewal information poll, on the steady clock
@@ -70,7 +71,8 @@ class RenewalController {
     HostPriority rank = {};
   };
   template <class Key>
-  using Queue = std::set<std::pair<Key, std::string_view>>;  // the views point to the keys of `hosts_`
+  // Hosts ordered by `Key`; each string_view points to a key of `hosts_`.
+  using Queue = std::set<std::pair<Key, std::string_view>>;
   struct RenewalJob {
     std::string authority;
     std::vector<std::string_view> challenges;
@@ -92,12 +94,13 @@ class RenewalController {
 
   const Environment parts_;
   std::shared_ptr<const Settings> settings_;
-  std::map<std::string, std::unique_ptr<Account>, std::less<>> accounts_;  // keyed by ACME directory URL
+  // ACME accounts, keyed by the CA's directory URL.
+  std::map<std::string, std::unique_ptr<Account>, std::less<>> accounts_;
   UrlClient permission_client_;
   std::map<std::string, Host, std::less<>> hosts_;
   std::map<std::string, std::shared_ptr<RenewalJob>, std::less<>> jobs_;
-  // Every wanted host without a running job is in `due_` or `waiting_`, so that no event needs a scan of all
-  // hosts.
+  // Hosts whose next order is due now (`due_`) or later (`waiting_`). Every host that needs a certificate and
+  // has no running job is in one of these queues, so no event has to scan all hosts.
   Queue<HostPriority> due_;
   Queue<std::int64_t> waiting_;
   Queue<std::int64_t> renewal_polls_;

@@ -9,14 +9,15 @@ namespace {
 constexpr std::uint64_t kMaxDoublings = 6;
 // An order is abandoned after this many transient errors, so that another CA is tried.
 constexpr std::uint64_t kMaxInterruptions = 3;
-// Minimum time between renewals, in multiples of `retry`, so that no CA response can cause a tight ordering
-// loop.
+// Minimum time between renewals, as a multiple of the configured retry interval. Prevents a CA's responses
+// from causing a tight loop of orders.
 constexpr std::int64_t kMinRenewalPause = 30;
 
 // Upper bound on any backoff or Retry-After delay.
 constexpr std::int64_t kLongestPauseMs = 8 * 24 * kHourMs;
 
-// Returns 0 for a time after `latest_ms`: such a time was recorded while the clock was wrong.
+// Returns `time_ms`, or 0 if it is after `latest_ms`, which means that it was recorded while the clock was
+// wrong.
 std::int64_t zero_if_later_than(std::int64_t time_ms, std::int64_t latest_ms) {
   return time_ms > latest_ms ? 0 : time_ms;
 }

@@ -24,8 +24,8 @@ inline constexpr std::int64_t kHourMs = 3'600'000;
 // Returns the initial record for a host that now needs a certificate.
 Record new_certificate_record(std::string name, bool is_on_demand, bool prefers_tls, std::int64_t now_ms);
 
-// Returns true if the host should have a certificate. With `on_demand`, the permission endpoint decides for a
-// host that has a certificate but is no longer configured.
+// Returns true if the host should have a certificate. With `on_demand`, this includes a host that has a
+// certificate but is no longer configured; the permission endpoint then decides on its renewal.
 bool needs_certificate(const Record& record, const Settings& settings);
 // Returns true if the record can be dropped. A removed host's certificate is kept until it expires, because
 // the host may be added again.
@@ -43,7 +43,7 @@ class ExpiryGracePeriod {
   std::map<std::string, std::int64_t, std::less<>> since_ms_;
 };
 
-// Counts hosts against the limits of `on_demand`.
+// Counts on-demand hosts, to enforce the limits on their total number and on new hosts per hour.
 class OnDemandQuota {
  public:
   explicit OnDemandQuota(std::int64_t now_ms) : now_ms_(now_ms) {}
@@ -58,12 +58,12 @@ class OnDemandQuota {
   std::size_t all_ = 0;
 };
 
-// Returns nullptr if no configured CA has this directory URL.
+// Returns the configured CA with this ACME directory URL, or nullptr.
 const CaSettings* find_ca_settings(const Settings& settings, std::string_view directory);
 
 struct OrderAttempt {
   std::int64_t at_ms = 0;
-  const CaSettings* ca = nullptr;            // points into the settings
+  const CaSettings* ca = nullptr;            // CA to order from; points into the Settings
   std::vector<std::string_view> challenges;  // challenge types; the first that the CA offers is used
 };
 // Plans the next attempt. Failed attempts rotate through the CAs, and each full rotation switches the
@@ -73,7 +73,7 @@ OrderAttempt plan_next_order_attempt(const Record& record, const Settings& setti
 // The reason why an order attempt failed.
 struct OrderFailure {
   std::string text;
-  bool is_transient = false;  // the error is transient, so the order may still succeed
+  bool is_transient = false;  // true if the error is transient, so the order may still succeed
   std::int64_t retry_after_ms = 0;
 };
 Record record_after_failure(Record record, const Settings& settings, const std::string& ca,
@@ -81,7 +81,8 @@ Record record_after_failure(Record record, const Settings& settings, const std::
 // Returns the record updated with the newly issued certificate.
 Record record_after_issuance(Record record, std::string chain, std::int64_t not_before_ms,
                              std::int64_t not_after_ms, std::int64_t now_ms);
-// Picks a renewal time in the CA's suggested window. Keeps the current time if it is already in the window.
+// Picks a random renewal time in the CA's suggested window. Returns the record's existing renewal time if
+// that is already in the window.
 std::int64_t pick_renewal_time(const Record& record, const RenewalWindow& window, std::uint64_t random_value);
 
 }  // namespace meridian::acme

@@ -30,12 +30,13 @@ struct OnDemandSettings {
 
 struct Settings {
   std::string contact;
-  std::vector<CaSettings> cas;  // never empty
+  std::vector<CaSettings> cas;  // CAs to order certificates from; never empty
   std::int64_t retry_ms = 0;
   std::int64_t timeout_ms = 0;
   std::optional<OnDemandSettings> on_demand;
   HostNameSet names;     // host names of the sites that get certificates
   HostNameSet excepted;  // hosts that never get a certificate, even on demand
+
   // Hosts whose HTTP-01 challenges are forwarded to the origin; may hold "*" and "*.example.test".
   HostNameSet forwarded_hosts;
 

@@ -89,7 +89,8 @@ std::unique_ptr<Operation> UrlClient::send(std::string method, const std::string
   if (!body.empty()) http::append_field(request.fields, "Content-Type", "application/jose+json");
   request.body = std::move(body);
 
-  // Adds a deadline and a size limit, because Client::send_streaming() has neither for the body.
+  // One request in flight. Enforces a deadline and a size limit on the response body, because
+  // Client::send_streaming() has neither.
   struct Exchange final : Operation {
     Exchange(EventLoop& loop, Done call)
         : done(std::move(call)),

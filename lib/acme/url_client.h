@@ -13,15 +13,15 @@ namespace meridian::acme {
 
 // An HTTP response, or the reason why none was received.
 struct HttpResult {
-  int status = 0;     // 0 if no response was received
-  std::string error;  // empty if the status is 2xx
+  int status = 0;     // HTTP status code; 0 if no response was received
+  std::string error;  // description of the failure; empty if the status is 2xx
   std::string body;
   wire::Json json;  // the parsed body, if it is JSON
   std::string location;
   std::string nonce;
-  std::int64_t date_ms = 0;  // 0 if the response has no Date header
+  std::int64_t date_ms = 0;  // value of the Date header in Unix milliseconds; 0 if absent
   std::int64_t retry_after_ms = 0;
-  bool was_closed = false;  // the server closed the connection, possibly because it was idle
+  bool was_closed = false;  // true if the server closed the connection, possibly because it was idle
 
   // Returns true if the failure is transient, so that a retry may succeed.
   bool is_transient() const { return status == 0 || status == 408 || status == 429 || status >= 500; }

@@ -11,7 +11,7 @@
 namespace meridian {
 
 inline constexpr std::size_t kMaxFirstLineBytes = std::size_t{64} * 1024;
-// Large enough for the revocation list of a public CA.
+// Maximum size of a PEM file; large enough for the revocation list of a public CA.
 inline constexpr std::size_t kMaxPemFileBytes = std::size_t{256} * 1024 * 1024;
 
 [[nodiscard]] Result<std::string> read_bounded_file(const std::string& path, std::size_t max_bytes);
@@ -27,8 +27,8 @@ inline constexpr std::size_t kMaxPemFileBytes = std::size_t{256} * 1024 * 1024;
 [[nodiscard]] Result<std::string> read_first_line(const std::string& path);
 [[nodiscard]] Result<std::string> read_first_line_fd(int fd, const std::string& name);
 
-// Call before OpenSSL opens a file by its name, because OpenSSL reads without a limit. Fails for a pipe, a
-// device, or a file over kMaxPemFileBytes. A missing file passes, so that the caller reports it.
+// Fails if `path` is a pipe, a device, or a file larger than kMaxPemFileBytes. Call before OpenSSL opens the
+// file, because OpenSSL reads without a limit. Succeeds for a missing file, which the caller reports.
 [[nodiscard]] Result<void> check_pem_file_size(const std::string& path);
 
 }  // namespace meridian

@@ -7,9 +7,9 @@ namespace meridian {
 
 // A circuit breaker that keeps requests away from a failing server. It opens for `open_ms` after `failures`
 // consecutive failures, if the first was at least `span_ms` ago. Then one trial request is admitted
-// (half-open), whose outcome closes or reopens the breaker. The span prevents a brief glitch from counting as
-// an outage: concurrent requests fail together, for example when a server restarts a process or one URL makes
-// it close connections. Thread-safe and lock-free.
+// (half-open), whose outcome closes or reopens the breaker.
+// The `span_ms` condition keeps a brief glitch from counting as an outage: concurrent requests fail together,
+// for example when a server restarts a process. Thread-safe and lock-free.
 class CircuitBreaker {
  public:
   enum class State : std::uint8_t { kClosed, kOpen, kHalfOpen };
@@ -69,7 +69,7 @@ class CircuitBreaker {
   const std::int64_t open_ms_;
   std::atomic<unsigned> failures_{0};              // consecutive failures
   std::atomic<std::int64_t> first_failure_ms_{0};  // time of the first of the consecutive failures
-  std::atomic<std::int64_t> open_until_ms_{0};     // 0 while the breaker is closed
+  std::atomic<std::int64_t> open_until_ms_{0};     // end of the open period; 0 while the breaker is closed
   std::atomic<bool> trial_{false};
 };
 

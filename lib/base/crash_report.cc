@@ -63,7 +63,8 @@ void on_fatal_signal(int number) {
   }
   std::array<void*, kMaxFrames> frames{};
   ::backtrace_symbols_fd(frames.data(), ::backtrace(frames.data(), kMaxFrames), STDERR_FILENO);
-  // The signal stays blocked until the handler returns, so a core dump shows the place of the fault.
+  // Re-raise the signal with its default action. It stays blocked until the handler returns, so a core dump
+  // shows the faulting instruction.
   std::signal(number, SIG_DFL);
   std::raise(number);
 }
@@ -73,7 +74,8 @@ void on_fatal_signal(int number) {
 void install_crash_report(const char* program) {
   if (!kReportsCrashes) return;
   crashing_program = program;
-  // The first call loads the unwinder, which allocates.
+  // Call backtrace() once now: its first call loads the unwinder, which allocates and is unsafe in a signal
+  // handler.
   void* frame = nullptr;
   ::backtrace(&frame, 1);
   install_signal_stack();
@@ -81,7 +83,8 @@ void install_crash_report(const char* program) {
   action.sa_handler = on_fatal_signal;
   action.sa_flags = SA_ONSTACK;
   sigemptyset(&action.sa_mask);
-  // A closed standard error must not replace the fatal signal by SIGPIPE.
+  // Block SIGPIPE in the handler, so that writing to a closed standard error does not hide the original
+  // signal.
   sigaddset(&action.sa_mask, SIGPIPE);
   for (const FatalSignal& signal : kFatalSignals) ::sigaction(signal.number, &action, nullptr);
 }

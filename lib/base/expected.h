@@ -26,8 +26,8 @@ class Unexpected {
 template <class T, class E>
 class Expected;
 
-// Prevents an Expected or Unexpected from converting to the value of another Expected: Expected<bool, E>
-// would turn a failure into `false`.
+// True for Expected and Unexpected. Used to keep them from converting to the value of another Expected, where
+// Expected<bool, E> would turn a failure into `false`.
 template <class T>
 inline constexpr bool kIsExpectedType = false;
 template <class E>

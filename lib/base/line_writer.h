@@ -21,7 +21,7 @@ class LineWriter {
   // descriptor `standard_stream`.
   [[nodiscard]] static Result<std::unique_ptr<LineWriter>> open(const std::string& path, int standard_stream,
                                                                 std::size_t buffer_bytes);
-  ~LineWriter();  // flushes the buffered lines
+  ~LineWriter();
   LineWriter(const LineWriter&) = delete;
   LineWriter& operator=(const LineWriter&) = delete;
 
@@ -44,13 +44,15 @@ class LineWriter {
 
   const std::string path_;
   const std::size_t buffer_bytes_;
-  int file_;                       // used only by the writer thread
-  bool has_partial_line_ = false;  // the file's last line is incomplete; used only by the writer thread
+  int file_;  // file descriptor; used only by the writer thread
+
+  // True if the file's last line is incomplete; used only by the writer thread.
+  bool has_partial_line_ = false;
   // Guards the buffer of pending lines. Held to append a line or swap the buffer, never during disk writes.
   Mutex mutex_;
   CondVar wake_;
   std::string pending_lines_ GUARDED_BY(mutex_);
-  // Offset in `waiting_` of the first line for the reopened file.
+  // If a reopen is pending, the offset in `waiting_` of the first line that goes to the new file.
   std::optional<std::size_t> reopen_at_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::atomic<std::uint64_t> dropped_{0};

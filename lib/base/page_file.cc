@@ -20,14 +20,14 @@ namespace {
 // Reservation size for a body of unknown length.
 constexpr std::size_t kDefaultExtentBytes = std::size_t{256} << 10U;
 
-// Returns SIZE_MAX if the size is unknown.
+// Returns the file's block size (st_blksize), or SIZE_MAX if fstat() fails.
 std::size_t file_block_bytes(int fd) {
   struct stat info {};
   return ::fstat(fd, &info) == 0 ? static_cast<std::size_t>(info.st_blksize) : SIZE_MAX;
 }
 
-// Since Linux 6.11 shared memory can have huge pages of several sizes, which st_blksize does not report.
-// Returns the largest enabled size, or 0.
+// Returns the largest huge page size enabled for shared memory, or 0. Since Linux 6.11 there can be several
+// sizes, which st_blksize does not report.
 std::size_t largest_shmem_page_bytes(const std::string& settings) {
   constexpr std::size_t kLargestKib = std::size_t{1} << 20U;
   for (std::size_t kib = kLargestKib; kib >= 8; kib /= 2) {
@@ -65,7 +65,8 @@ bool PageFile::map_new_window() {
   if (::ftruncate(fd_, end) != 0) return false;
   void* memory = ::mmap(nullptr, kWindowBytes, PROT_READ, MAP_SHARED, fd_, static_cast<off_t>(end_));
   if (memory == MAP_FAILED) return false;
-  // Keeps khugepaged from merging the pages of several runs. Fails only where there are no huge pages.
+  // Keep khugepaged from merging the pages of different extents. The call fails only on kernels without huge
+  // pages.
   static_cast<void>(::madvise(memory, kWindowBytes, MADV_NOHUGEPAGE));
   windows_.emplace(end_, static_cast<char*>(memory));
   add_free_range(end_, kWindowBytes);

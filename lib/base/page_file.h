@@ -22,8 +22,8 @@ class PageExtent;
 // unmapped, so the mappings grow with live data only. Thread-safe.
 class PageFile : public std::enable_shared_from_this<PageFile> {
  public:
-  // Returns nullptr if the kernel does not support such files, or gives them pages above kPageMaxBytes.
-  // `huge_page_settings` is the kernel's directory of settings for transparent huge pages.
+  // Creates the file. Returns nullptr if the kernel lacks memfd, or would use pages larger than
+  // kPageMaxBytes. `huge_page_settings` is the sysfs directory for transparent huge pages.
   static std::shared_ptr<PageFile> create(
       const char* huge_page_settings = "/sys/kernel/mm/transparent_hugepage");
   ~PageFile();
@@ -35,9 +35,9 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   static constexpr std::size_t kPageMaxBytes = std::size_t{64} << 10U;
   static constexpr std::size_t kExtentMaxBytes = std::size_t{16} << 20U;
 
-  // Returns the largest page size that the kernel may use for this file. Two PageRuns never share a page: a
-  // hole in part of a page is zeroed in place and then overwritten, even while a socket still references that
-  // page.
+  // Returns the largest page size that the kernel may use for this file. Extents are aligned to it and never
+  // share a page, because punching a hole in part of a page zeroes it in place, even while a socket still
+  // references it.
   std::size_t page_bytes() const { return page_bytes_; }
 
   // Reserves a range of `bytes` (at most kRunMaxBytes), which uses no memory until written. Returns null if
@@ -56,7 +56,8 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   bool map_new_window() REQUIRES(mutex_);
   void add_free_range(std::uint64_t offset, std::size_t bytes) REQUIRES(mutex_);
   std::size_t remove_free_range(std::uint64_t offset) REQUIRES(mutex_);
-  // Returns a range to the free list, and unmaps its window if that leaves a second one empty.
+  // Returns a range to the free list. If its mapping window becomes empty and another empty window exists,
+  // unmaps the window.
   void release_range(std::uint64_t offset, std::size_t bytes) EXCLUDES(mutex_);
 
   const int fd_;
@@ -67,6 +68,7 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   // Address of each mapped window, by file offset.
   std::map<std::uint64_t, char*> windows_ GUARDED_BY(mutex_);
   std::uint64_t end_ GUARDED_BY(mutex_) = 0;  // end offset of the last window
+
   // The free ranges of all windows, indexed by offset and by size.
   std::map<std::uint64_t, std::size_t> free_ GUARDED_BY(mutex_);
   std::set<std::pair<std::size_t, std::uint64_t>> free_by_size_ GUARDED_BY(mutex_);
@@ -99,7 +101,7 @@ class PageExtent final : public RefCounted {
   std::size_t size_ = 0;
 };
 
-// Copies a body into a PageFile as it arrives, reserving PageRuns as needed.
+// Copies a response body into a PageFile as it arrives, reserving extents as needed.
 class PageWriter {
  public:
   // `expected_bytes` is the size of the whole body, if known.

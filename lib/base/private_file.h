@@ -15,8 +15,8 @@ inline constexpr std::size_t kMaxPrivateFileBytes = 128 * 1024;
 // Replaces the file atomically and durably, by writing a temporary file and renaming it.
 [[nodiscard]] Result<void> write_private_file(const std::string& path, std::string_view text);
 
-// Returns nullopt if the file does not exist. Fails if the file cannot be read, is longer than `max_bytes`,
-// or is accessible to other users.
+// Reads an owner-only file. Returns nullopt if it does not exist. Fails if it cannot be read, is longer than
+// `max_bytes`, or is accessible to other users.
 [[nodiscard]] Result<std::optional<std::string>> read_private_file(
     const std::string& path, std::size_t max_bytes = kMaxPrivateFileBytes);
 

@@ -3,7 +3,8 @@
 #include <string>
 #include <string_view>
 
-// The build defines build_version() (lib/cmake/version.cmake), so that a new commit recompiles one file.
+// build_version() is defined in a generated file (lib/cmake/version.cmake), so that a new commit recompiles
+// only that file.
 namespace meridian {
 
 // Returns the version number, followed by the commit if the build knows it: "0.2.0+1a2b3c4".

@@ -15,7 +15,7 @@
 namespace meridian::coding {
 namespace {
 
-// Size limit for the highest compression levels, which would take many seconds on larger bodies.
+// Largest body that is compressed at the highest level. Larger bodies would take many seconds.
 constexpr std::size_t kMaxForHighestLevel = std::size_t{1} << 20U;
 // Browsers refuse a zstd window above 8 MiB (RFC 9659; RFC 9842 section 5).
 constexpr int kMaxZstdWindowLog = 23;
@@ -53,7 +53,7 @@ struct BodyCodec::LibraryContexts {
                                   std::string coded);
 
   using Deflater = std::unique_ptr<libdeflate_compressor, FreedBy<libdeflate_free_compressor>>;
-  std::array<Deflater, 13> deflaters;  // indexed by compression level
+  std::array<Deflater, 13> deflaters;  // gzip compressors, indexed by compression level
   std::unique_ptr<libdeflate_decompressor, FreedBy<libdeflate_free_decompressor>> inflater;
   std::unique_ptr<ZSTD_CCtx, FreedBy<ZSTD_freeCCtx>> zstd_encoder;
   std::unique_ptr<ZSTD_DCtx, FreedBy<ZSTD_freeDCtx>> zstd_decoder;
@@ -79,7 +79,7 @@ std::optional<std::string> BodyCodec::LibraryContexts::brotli(int level, std::st
     BrotliEncoderSetParameter(encoder.get(), what, static_cast<std::uint32_t>(value));
   };
   set(BROTLI_PARAM_QUALITY, level);
-  // With a window of 16 bits or fewer, brotli uses a slower match finder.
+  // Use a window of at least 17 bits, because brotli has a slower match finder for smaller windows.
   set(BROTLI_PARAM_LGWIN, window_log(plain.size(), 17, BROTLI_DEFAULT_WINDOW));
   set(BROTLI_PARAM_SIZE_HINT, plain.size());
   std::string coded;

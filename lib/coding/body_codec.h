@@ -12,8 +12,8 @@
 namespace meridian::coding {
 
 enum class CompressionEffort : std::uint8_t {
-  kFast,  // a few milliseconds per 100 KB
-  kBest,  // up to one second per body
+  kFast,  // takes a few milliseconds per 100 KB
+  kBest,  // smallest output; takes up to one second per body
 };
 
 // Compresses and decompresses whole bodies, reusing the library contexts between calls. Output is

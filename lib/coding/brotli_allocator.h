@@ -27,7 +27,7 @@ class BrotliAllocator {
   };
   const std::size_t max_bytes_;
   std::size_t cached_bytes_ = 0;
-  std::vector<CachedBlock> cached_blocks_;  // oldest first
+  std::vector<CachedBlock> cached_blocks_;  // cached free blocks, oldest first
 };
 
 }  // namespace meridian::coding

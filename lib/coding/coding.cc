@@ -94,7 +94,7 @@ bool is_compressible_type(std::string_view content_type) {
   const std::string_view type = http::trim(content_type.substr(0, content_type.find(';')));
   if (http::equals_ignoring_case(type.substr(0, 5), "text/"))
     return !http::equals_ignoring_case(type, "text/event-stream");
-  // gRPC compresses its messages by itself.
+  // Do not compress gRPC, which has its own message compression.
   if (http::equals_ignoring_case(type.substr(0, 16), "application/grpc")) return false;
   return ends_with_ignoring_case(type, "+json") || ends_with_ignoring_case(type, "+xml") ||
          std::any_of(std::begin(kCompressibleTypes), std::end(kCompressibleTypes),

@@ -12,7 +12,7 @@
 // types.
 namespace meridian::coding {
 
-// These values are stored on disk and must not change.
+// A content coding. The numeric values are stored on disk and must not change.
 enum class Coding : std::uint8_t {
   kPlain,
   kGzip,

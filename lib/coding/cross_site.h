@@ -13,8 +13,9 @@ namespace meridian::coding {
 // Sec-Fetch-Site, Origin and Referer are compared with `authority`.
 bool is_cross_site_subrequest(const http::FieldList& request, std::string_view authority);
 
-// Returns true if the requesting page may read the response anyway, so that a delta leaks nothing (RFC 9842
-// section 9.3.3). `allowed_origin` is the response's Access-Control-Allow-Origin.
+// Returns true if a dictionary-compressed (delta) response is safe to send: the requesting page may read the
+// response anyway, so its size leaks nothing (RFC 9842 section 9.3.3). `allowed_origin` is the response's
+// Access-Control-Allow-Origin.
 bool is_delta_response_safe(const http::FieldList& request, std::string_view allowed_origin);
 
 }  // namespace meridian::coding

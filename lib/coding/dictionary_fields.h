@@ -28,9 +28,10 @@ void append_use_as_dictionary(std::string_view pattern, std::string_view target,
 // A cached older response that the client offers as a compression dictionary.
 struct OfferedDictionary {
   Digest digest = {};
-  std::string_view target;  // path and query; points into the request
+  std::string_view target;  // path and query of the cached response; points into the request
 };
-// Returns nullopt if Available-Dictionary or Dictionary-ID is absent or malformed.
+// Parses the Available-Dictionary and Dictionary-ID request headers. Returns nullopt if either is absent or
+// malformed.
 std::optional<OfferedDictionary> parse_offered_dictionary(const http::FieldList& request);
 
 }  // namespace meridian::coding

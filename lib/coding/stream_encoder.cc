@@ -12,7 +12,8 @@
 namespace meridian::coding {
 namespace {
 
-// A window of 128 KiB. Larger windows gain little, and every active stream allocates one.
+// log2 of the compression window (128 KiB). Larger windows gain little, and every active stream allocates its
+// own.
 constexpr int kStreamWindowLog = 17;
 constexpr std::size_t kOutputBytes = std::size_t{16} << 10U;
 

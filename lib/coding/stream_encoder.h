@@ -12,7 +12,7 @@ namespace meridian::coding {
 // between bodies. Use from one thread at a time.
 class StreamEncoder {
  public:
-  // `coding` must be kGzip, kBrotli or kZstd.
+  // Creates an encoder for `coding`, which must be kGzip, kBrotli or kZstd.
   static std::unique_ptr<StreamEncoder> create(Coding coding);
   virtual ~StreamEncoder() = default;
   StreamEncoder(const StreamEncoder&) = delete;

@@ -23,10 +23,10 @@ void append_variant_etag(std::string_view origin_tag, Coding coding,
 // A parsed entity tag. A tag without a coding suffix belongs to the uncompressed response.
 struct VariantEtag {
   std::string_view opaque;  // the origin's tag, without quotes
-  bool is_weak = false;     // whether the origin's tag is weak
+  bool is_weak = false;     // true if the origin's entity tag is weak
   Coding coding = Coding::kPlain;
 };
-// Returns nullopt if the text is not a valid entity tag.
+// Parses an entity tag and splits off its coding suffix, if any. Returns nullopt if the tag is malformed.
 std::optional<VariantEtag> parse_variant_etag(std::string_view text);
 
 // Appends an If-Match or If-None-Match value, replacing the tags of encoded variants with the origin's tags.

@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint16_t kResponse = 0x8000;
 constexpr std::uint16_t kAuthoritative = 0x0400;
 constexpr std::uint16_t kTruncated = 0x0200;
-constexpr std::uint16_t kCopiedFlags = 0x7910;  // opcode, "recursion desired", "checking disabled"
+constexpr std::uint16_t kCopiedFlags = 0x7910;  // header bits copied from the query: opcode, RD and CD
 constexpr std::uint16_t kPointer = 0xC000;
 constexpr std::size_t kMaxPointed = 0x3FFF;
 constexpr std::size_t kOptBytes = 11;
@@ -140,7 +140,8 @@ void AnswerBuilder::append_name(std::string_view wire) {
         answer_.pointers.push_back(static_cast<std::uint16_t>(to.size()));
       return append_u16(to, kPointer | known->second);
     }
-    // Record the offset only if a pointer can still reach it after the longest possible query name shifts it.
+    // Remember this name for compression only if its offset still fits in a pointer when the longest possible
+    // query name precedes it.
     const std::size_t at = begin_ + to.size();
     if (at + kMaxNameBytes <= kMaxPointed) name_offsets_.emplace(wire, at);
     const std::size_t label = static_cast<std::size_t>(wire[0]) + 1;

@@ -16,19 +16,21 @@ struct Answer {
   std::string records;
   std::uint16_t answers = 0;
   std::uint16_t authority = 0;
-  std::uint16_t additional = 0;  // excludes the EDNS OPT record
+  std::uint16_t additional = 0;  // number of additional records, excluding the EDNS OPT record
+
   // Offsets of the compression pointers in `records` (RFC 1035 section 4.1.4), which must be adjusted for a
   // longer question.
   std::vector<std::uint16_t> pointers;
   // Number of leading address records that are rotated round-robin, because some clients only try the first.
   // Only for answers that hold addresses of a single family.
   std::uint16_t rotated_records = 0;
-  // The size of the additional section if a reply may omit it to avoid truncation (RFC 2181 section 9).
+  // Size of the optional additional section, which a reply may omit to avoid truncation (RFC 2181 section 9);
+  // 0 if the section is required.
   std::size_t optional_bytes = 0;
 };
 
-// Builds the answer for one query name, with name compression. A wildcard's answer can be reused for every
-// matching name: its owner still points to the query name after the Reply::pointer_shift adjustment.
+// Builds the DNS answer for one query name, with name compression. The answer for a wildcard can be reused
+// for every matching query name, by adjusting its compression pointers by Reply::pointer_shift.
 class AnswerBuilder {
  public:
   explicit AnswerBuilder(const Name& question);
@@ -57,11 +59,13 @@ class AnswerBuilder {
 struct Reply {
   Rcode rcode = Rcode::kNoError;
   bool is_authoritative = false;
-  bool is_truncated = false;         // sets the TC flag, so that the client retries over TCP
-  const Answer* answer = nullptr;    // nullptr if the reply has no records
-  std::size_t pointer_shift = 0;     // bytes by which the query name is longer than the AnswerBuilder's
+  bool is_truncated = false;       // sets the TC flag, so that the client retries over TCP
+  const Answer* answer = nullptr;  // nullptr if the reply has no records
+
+  // Added to compression pointers: the query name's length minus that of the name given to AnswerBuilder.
+  std::size_t pointer_shift = 0;
   std::uint8_t scope = 0;            // client subnet scope prefix length (RFC 7871)
-  std::string_view server_cookie{};  // empty if no cookie is sent
+  std::string_view server_cookie{};  // DNS server cookie (RFC 7873); empty if none is sent
 };
 
 // Writes the response and returns its size. If the records exceed `capacity` (at least kMinUdpBytes), omits

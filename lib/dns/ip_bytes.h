@@ -14,7 +14,7 @@ namespace meridian::dns {
 // (::ffff:192.0.2.1) is converted to IPv4.
 struct IpBytes {
   std::array<unsigned char, 16> bytes{};
-  std::uint8_t size = 0;  // 4 or 16, or 0 if there is no address
+  std::uint8_t size = 0;  // address length in bytes: 4, 16, or 0 if there is no address
 
   static IpBytes from_sockaddr(const sockaddr* address) {
     IpBytes ip;

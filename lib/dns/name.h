@@ -8,7 +8,7 @@
 
 namespace meridian::dns {
 
-inline constexpr std::size_t kMaxNameBytes = 255;  // in wire format
+inline constexpr std::size_t kMaxNameBytes = 255;  // maximum length of a domain name in wire format
 
 // A domain name in lowercase, uncompressed wire format.
 class Name {
@@ -24,12 +24,12 @@ class Name {
   [[nodiscard]] static Result<Name> parse_owner_name(std::string_view text, const Name& origin);
 
   std::string_view wire_format() const { return wire_; }
-  std::string text() const;  // no trailing dot, except "." for the root
+  std::string text() const;  // dotted form without a trailing dot; "." for the root
   bool is_root() const { return wire_.size() == 1; }
   bool is_wildcard() const { return wire_.starts_with("\1*"); }
   // Returns true if the name is `zone` or a subdomain of it.
   bool is_within(const Name& zone) const;
-  Name parent() const;  // must not be called on the root
+  Name parent() const;  // the name without its first label; must not be called on the root
   bool operator==(const Name&) const = default;
 
  private:

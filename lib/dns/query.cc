@@ -12,7 +12,8 @@ constexpr unsigned kNotifyOpcode = 4;
 constexpr unsigned kUpdateOpcode = 5;
 constexpr unsigned kSubnetOption = 8;
 constexpr unsigned kCookieOption = 10;
-constexpr std::size_t kRecordHeadBytes = 10;  // TYPE, CLASS, TTL and RDLENGTH
+// Size of a record's fixed fields: TYPE, CLASS, TTL and RDLENGTH.
+constexpr std::size_t kRecordHeadBytes = 10;
 
 bool is_cookie_size(std::size_t size) { return size == 8 || (size >= 16 && size <= 40); }
 

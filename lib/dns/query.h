@@ -17,17 +17,19 @@ struct Query {
   std::string_view question;  // raw name, type and class; empty if the question is incomplete
   std::uint16_t type = 0;
   std::uint16_t record_class = 0;
-  bool has_edns = false;  // RFC 6891; if false, the EDNS fields below keep their defaults
+  // True if the query has an OPT record (RFC 6891); otherwise the fields below keep their defaults.
+  bool has_edns = false;
   bool is_dnssec_ok = false;
   std::uint16_t udp_bytes = kMinUdpBytes;  // largest UDP payload that the client accepts
   std::string_view subnet_option;          // raw Client Subnet option (RFC 7871); empty if absent
   ClientSubnet subnet;
   std::string_view cookie_option;  // raw cookie option (RFC 7873); empty if absent
   std::size_t name_bytes = 0;
-  // Left uninitialized, because zeroing would cost more than parsing.
+  // Storage for the query name. Left uninitialized, because zeroing would cost more than parsing.
   std::array<char, kMaxNameBytes> name_buffer;
 
-  std::string_view name() const { return {name_buffer.data(), name_bytes}; }  // lowercase wire format
+  // The query name in lowercase wire format.
+  std::string_view name() const { return {name_buffer.data(), name_bytes}; }
 };
 
 // Parses a message into a fresh Query. Returns kNoError for a valid query, another code to send as the error

@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::size_t kMaxStringBytes = 255;
 constexpr std::size_t kMaxTextBytes = 4096;
-// SOA timers for secondary servers, which this zone does not have: one day, one hour, two weeks.
+// SOA refresh, retry and expire timers: one day, one hour and two weeks. Only secondary servers use them, and
+// this zone has none.
 constexpr std::uint32_t kRefresh_s = 86'400;
 constexpr std::uint32_t kRetry_s = 3600;
 constexpr std::uint32_t kExpire_s = 1'209'600;

@@ -10,11 +10,12 @@
 namespace meridian::dns {
 namespace {
 
-constexpr std::size_t kHeadBytes = 8;  // version, three reserved bytes, timestamp
+// Size of a server cookie before its hash: version, three reserved bytes, timestamp.
+constexpr std::size_t kHeadBytes = 8;
 constexpr std::int32_t kOldest_s = 3600;
 constexpr std::int32_t kAhead_s = 300;  // tolerated clock skew of other servers
 
-// `head` is the part of the server cookie that precedes the hash.
+// Computes the hash in a server cookie (RFC 9018). `head` is the part of the cookie that precedes the hash.
 std::uint64_t cookie_hash(const SipKey& secret, std::string_view client_cookie, std::string_view head,
                           const IpBytes& client) {
   std::array<char, kClientCookieBytes + kHeadBytes + 16> bytes;

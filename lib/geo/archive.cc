@@ -9,7 +9,8 @@ namespace meridian::geo {
 namespace {
 
 constexpr std::size_t kTarBlock = 512;
-// Compression ratio limit. Real databases have a ratio of 2 to 20; small files are exempt.
+// Maximum gzip compression ratio, against decompression bombs. Real databases have a ratio of 2 to 20. Small
+// files are exempt.
 constexpr std::uint64_t kMaxExpansion = 100;
 constexpr std::uint64_t kAlwaysAllowedBytes = 32 * 1024 * 1024;
 
@@ -24,7 +25,7 @@ Result<void> inflate_all(z_stream& stream, std::string_view rest, const std::str
   std::uint64_t size = 0;
   while (true) {
     const auto offered = static_cast<uInt>(std::min(rest.size(), piece.size()));
-    // zlib does not write to its input.
+    // The const_cast is safe because zlib does not modify its input.
     stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(rest.data()));
     stream.avail_in = offered;
     stream.next_out = reinterpret_cast<Bytef*>(piece.data());

@@ -30,7 +30,8 @@ std::vector<Area> make_areas() {
   return made;
 }
 
-// A country's areas are contiguous, because the table is sorted by name.
+// Returns the areas of a country, or all areas for an unknown country. They are contiguous, because the table
+// is sorted by name.
 std::span<const Area> areas_in_country(Country country) {
   const std::span<const Area> all = all_areas();
   if (country.is_unknown()) return all;

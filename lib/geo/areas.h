@@ -21,7 +21,7 @@ double distance_km(const Coordinates& a, const Coordinates& b);
 
 // A geographic unit of steering: all clients in one area are routed alike.
 struct Area {
-  std::string_view name;              // for example "US-texas-north" or "DE"
+  std::string_view name;              // area name, for example "US-texas-north" or "DE"
   std::string_view continent;         // continent code of the area's country
   Coordinates centre;                 // approximate centre of population
   std::uint32_t users_thousands = 0;  // approximate number of internet users, in thousands

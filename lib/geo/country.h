@@ -19,8 +19,8 @@ class Country {
   static Country parse(std::string_view code);
 
   bool is_unknown() const { return letters_ == 0; }
-  std::string text() const;            // for example "DE"; "" if the country is unknown
-  std::string_view continent() const;  // "" if the country is unknown
+  std::string text() const;            // country code such as "DE"; "" if the country is unknown
+  std::string_view continent() const;  // continent code such as "EU"; "" if the country is unknown
   auto operator<=>(const Country&) const = default;
 
  private:

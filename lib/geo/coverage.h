@@ -19,10 +19,11 @@ class DataCoverage {
   bool has_countries() const { return !countries_.empty(); }
   bool has_continents() const { return has_continents_; }
   bool has_asns() const { return has_asns_; }
-  // Returns "IPv4" or "IPv6" if a large data set has countries only for the other family, and "" otherwise.
+  // Returns the address family ("IPv4" or "IPv6") for which a large data set has no countries. Returns "" if
+  // both are covered or the data set is small.
   std::string_view missing_address_family() const;
-  // Returns true if a quarter or more of the country's address ranges have coordinates. A short geofeed next
-  // to a country database does not reach that.
+  // Returns true if at least a quarter of the country's address ranges have coordinates. The threshold keeps
+  // a small geofeed from making a country-only database count as having coordinates.
   bool has_coordinates_for(Country country) const;
 
  private:

@@ -32,7 +32,7 @@ Result<MemoryFile> extract_database(std::string_view archive, const std::string&
   for (const std::string_view suffix : {".mmdb", ".csv"}) {
     std::vector<TarEntry> found;
     for (const TarEntry& entry : *entries) {
-      // The tar of macOS stores the attributes of a file as "._NAME".
+      // Skip the "._NAME" entries in which macOS tar stores file attributes.
       if (entry.name.ends_with(suffix) && !entry.name.starts_with("._")) found.push_back(entry);
     }
     if (found.size() == 1) return memory_file_with(found.front().content);

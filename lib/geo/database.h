@@ -15,7 +15,8 @@ namespace meridian::geo {
 
 // The contents of a geolocation database file, fully loaded and validated. Keeps no reference to the file.
 struct Database {
-  std::shared_ptr<const LocationTable> table;  // nullptr if nothing has been loaded
+  // address-to-location table; nullptr if nothing has been loaded.
+  std::shared_ptr<const LocationTable> table;
   std::string type;          // database type from the file's metadata, such as "DBIP-Country-Lite"
   std::int64_t built_s = 0;  // build time in Unix seconds; 0 if the file has no date
   std::size_t networks = 0;  // number of address ranges

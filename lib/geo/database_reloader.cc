@@ -56,7 +56,8 @@ void DatabaseReloader::store_sources(const Sources& sources) {
   if (!files_.empty()) poll_timer_.arm(kFilePollIntervalMs);
 }
 
-// Reloads a changed file only once it is unchanged between two polls, because it may still be being written.
+// Polls the files for changes. A changed file is reloaded only after it stays the same for two polls, because
+// its writer may not have finished.
 void DatabaseReloader::poll_files() {
   for (WatchedFile& file : files_) {
     warn_if_old(file);

@@ -25,16 +25,17 @@ class DatabaseReloader {
   struct Sources {
     // Configured networks, which take precedence over all files.
     std::vector<NetworkLocation> configured_networks;
-    std::vector<std::string> files;  // each file fills the gaps of the earlier ones
-    std::uint64_t max_bytes = 0;     // size limit per file
+    // Database files in order of precedence; each fills the gaps of the earlier ones.
+    std::vector<std::string> files;
+    std::uint64_t max_bytes = 0;  // size limit per file
   };
   struct WatchedFile {
     std::string path;
-    Database database;               // `layer` is null until the first successful load
-    std::string load_error;          // why the current version of the file was rejected; "" if it is in use
-    std::uint64_t failed_loads = 0;  // number of failed loads
-    FileStamp seen = {};             // file stamp at the last poll
-    FileStamp tried = {};            // file stamp at the last load attempt
+    Database database;       // last successfully loaded contents; empty before the first load
+    std::string load_error;  // why the current version of the file was rejected; "" if it is in use
+    std::uint64_t failed_loads = 0;
+    FileStamp seen = {};   // file stamp at the last poll
+    FileStamp tried = {};  // file stamp at the last load attempt
     bool is_age_logged = false;
   };
   // Callback that receives each new Locator.
@@ -71,7 +72,7 @@ class DatabaseReloader {
   std::vector<WatchedFile> files_;
   std::uint64_t max_bytes_ = 0;
   Timer poll_timer_;
-  std::unique_ptr<BlockingThread> thread_;  // started when the first reload is needed
+  std::unique_ptr<BlockingThread> thread_;  // loads files off the event loop; started at the first reload
 };
 
 }  // namespace meridian::geo

@@ -27,7 +27,8 @@ std::string_view split_off(std::string_view& rest, char separator) {
   return first;
 }
 
-// Splitting at commas is safe: only the city may contain a quoted comma, and the city is not parsed.
+// Removes and returns the next CSV field. Quoted commas need no handling: only the city may contain one, and
+// the city is not parsed.
 std::string_view next_field(std::string_view& line) { return without_padding(split_off(line, ',')); }
 
 std::string in_capitals(std::string_view text) {
@@ -90,7 +91,7 @@ FeedEntry feed_entry(const NetworkLocation& placed, std::size_t line) {
           is_v4, line, placed};
 }
 
-// Keeps the first entry of each prefix.
+// Removes entries with duplicate prefixes, keeping the first of each.
 std::vector<NetworkLocation> without_repeats(std::vector<FeedEntry> entries, SkippedLines& skipped) {
   std::sort(entries.begin(), entries.end(), [](const FeedEntry& a, const FeedEntry& b) {
     return std::tie(a.is_v4, a.first, a.bits, a.line) < std::tie(b.is_v4, b.first, b.bits, b.line);

@@ -14,9 +14,10 @@ namespace meridian::geo {
 // A client's location. Any field may be unknown.
 struct Place {
   Country country;
-  std::string_view continent;              // for example "EU"; "" if unknown; may be set without a country
+  std::string_view continent;  // continent code such as "EU"; "" if unknown; may be set without a country
   std::optional<Coordinates> coordinates;  // coordinates of the locality, not of the individual client
   std::uint32_t asn = 0;                   // autonomous system number; 0 if unknown
+
   // The region that must serve these clients, if the configuration names one. Points into the Locator that
   // returned this place.
   std::string_view region;

@@ -14,8 +14,8 @@ struct Block {
   std::uint32_t value;
 };
 
-// Flattens blocks, which are either nested or disjoint, into ranges. `open` is the stack of blocks that
-// enclose the current address.
+// Flattens CIDR blocks, which are either nested or disjoint, into the non-overlapping ranges of `to`. `open`
+// is the stack of blocks that enclose the current address.
 template <class Number>
 void fill(std::vector<Block<Number>> blocks, AddressRangeMap<Number>& to) {
   std::stable_sort(blocks.begin(), blocks.end(), [](const Block<Number>& a, const Block<Number>& b) {

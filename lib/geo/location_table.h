@@ -13,7 +13,7 @@ namespace meridian::geo {
 // The address-to-location table of one source: a database file, or the configured networks. Immutable once
 // shared.
 struct LocationTable {
-  // Indexed by the values in `v4` and `v6`; index 0 is the unknown place.
+  // Distinct locations, indexed by the values in `v4` and `v6`. Index 0 is the unknown location.
   std::vector<Place> places = {Place()};
   AddressRangeMap<Ipv4Number> v4;
   AddressRangeMap<Ipv6Number> v6;
@@ -25,7 +25,8 @@ struct NetworkLocation {
   Place place;
   bool operator==(const NetworkLocation&) const = default;
 };
-// Builds a layer from configured networks. The longest prefix wins, and among equal prefixes the last entry.
+// Builds a location table from configured networks. The longest prefix wins, and among equal prefixes the
+// last entry.
 std::shared_ptr<const LocationTable> build_location_table(const std::vector<NetworkLocation>& networks);
 
 }  // namespace meridian::geo

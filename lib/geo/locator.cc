@@ -89,7 +89,8 @@ void Locator::visit_networks(const OnNetwork& call) const {
   RangeMatch<Number> found = look_up(Number{0});
   while (true) {
     RangeMatch<Number> next;
-    // Merge adjacent ranges that have the same place but are split by layer boundaries.
+    // Merge adjacent ranges that have the same location; they are split only because the source tables have
+    // different boundaries.
     while (found.last != AddressRangeMap<Number>::kLast) {
       next = look_up(static_cast<Number>(found.last + 1));
       if (next.place != found.place) break;

@@ -15,8 +15,8 @@ class Locator {
  public:
   // Constructs a locator with no data.
   Locator() = default;
-  // The first layer takes precedence. Later layers fill in missing fields, unless they contradict the country
-  // found so far.
+  // Combines location tables in order of precedence. A later table fills in missing fields, unless it
+  // contradicts the country found so far.
   explicit Locator(std::vector<std::shared_ptr<const LocationTable>> layers) : layers_(std::move(layers)) {}
 
   // Looks up an address. An IPv6 address that embeds an IPv4 address (see embedded_v4()) is looked up as

@@ -33,7 +33,7 @@ constexpr Path kLongitude[] = {{"location", "longitude"}, {"longitude"}, {"lng"}
 constexpr Path kRadius[] = {{"location", "accuracy_radius"}, {"radius"}};
 constexpr Path kAsn[] = {{"autonomous_system_number"}, {"traits", "autonomous_system_number"}, {"asn"}};
 
-// Accuracy radius, in kilometres, from which coordinates are ignored. Such coordinates are the middle of a
+// Coordinates with an accuracy radius of at least this many kilometres are ignored. They mark the middle of a
 // large country, which may be far from its population.
 constexpr double kMaxAccuracyRadiusKm = 500;
 
@@ -79,7 +79,8 @@ class Record {
     return find(paths) ? found_text() : std::string_view();
   }
 
-  // Also parses numbers stored as text, as IPinfo does: "47.6", or "AS13335" with `prefix`.
+  // Returns the number at the first of `paths` that exists. Also parses numbers stored as text, as IPinfo
+  // does: "47.6", or "AS13335" with `prefix` "AS".
   std::optional<double> number(std::span<const Path> paths, std::string_view prefix = {}) {
     if (!find(paths)) return std::nullopt;
     if (found_.type == MMDB_DATA_TYPE_DOUBLE) return found_.double_value;
@@ -124,7 +125,7 @@ class Tree {
   Tree(const MMDB_s& file, LocationTable& to)
       : file_(file), to_(to), depth_(file.metadata.ip_version == 6 ? 128 : 32) {}
 
-  // Returns an error message, or "" on success.
+  // Reads the whole search tree. Returns an error message, or "" on success.
   std::string_view read() {
     visit_node(0, 0, 0);
     if (error_.empty() && to_.places.size() == 1)
@@ -164,7 +165,7 @@ class Tree {
     }
   }
 
-  // In a dual-stack file, IPv4 occupies the first 2^32 addresses.
+  // Starts a range with `value` at `address`. In a dual-stack file, IPv4 occupies the first 2^32 addresses.
   void begin_range(Ipv6Number address, unsigned depth, std::uint32_t value) {
     const bool is_v4 = depth_ == 32 || (address >> 32U) == 0;
     if (is_v4) to_.v4.start_range(static_cast<Ipv4Number>(address), value);

@@ -12,7 +12,7 @@ using wire::RegionHealthState;
 
 struct FamilyEvidence {
   bool exists = false;
-  bool has_answered = false;  // at any time since startup
+  bool has_answered = false;  // true if an address of this family has responded since startup
   bool answers = false;
 };
 
@@ -35,7 +35,8 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
     const FamilyEvidence evidence = collect_family_evidence(region, family),
                          other = collect_family_evidence(region, other_family);
     other_has_answered = other_has_answered || other.has_answered;
-    // A response from the observer's own network proves nothing about its route to other regions.
+    // Skip the observer's own region: a local response does not prove that the family can reach other
+    // regions.
     if (region.is_own && regions.size() > 1) continue;
     if (evidence.answers) return false;
     has_answered = has_answered || evidence.has_answered;
@@ -53,13 +54,13 @@ AddressFamily unproven_family(const RegionProbeResults& readings) {
 
 // The best result among the ports of one address.
 struct HostState {
-  std::optional<RegionHealthState> state;  // nullopt until a port has a result
+  std::optional<RegionHealthState> state;  // best state among the ports; nullopt until a port has a result
   std::string why;
   bool has_unknown_port = false;
   bool is_draining = false;
-  bool is_steady = false;         // true if it holds for any port
-  bool answers_steadily = false;  // true if it holds for any port
-  bool is_improving = false;      // true if it holds for any port
+  bool is_steady = false;         // true if any port is stably healthy
+  bool answers_steadily = false;  // true if any port responds consistently and has not just recovered
+  bool is_improving = false;      // true if the last probe of any port succeeded
 
   void add(const AddressProbeResults& reading) {
     const ProbeState& probes = *reading.probes;
@@ -151,7 +152,8 @@ std::optional<wire::HealthObservation> summarize_region_probes(
     seen.state = *host.state;
     seen.why = host.why;
   }
-  // An address without a result may still turn out to be healthy.
+  // Report nothing yet if no address is up and some address has no result, because that address may be
+  // healthy.
   if (seen.state != RegionHealthState::kUp && has_unknown) return std::nullopt;
   if (seen.state == RegionHealthState::kDead) {
     seen.abstains.clear();
@@ -168,7 +170,8 @@ std::optional<wire::HealthObservation> summarize_region_probes(
 
 bool is_state_contradicted(const RegionProbeResults& readings, RegionHealthState state) {
   const auto& all = readings.addresses;
-  // One stable address confirms that a region is alive, and a single response contradicts the dead state.
+  // A single response from any address contradicts "dead". Any other state is contradicted unless some
+  // address is stably at least that healthy.
   if (state == RegionHealthState::kDead)
     return std::any_of(all.begin(), all.end(), [](const AddressProbeResults& each) {
       return each.probes->was_last_probe_answered();

@@ -19,22 +19,25 @@ AddressFamily host_address_family(const std::string& host);
 struct AddressProbeResults {
   std::string host;  // an IP address or a host name; empty if the probes alternate between several
   const ProbeState* probes = nullptr;
-  bool is_draining = false;  // as reported in the last probe response
+  bool is_draining = false;  // true if the last probe response reported that the edge is draining
 };
 
 struct RegionProbeResults {
   std::string region;
   std::vector<AddressProbeResults> addresses;
-  bool is_own = false;  // the observer is in this region
-  // True if the observer does not know its own region, so that any response may have come over its local
-  // network. The observer then abstains on an address family that has never responded from this region, if
-  // the other family has.
+  bool is_own = false;  // true if the observer is in this region
+
+  // True if the observer does not know its own region, so any response may have come over its local network.
+  // If only one address family of this region has ever responded, the observer then abstains on the other
+  // family.
   bool needs_history = false;
 };
 
-// Returns the address family that this observer cannot use, or kNone. A family is unusable if the other
-// family works, none of its addresses in other regions responds, and it either has never responded or is
-// silent in at least two regions that respond over the other family.
+// Returns the address family that this observer has no connectivity for, or kNone. A family is unusable if
+// all of these hold:
+// - the other family has responded;
+// - none of its addresses in other regions responds now;
+// - it has never responded, or it is silent in at least two regions that respond over the other family.
 AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions);
 
 // Returns the observation of a region, or nullopt if there are too few results. A region is as healthy as its

@@ -8,7 +8,7 @@ namespace {
 
 using wire::RegionHealthState;
 
-// Counts the set bits among the last `count` probes.
+// Counts the set bits among the lowest `count` bits, which are the most recent probes.
 unsigned count_recent_bits(std::uint64_t bits, unsigned count) {
   return static_cast<unsigned>(std::popcount(bits & ((std::uint64_t{1} << count) - 1)));
 }

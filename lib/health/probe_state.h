@@ -25,9 +25,9 @@ struct ProbeResult {
   std::string why = {};  // reason why there was no response
 };
 
-// The health state of one address, derived from one observer's probes. Failures need not be consecutive:
-// `fall` of the last 2 x fall - 1 probes suffice, because a region that fails every other request is also
-// ill. A value type that does no I/O.
+// The health state of one address, derived from one observer's probes. The address stops being up when `fall`
+// of the last 2 x fall - 1 probes failed. The failures need not be consecutive, so that a region that fails
+// every other request is detected too. A value type that does no I/O.
 class ProbeState {
  public:
   // If all responses are slow for this long, their latency becomes the new baseline, because the network path
@@ -39,16 +39,14 @@ class ProbeState {
   void set_rules(const HealthCheckRules& rules) { rules_ = rules; }
 
   void record_probe(const ProbeResult& probe);
-  // Returns true once the probes support a state. A newly started observer must not report "up" for a region
-  // that others have long found dead.
+  // Returns true once a probe has succeeded, or enough have failed to mark the address ill or dead. Before
+  // that, state() is only the default "up" and must not be reported.
   bool is_state_known() const { return has_ever_succeeded_ || state_ != wire::RegionHealthState::kUp; }
-  // Returns true if any probe has ever succeeded.
   bool has_ever_succeeded() const { return has_ever_succeeded_; }
   // Returns true if the last probe got a response, with any status.
   bool was_last_probe_answered() const { return has_probed_ && (silent_ & 1) == 0; }
-  // Returns true if the last probe succeeded.
   bool was_last_probe_successful() const { return has_probed_ && (failed_ & 1) == 0; }
-  // Returns true if no probe has failed for longer than a recovery takes.
+  // Returns true if at least the last `rise` + kSteadyProbes probes all succeeded.
   bool is_stably_healthy() const {
     return has_ever_succeeded_ && good_in_a_row_ >= rules_.rise + kSteadyProbes;
   }
@@ -86,10 +84,12 @@ class ProbeState {
   std::uint64_t failed_ = 0;
   std::uint64_t silent_ = 0;
   bool has_probed_ = false;
-  unsigned good_in_a_row_ = kNeverFailed;    // saturates at kNeverFailed
-  bool was_ill_ = false;                     // was ill, but not dead, since the last stable period
-  bool has_ever_succeeded_ = false;          // some probe has succeeded since startup
+  // Number of consecutive successful probes; saturates at kNeverFailed.
+  unsigned good_in_a_row_ = kNeverFailed;
+  bool was_ill_ = false;  // true if the address has been ill, but not dead, since it was last stably healthy
+  bool has_ever_succeeded_ = false;          // true if any probe has succeeded since startup
   std::optional<std::int64_t> baseline_ms_;  // baseline latency, close to that of the fastest good responses
+
   // Duration of the current run of slow responses (the sum of the probe intervals), and the lowest latency in
   // that run.
   std::int64_t slow_for_ms_ = 0;

@@ -12,7 +12,7 @@ struct ProbedSite {
   std::string host;                        // sent as Host and SNI
   std::string path = "/";                  // may include a query
   std::vector<std::string> regions;        // regions that may serve the site; empty means all
-  std::vector<std::uint64_t> host_hashes;  // config::site_host_hash() of each of its hosts
+  std::vector<std::uint64_t> host_hashes;  // hashes of the site's host names, from config::site_host_hash()
 };
 
 }  // namespace meridian::health

@@ -7,7 +7,8 @@
 namespace meridian::health {
 namespace {
 
-// Returns the number of recent results in which `fall` failures count as a fault, as for region probes.
+// Returns the size of the sliding window of results in which `fall` failures count as a fault. Region probes
+// use the same size.
 unsigned failure_window_size(const HealthCheckRules& rules) { return 2 * rules.fall - 1; }
 
 }  // namespace

@@ -29,8 +29,8 @@ class ResultHistory {
 // the address. A value type that does no I/O.
 class SiteFaultDetector {
  public:
-  // Consecutive successes required of the reference address. An origin that fails half of all requests rarely
-  // produces this many.
+  // Number of consecutive successes that the reference address needs before the probed address can be
+  // declared faulty. An origin that fails half of all requests rarely produces this many.
   static constexpr unsigned kCleanReferences = 8;
 
   // Adds a result of the suspected address. `failure` is empty for a good response.
@@ -40,7 +40,8 @@ class SiteFaultDetector {
 
   bool is_faulty() const { return is_faulty_; }
   const std::string& failure_reason() const { return failure_reason_; }
-  // Returns true if recent requests to the address have failed, so that the reference is needed.
+  // Returns true if recent probes of the address failed, so that the reference address must be probed for
+  // comparison.
   bool needs_reference_probe(const HealthCheckRules& rules) const;
   // Returns the delay between probes of the address: short while the result may be about to change, and long
   // otherwise, to spare a failing origin.
@@ -52,7 +53,8 @@ class SiteFaultDetector {
   bool is_faulty_ = false;
 };
 
-// The pause between site probes that are unlikely to change anything, in probe intervals.
+// Delay between site probes while the result is unlikely to change, as a multiple of the health check
+// interval.
 inline constexpr std::int64_t kIdleSiteIntervals = 5;
 
 }  // namespace meridian::health

@@ -9,7 +9,8 @@ StartupHealthCheck::StartupHealthCheck(std::set<std::string> regions, const Heal
                                        std::int64_t now_ms)
     : pending_(std::move(regions)),
       answer_at_ms_(now_ms + kMaxWaitMs),
-      // A verdict needs `fall` failed probes, and a single vote must then last for two intervals.
+      // End the check when a verdict must have arrived: after `fall` failed probes, plus the two intervals
+      // for which a single vote must persist.
       end_at_ms_(answer_at_ms_ + rules.fall * rules.timeout_ms + (rules.fall + 3) * rules.interval_ms),
       may_answer_(pending_.empty()) {}
 

@@ -10,12 +10,12 @@
 
 namespace meridian::health {
 
-// Covers the time between a name server's startup and its first verdicts, which take several probe timeouts
-// for a region that drops packets. Until then, the node excludes regions that have responded neither to it
-// nor to a neighbour. Does no I/O; the caller passes monotonic time.
+// Keeps a newly started name server from directing clients to dead regions before the first health verdicts
+// arrive, which can take several probe timeouts. Until then, it excludes the regions that have responded
+// neither to this node nor to a neighbour. Does no I/O; the caller passes monotonic time.
 class StartupHealthCheck {
  public:
-  // The longest delay of a node's first DNS answer.
+  // Maximum time after startup for which the name server delays answering queries.
   static constexpr std::int64_t kMaxWaitMs = 2000;
 
   // Constructs a check that is already complete.
@@ -28,8 +28,8 @@ class StartupHealthCheck {
 
   // Returns true once the node may answer DNS queries.
   bool may_answer_queries() const { return may_answer_; }
-  // Returns the regions to treat as dead for now. Empty until some region has responded, because the fault
-  // may be local.
+  // Returns the regions that have not responded yet, to be treated as dead. Returns none until at least one
+  // region has responded, because this node's own network may be at fault.
   std::set<std::string> excluded_regions() const { return has_answer_ ? pending_ : std::set<std::string>(); }
 
  private:

@@ -22,8 +22,8 @@ class UnreachedRegionPolicy {
   // Sets the regions that this node should be able to reach. The node abstains on other unreached regions.
   void set_expected_regions(std::set<std::string> regions) { expected_ = std::move(regions); }
 
-  // Returns the observations to report: all of `reached`, and those of `unreached` on which the node votes.
-  // `neighbours` has the current observations of all neighbours.
+  // Returns the health observations to report: all in `reached`, plus those in `unreached` whose region this
+  // node assumes to be dead. `neighbours` holds the current observations of all neighbouring nodes.
   std::vector<wire::HealthObservation> observations_to_report(
       std::vector<wire::HealthObservation> reached, std::span<const wire::HealthObservation> unreached,
       std::span<const wire::HealthObservation> neighbours, std::int64_t now_ms);

@@ -25,7 +25,7 @@ std::string_view without_trailing_dot(std::string_view host) {
   return host;
 }
 
-// Returns -1 if the text is not a valid port number.
+// Parses a port number. Returns -1 if it is invalid.
 int port_number(std::string_view port) {
   int value = 0;
   for (char c : port) {

@@ -22,6 +22,7 @@ inline constexpr std::size_t kBadMessageCount = 0
 std::string_view bad_message_name(BadMessageReason reason);
 std::string_view bad_message_explanation(BadMessageReason reason);
 int bad_message_status(
-    BadMessageReason reason);  // status for a rejected request; a rejected response yields 502
+    // HTTP status for a request rejected for this reason; a rejected response yields 502.
+    BadMessageReason reason);
 
 }  // namespace meridian::http

@@ -22,22 +22,22 @@ std::optional<std::int64_t> parse_delta_seconds(std::string_view text);
 // makes a response stale (section 4.2.1).
 struct CacheControl {
   bool no_store = false;
-  bool no_cache = false;    // no-cache without field names, or with invalid names
-  bool is_private = false;  // private without field names, or with invalid names
+  bool no_cache = false;    // true for no-cache without field names, or with invalid ones
+  bool is_private = false;  // true for private without field names, or with invalid ones
   bool is_public = false;
   bool must_revalidate = false;
   bool proxy_revalidate = false;
   bool must_understand = false;
   bool no_transform = false;
   bool immutable = false;
-  bool only_if_cached = false;  // request directive
-  bool max_stale_any = false;   // request directive: max-stale without a value
+  bool only_if_cached = false;  // only-if-cached; valid in requests only
+  bool max_stale_any = false;   // true for max-stale without a value; valid in requests only
   std::optional<std::int64_t> max_age_s;
   std::optional<std::int64_t> s_maxage_s;
   std::optional<std::int64_t> stale_while_revalidate_s;
-  std::optional<std::int64_t> stale_if_error_s;  // request or response directive
-  std::optional<std::int64_t> max_stale_s;       // request directive
-  std::optional<std::int64_t> min_fresh_s;       // request directive
+  std::optional<std::int64_t> stale_if_error_s;  // stale-if-error; valid in requests and responses
+  std::optional<std::int64_t> max_stale_s;       // max-stale with a value; valid in requests only
+  std::optional<std::int64_t> min_fresh_s;       // min-fresh; valid in requests only
   std::vector<std::string> no_cache_fields;      // field names listed in no-cache="a, b"
   std::vector<std::string> private_fields;       // field names listed in private="a, b"
 

@@ -16,7 +16,8 @@ class Writer {
   explicit Writer(std::span<char> out) : out_(out) {}
 
   std::string_view view() const { return {out_.data(), kept_}; }
-  // Inlined because most arguments are constants, which then need no memcpy call.
+  // Appends text to the current parameter. Inlined because most arguments are constants, which then need no
+  // memcpy call.
   [[gnu::always_inline]] void text(std::string_view text) {
     if (text.size() > out_.size() - used_) {
       fits_ = false;

@@ -13,13 +13,13 @@ namespace meridian::http {
 struct CacheStatus {
   bool hit = false;
   MissReason forward_reason =
-      MissReason::kNone;              // reason for a miss; its more specific token is the default `detail`
-  int fwd_status = 0;                 // 0 omits the parameter
-  std::optional<std::int64_t> ttl_s;  // negative if the response is stale
+      MissReason::kNone;  // reason for a miss; its more specific token is the default `detail`
+  int fwd_status = 0;     // status that the next server returned (`fwd-status`); 0 omits the parameter
+  std::optional<std::int64_t> ttl_s;  // remaining freshness lifetime; negative if the response is stale
   bool stored = false;
   bool collapsed = false;
-  std::string_view key;     // "" omits the parameter
-  std::string_view detail;  // a token or any text; "" omits the parameter
+  std::string_view key;     // cache key; "" omits the parameter
+  std::string_view detail;  // value of the `detail` parameter, a token or any text; "" omits it
 };
 
 inline constexpr std::size_t kCacheStatusBytes = 512;

@@ -7,10 +7,12 @@
 namespace meridian::http {
 namespace {
 
-constexpr std::ptrdiff_t kSizeDigits = 15;        // keeps chunk sizes below 2^60
-constexpr std::ptrdiff_t kExtensionBytes = 1024;  // limit per chunk-size line
-// The total size of chunk extensions is limited to a fixed budget plus a fraction of the data, because some
-// signing schemes add one to each chunk.
+constexpr std::ptrdiff_t kSizeDigits = 15;  // maximum hex digits in a chunk size; keeps sizes below 2^60
+
+// Maximum size of the chunk extensions on one chunk-size line.
+constexpr std::ptrdiff_t kExtensionBytes = 1024;
+// Limit on the total size of chunk extensions: kExtensionBudget bytes plus 1/kExtensionShare of the payload.
+// It grows with the payload because some signing schemes add an extension to every chunk.
 constexpr std::uint64_t kExtensionBudget = 8192;
 constexpr std::uint64_t kExtensionShare = 16;
 

@@ -262,7 +262,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   }
 
   Client& client_;
-  // Shared so that it stays alive during a callback, which may destroy the operation.
+  // The caller's callbacks. Shared so that they outlive a callback that destroys this exchange.
   const std::shared_ptr<StreamHandlers> handlers_;
   std::string out_;
   std::size_t sent_ = 0;

@@ -24,6 +24,7 @@ struct ServerEndpoint {
   std::string server_name = {};           // name expected in the server's certificate; defaults to `host`
   SocketAddress source = {};              // local address to connect from; see ConnectOptions
   std::string host_header = {};           // value of the Host header; defaults to authority()
+
   // Returns "host:port" for the Host header and for messages, omitting the scheme's default port.
   std::string authority() const;
 };
@@ -44,7 +45,8 @@ struct ClientResponse {
   int status = 0;
   std::string content_type;
   std::string retry_after;
-  std::string log_format;  // log format header sent by control nodes; see lib/wire/report.h
+  // Value of the header in which a control node reports its log format version; see lib/wire/report.h.
+  std::string log_format;
   std::string body;
 };
 
@@ -104,7 +106,8 @@ class Client {
   const Limits limits_;
   UnresponsiveAddresses unanswered_;
   std::vector<IdleConnection> idle_;
-  std::uint64_t generation_ = 0;  // only connections of the current generation are pooled
+  // Incremented by discard_connections(); connections opened before that are not pooled.
+  std::uint64_t generation_ = 0;
 };
 
 }  // namespace meridian::http

@@ -24,9 +24,11 @@ enum class PreconditionResult : std::uint8_t {
 
 // The validators of the stored or new response that the request is compared with.
 struct Validators {
-  std::string_view etag;           // "" when absent
-  std::string_view last_modified;  // "" when absent
-  std::string_view date;           // fallback for Last-Modified in a stored response (RFC 9111 section 4.3.2)
+  std::string_view etag;           // ETag header value; "" if absent
+  std::string_view last_modified;  // Last-Modified header value; "" if absent
+
+  // Date header value, used if a stored response has no Last-Modified (RFC 9111 section 4.3.2).
+  std::string_view date;
   int status = 200;
 };
 Validators response_validators(const ResponseHead& response);
@@ -55,9 +57,9 @@ bool is_if_range_satisfied(const FieldList& request, const Validators& validator
 // that request.
 bool append_revalidation_headers(const Validators& stored, std::string& block);
 
-// Identifies the conditional headers. On a cacheable miss, these and Range must not reach the origin, because
-// a 304 or 206 is useless to other clients. Otherwise they are forwarded unchanged. A request with If-Match
-// or If-Unmodified-Since is always forwarded, and its response is not shared with collapsed requests.
+// Returns true for the conditional request headers. On a cacheable miss, these and Range must not reach the
+// origin, because a 304 or 206 is useless to other clients. A request with If-Match or If-Unmodified-Since is
+// an exception: it is always forwarded, and its response is not shared with collapsed requests.
 bool is_conditional_field(
     FieldId id);  // If-Match, If-None-Match, If-Modified-Since, If-Unmodified-Since, If-Range
 bool has_origin_only_precondition(

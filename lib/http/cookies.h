@@ -5,8 +5,8 @@
 
 #include "lib/http/message.h"
 
-// Functions that inspect a request's cookies (RFC 6265 section 4.2) and decide whether its response may be
-// personalized. `names` are patterns; see lib/http/pattern.h.
+// Returns true if the request has a cookie (RFC 6265 section 4.2) whose name matches one of the patterns in
+// `names`; see lib/http/pattern.h.
 namespace meridian::http {
 
 bool has_cookie(const FieldList& request, const std::vector<std::string>& names);

@@ -13,8 +13,8 @@ constexpr std::array<std::string_view, 7> kDays = {"Sunday",   "Monday", "Tuesda
 constexpr std::array<std::string_view, 12> kMonths = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                                       "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
 constexpr std::int64_t kDayS = 86400;
-constexpr std::int64_t kFirstSecond = -62135596800;  // 0001-01-01
-constexpr std::int64_t kLastSecond = 253402300799;   // 9999-12-31 23:59:59
+constexpr std::int64_t kFirstSecond = -62135596800;  // earliest supported Unix time: 0001-01-01
+constexpr std::int64_t kLastSecond = 253402300799;   // latest supported Unix time: 9999-12-31 23:59:59
 
 struct Civil {
   int year = 0;
@@ -153,7 +153,8 @@ int with_century(int two_digits, std::int64_t now_s) {
   return year <= this_year - 50 ? year + 100 : year;
 }
 
-// Second 60 is a leap second and is treated as the following second.
+// Returns true if all date and time fields are valid. Second 60 (a leap second) is allowed and counts as the
+// following second.
 bool in_range(const Civil& c) {
   return c.month >= 1 && c.year >= 1 && c.day >= 1 && c.day <= days_in_month(c.year, c.month) &&
          c.hour < 24 && c.minute < 60 && c.second <= 60;
@@ -222,7 +223,7 @@ void put_two_digits(char* out, int value) {
 // Per-thread cache of the last parsed date. Responses within the same second share it.
 struct ParsedDate {
   std::array<char, kHttpDateBytes> text = {};
-  std::optional<std::int64_t> unix_s;  // nullopt until a date has been parsed
+  std::optional<std::int64_t> unix_s;  // the parsed time; nullopt until a date has been parsed
 };
 
 // Per-thread cache of the last formatted day, without the time. Cache hits format the dates of stored
@@ -234,7 +235,7 @@ struct FormattedDay {
 
 void format_day(std::int64_t days, char* out) {
   const Civil civil = civil_from_days(days);
-  const auto weekday = static_cast<std::size_t>((days % 7 + 11) % 7);  // day 0 was a Thursday
+  const auto weekday = static_cast<std::size_t>((days % 7 + 11) % 7);  // 1970-01-01 was a Thursday
   std::copy_n("Sun, 06 Nov 1994 ", 17, out);
   std::copy_n(kDays[weekday].data(), 3, out);
   put_two_digits(out + 5, civil.day);

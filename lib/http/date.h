@@ -32,7 +32,8 @@ class HttpDateCache {
   }
 
  private:
-  std::int64_t second_ = INT64_MIN;  // sentinel that forces formatting on the first call
+  // Unix time that `text_` holds; the initial value forces formatting on the first call.
+  std::int64_t second_ = INT64_MIN;
   char text_[kHttpDateBytes] = {};
 };
 

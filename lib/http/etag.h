@@ -8,7 +8,7 @@ namespace meridian::http {
 
 struct EntityTag {
   bool weak = false;
-  std::string_view opaque;  // without the quotes
+  std::string_view opaque;  // the tag's text, without the quotes
 };
 
 // Parses W/"..." or "...". Returns nullopt for anything else, including surrounding text.

@@ -5,8 +5,8 @@
 
 namespace meridian::http {
 
-// Compares like operator==, for short texts on the hit path, where a call of memcmp would cost more than the
-// comparison. Up to 16 bytes are compared as two words, which may overlap.
+// Compares two strings like operator==, but faster for the short strings on the cache hit path, where calling
+// memcmp costs more than comparing. Up to 16 bytes are compared as two possibly overlapping words.
 [[gnu::always_inline]] inline bool fast_equals(std::string_view one, std::string_view other) {
   const std::size_t size = one.size();
   if (size != other.size()) return false;

@@ -97,7 +97,8 @@ bool same_at(const char* name, const Folded& known, std::size_t at) {
   return static_cast<Word>(a | fold) == lower;
 }
 
-// Compares word by word. The last word overlaps the previous one, to avoid reading past the name.
+// Compares `name` with a known header name, one machine word at a time. The last word overlaps the previous
+// one, to avoid reading past the name.
 template <class Word>
 bool same_in_words(const char* name, const Folded& known) {
   std::size_t at = 0;

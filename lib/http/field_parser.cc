@@ -32,7 +32,8 @@ struct Name {
   std::string_view text = {};
 };
 
-// Known names are valid tokens, so only unknown names are validated character by character.
+// Parses a header name up to its colon. Known names are valid tokens, so only unknown names are validated
+// character by character.
 Name parse_name(const char* p, const char* end, SpaceBeforeColonPolicy space) {
   const char* colon = find_colon(p, end);
   if (colon != end) {

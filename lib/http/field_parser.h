@@ -13,7 +13,7 @@ enum class SpaceBeforeColonPolicy : bool { kRefuse, kRemove };
 
 struct FieldParseResult {
   ParseState state = ParseState::kNeedMore;
-  BadMessageReason bad = BadMessageReason::kBadName;  // set if `state` is kBad
+  BadMessageReason bad = BadMessageReason::kBadName;  // reason for the rejection, if `state` is kBad
   const char* end = nullptr;                          // points past the empty line if `state` is kDone
 };
 

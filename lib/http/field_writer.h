@@ -48,8 +48,7 @@ class FieldWriter {
   FieldWriter(const FieldWriter&) = delete;
   FieldWriter& operator=(const FieldWriter&) = delete;
 
-  // Inlined, like begin_field() and append_value(): a request writes about twenty lines, and a call costs as
-  // much as the copy.
+  // Writes one "Name: value" line. Always inlined, because a call would cost as much as the copy.
   [[gnu::always_inline]] void write_field(std::string_view name, std::string_view value) {
     char* to = copy_text(reserve_bytes(name.size() + value.size() + 4), name);
     *to++ = ':', *to++ = ' ';

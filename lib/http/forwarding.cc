@@ -59,8 +59,8 @@ bool accepts_address_header(const ForwardingHeaderPolicy& policy, std::string_vi
          (policy.address_header.empty() || equals_ignoring_case(name, policy.address_header));
 }
 
-// Appends the addresses of the hops that a trusted proxy names. `host` and `proto` are left out: an origin
-// that reads the first hop would accept them, although they are not part of the cache key.
+// Appends the `for` and `by` parameters of a trusted proxy's Forwarded header. Omits `host` and `proto`,
+// because an origin might act on them although they are not part of the cache key.
 void append_trusted_hops(const FieldList& fields, std::string& to) {
   for (const Field& field : fields) {
     if (field.id != FieldId::kForwarded) continue;
@@ -229,7 +229,7 @@ bool is_untrusted_forwarding_field(const Field& field) {
     default:
       return false;
   }
-  // Most other fields can be excluded by their first letter.
+  // Fast path: all header names listed below start with one of four letters.
   const char first = field.name.empty() ? '\0' : to_lower(field.name[0]);
   if (first != 'x' && first != 'f' && first != 't' && first != 'c') return false;
   static constexpr std::string_view kNames[] = {"X-Forwarded",

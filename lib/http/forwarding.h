@@ -12,19 +12,20 @@
 // RFC 7239, RFC 8586).
 namespace meridian::http {
 
-// Requests forwarded to the origin.
+// Selects the forwarding headers that are added to, or removed from, a request to the origin.
 
 struct ForwardingHeaderPolicy {
   std::string_view via_name = "meridian";  // pseudonym in Via and CDN-Loop; must be a token
-  bool forwarded = true;                   // adds Forwarded (RFC 7239)
-  bool x_forwarded = true;                 // adds X-Forwarded-For, -Proto, -Host, -Port
+  bool forwarded = true;                   // whether to add the Forwarded header (RFC 7239)
+  bool x_forwarded = true;                 // whether to add X-Forwarded-For, -Proto, -Host and -Port
+
   // True if the client is a trusted proxy, whose X-Forwarded-For, Forwarded, X-Real-IP and similar headers
   // are kept and extended. Otherwise they are all dropped: a header that a client can set, and that is not
   // part of the cache key, must not reach the origin.
   bool trusted_client = false;
-  // True if the response may be served to other clients. A trusted proxy forwards whatever its own clients
-  // send, so only headers that do not change the resource are accepted from it. Host, scheme and port are
-  // always those of the cache key.
+  // True if the response may be cached and served to other clients. Even a trusted proxy's forwarding headers
+  // are then dropped unless they only identify the client, because the proxy passes on whatever its own
+  // clients send. Host, scheme and port are always those of the cache key.
   bool for_cache = true;
   // Whether to add this CDN to CDN-Loop. Only the edge that contacts the origin does; peer requests leave the
   // header unchanged.
@@ -38,9 +39,10 @@ struct ForwardedClientInfo {
   std::string_view client_address;  // IP address without port or IPv6 brackets
   std::string_view scheme;          // scheme of the client's request: "http" or "https"
   std::string_view host;            // the client's Host value, possibly with a port
-  std::string_view request_id;      // "" omits X-Request-ID
-  // The client behind a trusted proxy: an address or "unknown". Empty if there is none. Becomes the first hop
-  // of X-Forwarded-For and Forwarded where the proxy supplies no hops for them.
+  std::string_view request_id;      // value for X-Request-ID; "" omits the header
+
+  // Address of the original client behind a trusted proxy, or "unknown"; empty if there is no proxy. Becomes
+  // the first entry of X-Forwarded-For and Forwarded if the proxy did not send these headers.
   std::string_view proxied_client = {};
 };
 
@@ -66,8 +68,6 @@ void append_origin_request_fields(const RequestHead& request, const ForwardingHe
 // a loop.
 std::size_t cdn_loop_count(const FieldList& fields, std::string_view via_name);
 
-// Responses forwarded to the client.
-
 // Appends the origin's end-to-end headers for the client and the cache, except Age, Meridian's own headers
 // and those in `strip`. Adds Via, and Date if it is missing (RFC 9110 section 6.6.1).
 void append_client_response_fields(const ResponseHead& response, std::string_view via_name,
@@ -76,10 +76,10 @@ void append_client_response_fields(const ResponseHead& response, std::string_vie
 // Writes a CRLF-terminated Age header line into `out` and returns it.
 std::string_view write_age_header(std::int64_t age_s, std::span<char, 32> out);
 
-// Max-Forwards for TRACE and OPTIONS (RFC 9110 section 7.6.2).
+// The result of evaluating Max-Forwards on a TRACE or OPTIONS request (RFC 9110 section 7.6.2).
 struct MaxForwardsDecision {
   enum class Action : std::uint8_t { kForward, kForwardLess, kAnswer } action = Action::kForward;
-  std::uint64_t next = 0;  // the value to send, for kForwardLess
+  std::uint64_t next = 0;  // decremented Max-Forwards value to send, if `action` is kForwardLess
 };
 MaxForwardsDecision evaluate_max_forwards(const RequestHead& request);
 

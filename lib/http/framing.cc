@@ -124,8 +124,8 @@ std::string_view repeated_length(const FieldList& fields) {
   return length;
 }
 
-// A repeated Content-Length is rejected in requests even if the values are equal, to prevent request
-// smuggling.
+// Determines the body framing from Content-Length. A request with a repeated Content-Length is rejected even
+// if the values are equal, to prevent request smuggling.
 ParseResult length_framing(const FieldList& fields, bool is_response, MessageFraming& framing) {
   const std::string_view value = fields.value(FieldId::kContentLength);
   const bool is_single = fields.count(FieldId::kContentLength) == 1;

@@ -15,7 +15,8 @@ struct FreshnessPolicy {
   // Heuristic lifetime as a percentage of the time since Last-Modified (section 4.2.2).
   unsigned heuristic_percent = 10;
   std::int64_t heuristic_max_s = 600;
-  std::int64_t lifetime_max_s = kMaxDeltaSeconds;  // also caps explicit lifetimes
+  // Upper bound on any freshness lifetime, including one that the origin sets.
+  std::int64_t lifetime_max_s = kMaxDeltaSeconds;
   // A default lifetime for a status code, used if the origin sets none, for example for negative caching. The
   // first match wins.
   struct StatusLifetime {
@@ -24,7 +25,7 @@ struct FreshnessPolicy {
   };
   std::vector<StatusLifetime> by_status;
 };
-// True if `by_status` has an entry for the status.
+// Returns true if the policy configures a default lifetime for this status code.
 bool has_default_lifetime(const FreshnessPolicy& policy, int status);
 
 enum class LifetimeSource : std::uint8_t { kNone, kSMaxage, kMaxAge, kExpires, kHeuristic, kPolicy };
@@ -32,7 +33,7 @@ enum class LifetimeSource : std::uint8_t { kNone, kSMaxage, kMaxAge, kExpires, k
 enum class AllowDefaultLifetime : std::uint8_t { kNo, kYes };
 
 struct Freshness {
-  std::int64_t lifetime_s = 0;  // in the range 0 to kMaxDeltaSeconds
+  std::int64_t lifetime_s = 0;  // freshness lifetime, from 0 to kMaxDeltaSeconds
   LifetimeSource source = LifetimeSource::kNone;
   // Returns true if the origin set the lifetime explicitly.
   bool is_explicit() const {

@@ -65,7 +65,8 @@ std::optional<GrpcCode> parse_grpc_status(const FieldList& fields) {
   return is_code ? static_cast<GrpcCode>(*number) : GrpcCode::kUnknown;
 }
 
-// Follows the mapping of gRPC clients, and uses the closest code for statuses that they do not map.
+// Uses the same HTTP-to-gRPC status mapping as gRPC clients, and the closest code for statuses that they do
+// not map.
 GrpcCode grpc_code_for_http_status(int status) {
   switch (status) {
     case 401:

@@ -11,7 +11,7 @@
 // The parts of gRPC that a proxy must know ("gRPC over HTTP2" of the gRPC project), as pure functions.
 namespace meridian::http {
 
-// The enumerator values equal the gRPC status codes.
+// A gRPC status code. The enumerator values equal the numeric codes.
 using GrpcCode = stats::GrpcCode;
 
 inline constexpr std::string_view kGrpcType = "application/grpc";

@@ -242,9 +242,9 @@ void H1Connection::on_timer() {
   if (is_stalled) notify_if_stalled();
 }
 
-// Calls on_stalled() if output is still waiting for the client. The stall deadline is not cleared when the
-// queue drains, to keep that path cheap, so the queue is checked here. Data in the current write batch has
-// not been offered to the client yet.
+// Calls the handler's on_stalled() if queued output is still waiting for the client. The queue is checked
+// here because, for speed, the stall deadline is not cleared when it drains. Output in the current write
+// batch does not count, because it has not been sent yet.
 void H1Connection::notify_if_stalled() {
   stall_ms_ = 0;
   if (out_.empty() || batched_.scheduled() || phase_ != Phase::kExchange || handler_ == nullptr) return;

@@ -74,7 +74,8 @@ class H1Connection final : public ServerConnection,
   Tunnel upgrade(const OutgoingResponseHead& start) override;
   std::uint64_t bytes_sent() const override;
   std::uint64_t body_bytes_sent() const override;
-  // Excludes unconsumed bytes, which are reported later or by the tunnel that takes them over.
+  // Returns the number of request bytes consumed since the last call. Buffered bytes are counted by a later
+  // call, or by the tunnel that receives them.
   std::uint64_t collect_received_byte_count() override {
     return std::exchange(received_bytes_, in_.size()) - in_.size();
   }
@@ -165,8 +166,8 @@ class H1Connection final : public ServerConnection,
   void flush_batched_output();
   void update_poll_events();
 
-  // Deadline handling; 0 means no deadline. One timer serves all deadlines and is rearmed only for an earlier
-  // one.
+  // Sets a deadline `delay_ms` from now (a deadline of 0 means none). All deadlines share one timer, which is
+  // rearmed only for an earlier one.
   void set_deadline(std::int64_t& deadline_ms, std::int64_t delay_ms);
   void arm_timer_at(std::int64_t deadline_ms);
   void update_half_close_deadline();
@@ -184,33 +185,34 @@ class H1Connection final : public ServerConnection,
   InputBuffer in_;
   OutputQueue out_;
   BatchedSend batched_;   // sends `out_` in the event loop's write batch
-  bool is_full_ = false;  // the last write was partial or would block
+  bool is_full_ = false;  // true if the last write was partial or would have blocked
   Timer timer_;
   DeferredCall soon_;
   std::int64_t wake_ms_ = 0;  // time at which `timer_` fires
   std::int64_t read_deadline_ms_ = 0;
   std::int64_t write_deadline_ms_ = 0;
   std::int64_t half_close_deadline_ms_ = 0;
-  std::int64_t ack_sample_ms_ = 0;     // when to sample `unconfirmed_bytes_`
-  std::int64_t stall_ms_ = 0;          // when on_stalled() is due
-  std::int64_t last_progress_ms_ = 0;  // when the client last accepted data, while more is queued
+  std::int64_t ack_sample_ms_ = 0;     // time of the next sample of the socket's unacknowledged bytes
+  std::int64_t stall_ms_ = 0;          // time at which to report a stalled client through on_stalled()
+  std::int64_t last_progress_ms_ = 0;  // last time that the client accepted data while more output was queued
+
   // Last sample of the bytes not yet acknowledged; see is_client_acknowledging().
   std::size_t unacked_bytes_sample_ = 0;
 
   Phase phase_ = Phase::kHead;
   bool running_ = false;
   bool draining_ = false;
-  bool client_ended_ = false;   // the client has closed its sending side
-  bool failed_ = false;         // the stream failed or timed out
-  bool read_expired_ = false;   // the read deadline has passed
-  bool head_begun_ = false;     // part of a request head has arrived and the header timeout is running
-  bool write_ended_ = false;    // FIN has been sent
-  bool client_closes_ = false;  // the client indicated that this is its last request
+  bool client_ended_ = false;  // true if the client has closed its sending side
+  bool failed_ = false;        // true if the stream failed or timed out
+  bool read_expired_ = false;  // true if the read deadline has passed
+  bool head_begun_ = false;    // true if part of a request head has arrived, so the header timeout is running
+  bool write_ended_ = false;   // true once FIN has been sent
+  bool client_closes_ = false;  // true if the client indicated that this is its last request
   bool want_read_ = false;
   bool want_write_ = false;
   std::size_t parsed_bytes_ = 0;  // bytes of an incomplete request head that were already parsed
   std::size_t lingered_bytes_ = 0;
-  std::uint64_t received_bytes_ = 0;  // not yet reported by take_bytes_received()
+  std::uint64_t received_bytes_ = 0;  // bytes received but not yet reported by take_bytes_received()
   std::uint64_t requests_ = 0;
   TransferRateMeter upload_rate_;    // measures the upload rate of request bodies
   TransferRateMeter download_rate_;  // measures the rate at which the client reads responses
@@ -225,8 +227,8 @@ class H1Connection final : public ServerConnection,
   bool close_after_ = false;
   bool expects_continue_ = false;
   bool body_wanted_ = false;
-  bool body_read_ = false;                  // the handler has called read_body() at least once
-  bool is_drain_callback_pending_ = false;  // an on_drained() callback is pending
+  bool body_read_ = false;                  // true once the handler has called read_body()
+  bool is_drain_callback_pending_ = false;  // true while an on_drained() callback is pending
   std::size_t low_water_ = 0;               // on_drained() fires when at most this many bytes are queued
   bool is_event_stream_ = false;
   std::int64_t started_ms_ = 0;

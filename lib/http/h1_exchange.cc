@@ -4,7 +4,8 @@
 #include "lib/base/check.h"
 #include "lib/http/h1_connection.h"
 
-// The Exchange methods of an HTTP/1.1 connection. None of them calls the handler; run() does that later.
+// The Exchange methods of an HTTP/1.1 connection. They never call the handler directly; run_state_machine()
+// does that later.
 namespace meridian::http {
 namespace {
 
@@ -44,7 +45,8 @@ void H1Connection::send_head(const OutgoingResponseHead& start) {
       keep_alive_ && !close_after_ && !draining_ && (body_read_ || is_body_fully_buffered());
   keep_alive_ = response_.write_head(start, persists, out_);
   is_event_stream_ = start.is_event_stream;
-  // The response head alone may exceed the high-water mark. The body's sender then waits until it is sent.
+  // The response head alone may exceed the high-water mark. Request on_drained() in that case too, so that
+  // the handler resumes once the head is sent.
   if (out_.size() >= kHighWater) notify_when_drained_to(kLowWater);
   schedule_state_machine();
 }

@@ -104,7 +104,7 @@ bool H1Connection::record_write_result(std::size_t before, IoResult::Kind how) {
     return false;
   }
   is_full_ = how == IoResult::Kind::kWouldBlock;
-  // Progress shows that a half-closed client may still be reading.
+  // The client accepted data, so it is still reading even if it has half-closed: cancel that timeout.
   if (out_.size() != before) half_close_deadline_ms_ = 0;
   if (out_.empty()) {
     write_deadline_ms_ = ack_sample_ms_ = 0;

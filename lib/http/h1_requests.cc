@@ -14,7 +14,8 @@ constexpr std::size_t kParseAgainBytes = 1024;
 
 }  // namespace
 
-// Avoids reparsing the request head for every byte from a client that sends one byte at a time.
+// Returns true if enough new input has arrived to parse the request head again. Avoids reparsing after every
+// byte from a very slow client.
 bool H1Connection::should_parse_head() const {
   const std::string_view unread = in_.unread();
   return parsed_bytes_ == 0 || unread.size() >= limits_.header_bytes ||
@@ -76,7 +77,8 @@ H1Connection::StepResult H1Connection::begin_exchange(std::size_t head_bytes) {
   return guard.is_destroyed() ? StepResult::kConnectionClosed : StepResult::kAgain;
 }
 
-// Checks whether a well-formed request can be served.
+// Validates a parsed request's scheme, body size and Expect header. Returns the reason for rejecting it, or
+// nullopt.
 std::optional<BadMessageReason> H1Connection::validate_request(const MessageFraming& framing) {
   const std::string_view scheme =
       stream_->tls() != nullptr ? std::string_view("https") : std::string_view("http");

@@ -44,7 +44,8 @@ class HeadWriter {
     append_clean(line, to_);
     to_ += kLineEnd;
   }
-  // Returns false if the line makes the message framing ambiguous.
+  // Appends a repaired header line, or drops a line that is not a header. Returns false if the line makes the
+  // message framing ambiguous.
   bool add_field(std::string_view line) {
     if (is_blank(line.front()) && last_ != Last::kStatus) return continue_field(trim(line));
     const std::size_t colon = line.find(':');

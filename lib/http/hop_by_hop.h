@@ -47,7 +47,8 @@ class ConnectionOptions {
  private:
   bool contains_name(const Field& field) const;
 
-  std::vector<std::string_view> names_;  // empty for most messages, so nothing is allocated
+  // Header names listed in Connection; usually empty, so nothing is allocated.
+  std::vector<std::string_view> names_;
   bool close_ = false;
   bool upgrade_ = false;
 };

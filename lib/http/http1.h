@@ -45,7 +45,7 @@ ParseResult parse_request_framing(const RequestHead& head, MessageFraming& frami
 // responses have no body.
 ParseResult parse_response_framing(const ResponseHead& head, bool is_head_request, MessageFraming& framing);
 
-// Whether to accept white space after a chunk size, with which some servers pad it.
+// Whether to accept white space after a chunk size. Some servers send such padding.
 enum class ChunkSizePadding : bool { kRefuse, kSkip };
 
 // Decodes the chunked transfer coding without copying (RFC 9112 section 7.1). Limits the chunk-size digits,
@@ -56,7 +56,7 @@ class ChunkDecoder {
                         ChunkSizePadding padding = ChunkSizePadding::kRefuse)
       : limits_(trailer_limits), padding_(padding) {}
   struct Step {
-    ParseState state = ParseState::kNeedMore;  // kDone: the last chunk and the trailers have been read
+    ParseState state = ParseState::kNeedMore;  // kDone once the last chunk and the trailers have been read
     std::size_t consumed = 0;                  // input bytes consumed, including framing
     std::string_view data;  // payload found in this step, a view into the input; may be empty
     std::string_view reason = {};

@@ -9,8 +9,8 @@
 // in place.
 namespace meridian::http {
 
-// Owned by one connection. Bytes consumed by consume_pinned() keep their address until unpin(), so that views
-// into a request head stay valid while the body is read.
+// A connection's input buffer. Bytes consumed by consume_pinned() keep their address until unpin(), so that
+// views into a request head stay valid while the body is read.
 class InputBuffer {
  public:
   std::string_view unread() const { return {data_.get() + begin_, end_ - begin_}; }

@@ -9,7 +9,8 @@
 // Invalidation of stored responses by unsafe requests (RFC 9111 section 4.4).
 namespace meridian::http {
 
-// Returns true for an unsafe or unknown method with a 2xx or 3xx status.
+// Returns true if the exchange invalidates stored responses: an unsafe or unknown method with a 2xx or 3xx
+// status.
 bool should_invalidate_cache(Method method, int status);
 
 // Returns the distinct cache keys to invalidate: the target's, and those of Location, Content-Location and a

@@ -16,7 +16,7 @@ struct Url {
   std::string_view port_number() const { return !port.empty() ? port : scheme.size() == 5 ? "443" : "80"; }
 };
 
-// Returns false if the text is not an http(s) URL.
+// Splits a URL into scheme, host, port and the rest. Returns false if it is not an http(s) URL.
 bool parse_http_url(std::string_view text, Url& to) {
   const UrlParts parts = split_url(text, AuthorityEnd::kSlashQueryOrFragment);
   to.scheme = parts.scheme;
@@ -36,8 +36,8 @@ std::optional<std::string_view> strip_origin_prefix(std::string_view location, s
   if (!parse_http_url(location, target) || !parse_http_url(origin_url, origin)) return std::nullopt;
   if (!equals_ignoring_case(target.scheme, origin.scheme) || target.port_number() != origin.port_number())
     return std::nullopt;
-  // The client's host counts only with an explicit port. Without one, the origin may really mean the public
-  // URL.
+  // Treat the client's host as the origin only if Location has an explicit port. Without a port, the origin
+  // may really mean the public URL.
   const bool is_client_host = !target.port.empty() &&
                               split_authority(client_authority, client_host, client_port) &&
                               equals_ignoring_case(target.host, client_host);

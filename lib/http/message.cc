@@ -131,7 +131,8 @@ bool is_idempotent(Method method) {
   return is_safe_method(method) || method == Method::kPut || method == Method::kDelete;
 }
 
-// Reserves the full size first, because a reallocation would invalidate the views.
+// Reserves the full buffer size before copying, because a reallocation would invalidate the views already
+// set.
 OwnedRequestHead::OwnedRequestHead(const RequestHead& head) : head_(head) {
   bytes_.reserve(head.method_name.size() + head.scheme.size() + head.authority.size() + head.path.size() +
                  total_field_bytes(head.fields));

@@ -26,7 +26,7 @@ std::string_view field_name(FieldId id);
 struct Field {
   FieldId id = FieldId::kOther;
   std::string_view name;
-  std::string_view value;  // without surrounding white space
+  std::string_view value;  // field value, without surrounding white space
 };
 
 // A bitset of known header names, for fast presence checks on the cache hit path.
@@ -112,8 +112,8 @@ enum class Method : std::uint8_t {
   kOther
 };
 Method parse_method(std::string_view name);  // case-sensitive (RFC 9110 section 9.1)
-bool is_safe_method(Method method);          // RFC 9110 section 9.2.1; false for kOther
-bool is_idempotent(Method method);           // RFC 9110 section 9.2.2
+bool is_safe_method(Method method);  // true for safe methods (RFC 9110 section 9.2.1); false for kOther
+bool is_idempotent(Method method);   // RFC 9110 section 9.2.2
 
 enum class Version : std::uint8_t { kHttp10, kHttp11, kHttp2 };
 std::string_view version_name(Version version);  // for example "HTTP/1.1"
@@ -122,9 +122,11 @@ struct RequestHead {
   Method method = Method::kGet;
   Version version = Version::kHttp11;
   std::string_view method_name;
-  std::string_view scheme;     // "http" or "https", from an absolute target or else from the connection
-  std::string_view authority;  // from an absolute target or else from Host; "" for HTTP/1.0 without Host
-  std::string_view path;       // path and query as received, beginning with '/'; or "*"
+  std::string_view scheme;  // "http" or "https", from an absolute request target or else from the connection
+
+  // Host and port, from an absolute target or else from Host; "" for HTTP/1.0 without Host.
+  std::string_view authority;
+  std::string_view path;  // path and query as received, beginning with '/'; or "*"
   FieldList fields;
 };
 
@@ -173,6 +175,7 @@ std::string_view reason_phrase(int status);
 
 bool equals_ignoring_case(std::string_view a, std::string_view b);
 std::string_view trim(std::string_view text);  // removes leading and trailing spaces and tabs (OWS)
+
 // Returns the end of a list member that has a quoted string, which may hold commas.
 std::size_t find_quoted_list_member_end(std::string_view list, std::size_t begin);
 // Calls `fn` with each trimmed member of a comma-separated list until it returns false. Keeps quoted strings

@@ -66,7 +66,8 @@ std::vector<RenderedPage> make_pages(stats::Registry& registry, stats::MetricsSn
   return pages;
 }
 
-// Falls back to the uncompressed page if gzip ran out of memory.
+// Returns the rendered page in the requested format. Falls back to the uncompressed page if gzip ran out of
+// memory.
 const MetricsPage& find_page(const std::vector<RenderedPage>& pages, MetricsFormat kind) {
   const auto same =
       std::find_if(pages.begin(), pages.end(), [&](const RenderedPage& made) { return made.kind == kind; });

@@ -42,7 +42,8 @@ class MetricsRenderer {
   MetricsRenderer(const MetricsRenderer&) = delete;
   MetricsRenderer& operator=(const MetricsRenderer&) = delete;
 
-  // Calls `ready` once, asynchronously on the event loop, unless this object is destroyed first.
+  // Requests a rendered metrics page. Calls `ready` once, asynchronously on the event loop, unless this
+  // object is destroyed first.
   void request_page(MetricsFormat kind, PageCallback ready);
 
  private:

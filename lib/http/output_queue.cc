@@ -108,7 +108,8 @@ IoResult::Kind OutputQueue::record_sent(const IoResult& result) {
   return size_ == 0 ? IoResult::Kind::kOk : on_partial_write();
 }
 
-// Copies a small remainder. Otherwise it would keep a whole block alive while the sender queues more data.
+// After a partial write, copies a small unsent remainder and releases its buffer. Otherwise a few bytes would
+// keep a whole block alive.
 IoResult::Kind OutputQueue::on_partial_write() {
   if (size_ <= kCopyBytes && parts_[first_].slice.data != nullptr) drop_tail(0);
   return IoResult::Kind::kWouldBlock;

@@ -31,11 +31,11 @@ class OutputQueue {
   // Writes queued data to the stream. Returns kOk once the queue is empty, otherwise kWouldBlock or kError.
   IoResult::Kind flush(Stream& stream);
 
-  // Returns true if the queue holds only a short copied part, optionally followed by one referenced buffer
-  // that would not be sent with sendfile().
+  // Returns true if the queue is small enough for a batched send: one short copied part, optionally followed
+  // by one referenced buffer that would not be sent with sendfile().
   bool fits_batched_send(std::size_t min_file_bytes) const;
-  // Support for batched sends of a short queue: front() returns the bytes to send, and record_sent() applies
-  // the result and returns what flush() would.
+  // front() returns the bytes for a batched send. record_sent() applies the result of that send, and returns
+  // the same status as flush().
   BatchedSend::Message batched_message() const;
   IoResult::Kind record_sent(const IoResult& result);
 
@@ -46,13 +46,15 @@ class OutputQueue {
   // Drops the last `bytes` and copies the rest, so that the queue references no external buffers.
   void drop_tail(std::size_t bytes);
 
-  static constexpr std::size_t kCopyBytes = 8192;             // buffers up to this size are copied
-  static constexpr std::size_t kMaxBatchedCopyBytes = 16384;  // see fits_batched_send()
+  static constexpr std::size_t kCopyBytes = 8192;  // buffers up to this size are copied
+
+  // Maximum size of the copied part in a batched send.
+  static constexpr std::size_t kMaxBatchedCopyBytes = 16384;
   static constexpr std::size_t kMaxBatchedBufferBytes = 65536;
 
  private:
   struct Part {
-    SharedBytes slice;       // if `data` is null, stands for the next `size` bytes of `text_`
+    SharedBytes slice;  // referenced bytes; if `data` is null, the part is the next `size` bytes of `text_`
     FileLocation file = {};  // file location of the bytes, if they are file-backed
   };
   static constexpr int kVectorParts = 64;

@@ -65,7 +65,7 @@ PageServer::PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& re
       listener_(std::in_place, loop, socket_, std::move(tls),
                 [this](std::unique_ptr<Stream> stream) { add_connection(std::move(stream)); }) {}
 
-// Destroys the connections first, because they call back into their handlers.
+// Destroys the connections first, because their destructors call the request handlers.
 PageServer::~PageServer() { connections_.clear(); }
 
 void PageServer::stop_and_drain() {

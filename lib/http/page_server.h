@@ -22,8 +22,9 @@ struct BufferedResponse {
   std::string type = "text/plain; charset=utf-8";
   std::string text = {};
   std::string fields = {};  // additional header lines (see append_field())
-  // If true, the program's metrics are sent instead of the members above. Rendering them does not block other
-  // requests.
+
+  // If true, the response is the program's rendered metrics, and the other members are ignored. Rendering
+  // does not block other requests.
   bool is_metrics = false;
 };
 // Turns the page into a 405 response whose Allow header is `allowed`.
@@ -65,7 +66,7 @@ class PageServer final : ConnectionHost {
   const RequestHandler answer_;
   MetricsRenderer metrics_;
   std::uint64_t last_call_ = 0;
-  // Keyed by sequence number, so oldest first.
+  // Requests in progress, keyed by sequence number, so that the oldest comes first.
   std::map<std::uint64_t, std::shared_ptr<ActiveRequest>> active_requests_;
   std::unordered_map<ServerConnection*, std::unique_ptr<ServerConnection>> connections_;
   std::optional<Listener> listener_;  // empty after stop_and_drain()

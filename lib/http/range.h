@@ -20,8 +20,8 @@ struct RangeSpec {
 };
 
 struct RangeLimits {
-  // A Range header with more ranges is ignored, because many small or overlapping ranges are an attack (RFC
-  // 9110 section 14.2).
+  // Maximum number of ranges. A Range header with more is ignored, because many small or overlapping ranges
+  // indicate an attack (RFC 9110 section 14.2).
   std::size_t count = 16;
 };
 
@@ -48,8 +48,10 @@ struct RangeSelection {
     kMultiple,       // 206 multipart/byteranges
     kUnsatisfiable,  // 416 with Content-Range: bytes */length
   } kind = Kind::kWhole;
-  ByteRange single;               // set for kSingle
-  std::vector<ByteRange> ranges;  // set for kMultiple; in request order, neither overlapping nor adjacent
+  ByteRange single;  // the selected range, if `kind` is kSingle
+
+  // The selected ranges, if `kind` is kMultiple; in request order, neither overlapping nor adjacent.
+  std::vector<ByteRange> ranges;
 };
 // Evaluates the Range header of a GET; the caller must have checked If-Range. Overlapping and adjacent ranges
 // are coalesced (RFC 9110 section 15.3.7.2), so the selected bytes never exceed the representation.
@@ -59,9 +61,10 @@ RangeSelection select_ranges(std::string_view range_value, std::uint64_t length,
 struct ContentRange {
   bool has_range = false;  // false for "bytes */length"
   ByteRange range;
-  std::optional<std::uint64_t> complete_length;  // nullopt for "*"
+  std::optional<std::uint64_t> complete_length;  // length of the whole representation; nullopt for "*"
 };
-// Returns nullopt if the value is malformed, has another unit, or has last < first or length <= last.
+// Parses a Content-Range value. Returns nullopt if it is malformed, has a unit other than bytes, or has last
+// < first or length <= last.
 std::optional<ContentRange> parse_content_range(std::string_view value);
 // Writes a value such as "bytes 0-9/10" into `out` and returns it.
 std::string_view format_content_range(const ByteRange& range, std::uint64_t length, std::span<char, 70> out);

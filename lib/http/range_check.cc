@@ -47,12 +47,13 @@ RangeResponseValidator::Result RangeResponseValidator::check_head(const Response
   }
   const Result result =
       range && range->has_range ? check_length_against_range(head, *range, length) : Result::kConsistent;
-  // The client may have requested a range another way, such as x-ms-range, and the 206 labels the body
-  // correctly.
+  // An unrequested 206 is still valid for this client, which may have requested a range through another
+  // header, such as x-ms-range.
   return result == Result::kConsistent && requested == RangeUnit::kNone ? Result::kUnrequested : result;
 }
 
-// Handles a 200 without a usable byte range. APIs paginate with values such as "items 0-24/319".
+// Checks a 200 response without a usable byte range. Its Content-Range may use another unit: APIs paginate
+// with values such as "items 0-24/319".
 RangeResponseValidator::Result RangeResponseValidator::check_200_without_range(const ResponseHead& head,
                                                                                RangeUnit requested) {
   if (requested == RangeUnit::kNone) return Result::kConsistent;
@@ -89,7 +90,8 @@ RangeResponseValidator::Result RangeResponseValidator::check_200_with_range(
 RangeResponseValidator::Result RangeResponseValidator::check_length_against_range(
     const ResponseHead& head, const ContentRange& range, std::optional<std::uint64_t> length) {
   if (length == range.range.size()) return Result::kConsistent;
-  // A proxy that compresses on the fly leaves the range of the uncompressed bytes in place.
+  // Tolerate a length mismatch in a compressed body: a proxy that compresses on the fly keeps the
+  // Content-Range of the uncompressed bytes.
   if (head.fields.has(FieldId::kContentEncoding)) return length ? Result::kInconsistent : Result::kConsistent;
   if (!length) {
     expected_bytes_ = range.range.size();

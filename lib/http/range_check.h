@@ -21,13 +21,14 @@ RangeUnit requested_range_unit(const FieldList& request);
 class RangeResponseValidator {
  public:
   enum class Result : std::uint8_t {
-    kConsistent,    // consistent, possibly after a correction
-    kUnrequested,   // a 206 to a request without Range; may be sent only to the requester
-    kInconsistent,  // may be sent only to the requester, not shared
+    kConsistent,    // status, headers and length agree, possibly after a correction
+    kUnrequested,   // a 206 to a request without Range; must not be shared with other clients
+    kInconsistent,  // status, headers and length disagree; must not be shared with other clients
     kInvalid,       // no status and headers can describe the body correctly; must not be served
   };
 
-  // `requested` is the unit of the Range header sent to the server. `length` is the declared body length.
+  // Checks a response head, and prepares a corrected head if needed. `requested` is the unit of the Range
+  // header sent to the server. `length` is the declared body length.
   Result check_head(const ResponseHead& head, RangeUnit requested, std::optional<std::uint64_t> length);
   // Returns the corrected response head, or `checked` if it needs no correction. The result holds views into
   // `checked`.

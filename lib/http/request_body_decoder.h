@@ -36,7 +36,7 @@ class RequestBodyDecoder {
   DecodeResult decode_chunked(std::string_view input);
 
   ChunkDecoder chunks_;
-  std::uint64_t limit_bytes_;  // 0 means no limit
+  std::uint64_t limit_bytes_;  // maximum body size; 0 means no limit
   MessageFraming framing_;
   std::uint64_t left_ = 0;
   std::uint64_t seen_ = 0;

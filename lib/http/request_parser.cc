@@ -78,7 +78,7 @@ ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits,
   p = skip_request_target(p, end);
   if (p == end) return more_line(line, end, limits);
   if (*p == '#') return make_parse_error(BadMessageReason::kFragment);
-  // No version, as in HTTP/0.9.
+  // Reject a request line without a version, as HTTP/0.9 sends.
   if (*p == '\r') return fault_in_line(p, line, end, limits, BadMessageReason::kBadVersion);
   if (*p != ' ' || p == target) return fault_in_line(p, line, end, limits, BadMessageReason::kBadTarget);
   const std::string_view target_text = view_between(target, p);

@@ -61,10 +61,10 @@ constexpr std::array<bool, 256> kNameChars = [] {
   return table;
 }();
 
-// A fast check for the usual Host: a name or IPv4 address, perhaps with a port. False means that the full
-// check is needed.
+// Fast path: returns true for a host name or IPv4 address with an optional port. If it returns false, the
+// caller must run the full check.
 bool is_plain_authority(std::string_view text) {
-  // Includes the colon; at most four digits, so the port is always in range.
+  // Longest port suffix accepted here: a colon and four digits, so that the port is always in range.
   constexpr std::ptrdiff_t kPortBytes = 5;
   const char* const end = text.data() + text.size();
   const char* p = text.data();

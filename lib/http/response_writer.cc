@@ -48,7 +48,7 @@ class FramingLines {
   std::string_view view() const { return {text_.data(), static_cast<std::size_t>(end_ - text_.data())}; }
 
  private:
-  std::array<char, 128> text_;  // larger than all framing lines together
+  std::array<char, 128> text_;  // buffer for the framing header lines; large enough for all of them
   char* end_ = text_.data();
 };
 

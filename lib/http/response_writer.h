@@ -25,8 +25,9 @@ class ResponseWriter {
   // Ends the body. Returns false if its length differs from the declared length; the caller must then abort
   // the connection.
   bool finish(std::string_view trailer_block, OutputQueue& out);
-  // Removes up to `bytes` of the body from the end of the queue and copies the remaining data. Returns how
-  // many bytes must be written again, followed by finish() even if it was already called.
+  // Removes up to `bytes` of unsent body from the end of the queue, and copies what remains so that no sender
+  // buffer stays referenced. Returns the number of bytes removed. The caller must write them again, and then
+  // call finish() again.
   std::size_t withdraw_unsent_body(std::size_t bytes, OutputQueue& out);
 
   bool started() const { return framing_ != BodyFraming::kNotStarted; }
@@ -34,7 +35,7 @@ class ResponseWriter {
   // Returns the total bytes that this response has queued.
   std::uint64_t total_bytes() const { return total_bytes_; }
   void record_informational_bytes(std::uint64_t bytes) { total_bytes_ += bytes; }
-  // Returns the part of bytes() up to the end of the response head.
+  // Returns the bytes queued up to the end of the response head, including any 1xx responses.
   std::uint64_t head_bytes() const { return head_bytes_; }
 
  private:
@@ -45,7 +46,7 @@ class ResponseWriter {
   Version version_ = Version::kHttp11;
   bool to_head_ = false;
   bool finished_ = false;
-  bool overflown_ = false;  // the sender wrote more than the declared length
+  bool overflown_ = false;  // true if the sender wrote more than the declared length
   std::uint64_t left_ = 0;
   std::uint64_t total_bytes_ = 0;
   std::uint64_t head_bytes_ = 0;

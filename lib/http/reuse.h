@@ -16,12 +16,12 @@ enum class MissReason : std::uint8_t {
 #undef MISS
 };
 std::string_view bad_message_name(MissReason reason);
-// The Cache-Status "fwd" value (RFC 9211 section 2.2).
+// Returns the "fwd" value of the Cache-Status header for a miss reason (RFC 9211 section 2.2).
 std::string_view cache_status_fwd_token(MissReason reason);
 std::string_view bad_message_explanation(MissReason reason);
 
 struct CacheReusePolicy {
-  // Obey the request's no-cache, max-age, min-fresh, max-stale and only-if-cached.
+  // Whether to obey the request's no-cache, max-age, min-fresh, max-stale and only-if-cached.
   bool honour_request = true;
   // Default stale-if-error window, used if no directive sets one (RFC 9111 section 4.2.4). 0 disables it.
   std::int64_t stale_if_error_s = 0;
@@ -36,7 +36,8 @@ struct CacheReuseDecision {
     kValidate,              // revalidate with the origin before serving
     kOnlyIfCached,  // only-if-cached forbids revalidation: respond with 504 (RFC 9111 section 5.2.1.7)
   } action = Action::kFresh;
-  bool stale_if_error = false;  // for kValidate: if the origin fails, the stored response may be served
+  // True if the stored response may be served should revalidation (kValidate) fail.
+  bool stale_if_error = false;
   MissReason reason = MissReason::kNone;
   std::int64_t age_s = 0;
   std::int64_t ttl_s = 0;  // remaining freshness; negative if stale
@@ -62,9 +63,9 @@ inline CacheReuseDecision decide_cache_reuse(const StoredFreshness& stored, cons
   return decide_cache_reuse_slow_path(stored, request, now_s, policy);
 }
 
-// Returns true if a stale-if-error response may replace an origin response with this status. RFC 5861 section
-// 4 counts 500, 502, 503 and 504 as errors. A 500 shows that the application is up, so it is replaced only if
-// the stored response has its own stale-if-error directive.
+// Returns true if a stale stored response may be served in place of an origin error with this status. RFC
+// 5861 section 4 allows 500, 502, 503 and 504. A 500 shows that the application is up, so it qualifies only
+// if the stored response has its own stale-if-error directive.
 bool may_serve_stale_for_status(int status, const StoredFreshness& stored);
 
 // Returns true if a cache miss must be answered with 504 because the request has only-if-cached.

@@ -18,18 +18,22 @@ namespace meridian::http {
 // Limits of one server connection. 0 disables a limit only where noted.
 struct ServerLimits {
   std::size_t request_line_bytes = 8192;
-  std::size_t header_bytes = 32768;  // total size of all header fields
+  std::size_t header_bytes = 32768;  // maximum total size of all header fields
   std::size_t header_count = 100;
-  std::uint64_t body_bytes = 0;             // 0: no limit
-  std::int64_t header_timeout_ms = 10'000;  // from the first byte of a request to the end of its head
-  std::int64_t body_timeout_ms = 30'000;    // between two reads of a body
+  std::uint64_t body_bytes = 0;  // maximum request body size; 0 means no limit
+
+  // Maximum time from the first byte of a request to the end of its headers.
+  std::int64_t header_timeout_ms = 10'000;
+  std::int64_t body_timeout_ms = 30'000;  // maximum time between two reads of a request body
+
   // Minimum upload rate in bytes per second, averaged over `body_timeout_ms`; 0 means no limit.
   std::uint64_t body_rate_bytes = 0;
   std::int64_t write_timeout_ms = 60'000;  // maximum time in which the client accepts no response data
+
   // Minimum download rate in bytes per second, averaged over `write_timeout_ms`; 0 means no limit.
   std::uint64_t write_rate_bytes = 0;
   std::int64_t idle_timeout_ms = 75'000;      // keep-alive timeout between requests
-  std::uint64_t requests_per_connection = 0;  // 0: no limit
+  std::uint64_t requests_per_connection = 0;  // maximum requests on one connection; 0 means no limit
 };
 
 // The response head passed to the protocol layer, which adds framing (Content-Length or chunked) and
@@ -37,6 +41,7 @@ struct ServerLimits {
 struct OutgoingResponseHead {
   int status = 200;
   std::string_view reason;  // empty selects the standard reason phrase
+
   // Header blocks (see append_field()) without framing or hop-by-hop fields. They need to stay valid only
   // during the call.
   std::span<const std::string_view> blocks;
@@ -64,8 +69,8 @@ class ExchangeHandler {
   virtual void on_request_body(std::string_view bytes, bool last, const FieldList& trailers) = 0;
   // Called when the queued data falls below the low-water mark, so that more may be sent.
   virtual void on_drained() = 0;
-  // The client has read none of the queued data for `stalled_ms`. Called after a second, and again each time
-  // the duration has doubled. See Exchange::withdraw_body_bytes().
+  // Called when the client has read none of the queued data for `stalled_ms`: first after one second, then
+  // each time that duration doubles. See Exchange::withdraw_body_bytes().
   virtual void on_stalled(std::int64_t stalled_ms) { static_cast<void>(stalled_ms); }
   // Called when the exchange ends; the handler must not use it afterwards. `completed` is true if the whole
   // response was passed to the kernel, or is queued to be sent with the response to a pipelined request.
@@ -86,12 +91,13 @@ class Exchange {
   virtual const SocketAddress& peer_address() const = 0;
   virtual const SocketAddress& local_address() const = 0;
   virtual const TlsInfo* tls() const = 0;
-  // Shared by all exchanges of the connection and destroyed with it. Empty until the program sets it.
+  // Returns the application's per-connection state, which all exchanges of the connection share and which is
+  // destroyed with it. Null until the application sets it.
   virtual std::unique_ptr<ConnectionData>& connection_data() = 0;
 
-  // Request body methods. Nothing is read before read_body(), and each call allows one more
-  // on_request_body(), which provides backpressure. The first call answers Expect: 100-continue with 100. An
-  // unread body is discarded or closes the connection.
+  // Returns true if the request has a body. The body is not read until read_body() is called; each call
+  // allows one more on_request_body(), which provides backpressure. The first call answers Expect:
+  // 100-continue. An unread body is discarded or closes the connection.
   virtual bool has_request_body() const = 0;
   // Returns the request's Content-Length, if it has one.
   virtual std::optional<std::uint64_t> request_content_length() const = 0;
@@ -99,8 +105,8 @@ class Exchange {
   // Overrides `body_timeout_ms` for this request. Only HTTP/2 supports this.
   virtual void set_body_timeout(std::int64_t ms) { static_cast<void>(ms); }
 
-  // Response methods, to be called in this order. Data is queued by reference, and on_drained() signals when
-  // more may be sent.
+  // Methods that send the response, in the order in which they must be called. Data is queued by reference,
+  // and on_drained() signals when more may be sent.
   virtual void send_1xx_response(int status, std::string_view block) = 0;
   virtual void send_head(const OutgoingResponseHead& start) = 0;
   virtual void send_body(SharedBytes bytes) = 0;
@@ -130,11 +136,10 @@ class Exchange {
   virtual void truncate_response() = 0;
   // Closes an HTTP/1.1 connection after this response. Not needed in HTTP/2, where requests are independent.
   virtual void close_after_response() = 0;
-  // Result of upgrade(), which answers an Upgrade (or CONNECT-like) request: sends the 101 response, whose
-  // header blocks must hold Connection and Upgrade, and returns the raw stream. The exchange ends without
-  // on_closed(). For the rest of the event loop iteration, only the request, the addresses and bytes_sent()
-  // may be read, and tls() is nullptr. In HTTP/2 the stream is the request's stream; see
-  // lib/http/h2/websocket.h.
+  // The raw stream that upgrade() returns after it sends a 101 response, whose header blocks must include
+  // Connection and Upgrade. The exchange then ends without on_closed(). For the rest of the event loop
+  // iteration, only the request, the addresses and bytes_sent() may be read, and tls() is nullptr. In HTTP/2
+  // the stream is the request's own stream; see lib/http/h2/websocket.h.
   struct Tunnel {
     std::unique_ptr<Stream> stream;
     SharedBytes early;   // bytes that the client sent after its request head
@@ -158,7 +163,7 @@ class Exchange {
 // Describes a rejected request, for metrics and logs. Such a request has no exchange.
 struct BadRequest {
   int status = 400;
-  std::string_view reason;  // a stable token: "cl-with-te", "obs-fold", ...
+  std::string_view reason;  // stable name of the error, such as "cl-with-te" or "obs-fold"
 };
 
 class ConnectionHost {
@@ -172,7 +177,7 @@ class ConnectionHost {
   // requests (kIdle), stopped reading (kWrite), or read too slowly (kWriteRate).
   enum class TimeoutKind : std::uint8_t { kIdle, kWrite, kWriteRate };
   virtual void on_timeout_without_response(TimeoutKind) {}
-  // While this returns true, HTTP/2 connections advertise fewer concurrent streams.
+  // Returns true while the server is overloaded. HTTP/2 connections then advertise fewer concurrent streams.
   virtual bool is_overloaded() { return false; }
   // Called when the connection has closed. The host must destroy it.
   virtual void on_connection_closed(class ServerConnection& connection) = 0;

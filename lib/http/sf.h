@@ -69,8 +69,8 @@ struct Item {
 // A member of a list or dictionary: an item, or an inner list of items (section 3.1.1).
 struct Member {
   bool is_inner_list = false;
-  BareItem value;           // set unless `is_inner_list`
-  std::vector<Item> items;  // set if `is_inner_list`
+  BareItem value;           // the item's value, unless `is_inner_list`
+  std::vector<Item> items;  // the inner list's items, if `is_inner_list`
   Parameters parameters;
   bool operator==(const Member&) const = default;
 };

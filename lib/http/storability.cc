@@ -122,7 +122,7 @@ bool has_event_stream_type(const StoreContext& c) {
   return equals_ignoring_case(trim(type.substr(0, type.find(';'))), "text/event-stream");
 }
 
-// Returns true if the site's policy caches this response when it has no cache directives.
+// Returns true if the site's policy assumes that this response is public when it has no cache directives.
 bool is_assumed_public(const StoreContext& c) {
   if (has_event_stream_type(c)) return false;
   const FreshnessPolicy& policy = c.policy.freshness;
@@ -130,10 +130,11 @@ bool is_assumed_public(const StoreContext& c) {
   return has_default_lifetime(policy, c.status()) || (policy.heuristics && is_usual);
 }
 
-// A response without cache directives may be personalized: a file behind a login looks like any other.
-// Without heuristics it is not stored, even for revalidation, because an origin that compares dates would
-// validate one user's file for another, and a failing origin would have it served stale. The same applies to
-// always-revalidate responses if the request may identify its user.
+// Checks that the response has a freshness lifetime, or is otherwise safe to store. A response without cache
+// directives may be personalized, such as a file behind a login. Without heuristics it is not stored even for
+// revalidation: an origin that compares only dates would validate one user's file for another, and an origin
+// failure would serve it stale. The same applies to always-revalidate responses if the request may identify
+// its user.
 NotStoredReason check_lifetime(const StoreContext& c) {
   const CacheControl& control = c.control();
   const bool may_stand_alone = c.fresh.lifetime_s > 0 || control.stale_while_revalidate_s.value_or(0) > 0 ||

@@ -31,14 +31,15 @@ enum class SetCookiePolicy : std::uint8_t {
 };
 
 struct StorePolicy {
-  // Default and heuristic lifetimes. They do not apply to responses with Set-Cookie or to requests with
-  // credentials or cookies, which may be personalized.
+  // Default and heuristic freshness lifetimes. They do not apply to responses that may be personalized: those
+  // with Set-Cookie, or whose request has credentials or cookies.
   FreshnessPolicy freshness;
   // Patterns of cookie names that do not personalize a response; see lib/http/cookies.h.
   std::vector<std::string> ignored_cookies;
   SetCookiePolicy set_cookie = SetCookiePolicy::kNever;
   bool honour_request_no_store = true;
   bool store_partial = true;  // store single-range 206 responses that have a valid Content-Range
+
   // Maximum lifetime of a 400 response, which may be caused by one client's header. A 400 is stored only with
   // an explicit lifetime.
   std::int64_t bad_request_max_s = 60;
@@ -49,11 +50,12 @@ struct StorePolicy {
 };
 
 struct StorabilityInput {
-  const RequestHead& request;  // as the client sent it
+  const RequestHead& request;  // the request as the client sent it
   const ResponseHead& response;
   bool request_has_body = false;
   std::int64_t response_time_s = 0;    // wall clock time at which the response arrived
   std::int64_t response_delay_ms = 0;  // time from sending the request to receiving the response head
+
   // True if `response` is a stored response updated by a 304 or a HEAD response (RFC 9111 sections 4.3.4,
   // 4.3.5). The request may then be a HEAD, and a 206 needs no Range.
   bool is_update = false;
@@ -63,7 +65,7 @@ struct StorabilityDecision {
   NotStoredReason reason = NotStoredReason::kNone;
   bool is_storable() const { return reason == NotStoredReason::kNone; }
   StoredFreshness times;
-  bool partial = false;  // the response is a 206
+  bool partial = false;  // true if the response is a 206 (partial content)
   LifetimeSource lifetime_source = LifetimeSource::kNone;
   // Names of headers that must not be stored: those in no-cache="x" and private="x", a stripped Set-Cookie,
   // and RateLimit headers. Hop-by-hop headers are removed separately; see forwarding.h.

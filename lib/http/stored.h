@@ -11,13 +11,14 @@ enum StoredFlag : std::uint16_t {
   kStoredNoCache = 1U << 1U,         // must be revalidated before each use
   kStoredSMaxage =
       1U << 2U,  // s-maxage: served stale only if the origin allows it (RFC 9111 section 5.2.2.10)
+
   // The response has no cache directives and the site's policy assumes that it is public. It is served only
   // to anonymous requests.
   kStoredAssumedPublic = 1U << 3U,
   kStoredNoTransform = 1U << 4U,
   kStoredPartial = 1U << 5U,             // the response is a 206
   kStoredHasValidator = 1U << 6U,        // the response has an ETag or Last-Modified
-  kStoredImmutable = 1U << 7U,           // RFC 8246
+  kStoredImmutable = 1U << 7U,           // the response has Cache-Control: immutable (RFC 8246)
   kStoredHasStaleIfError = 1U << 8U,     // the origin sent stale-if-error, possibly with the value 0
   kStoredHasStaleRevalidate = 1U << 9U,  // the origin sent stale-while-revalidate, possibly with the value 0
   kStoredFirstFree = 1U << 10U,          // this and higher bits are reserved for the cache store

@@ -17,10 +17,10 @@ namespace {
 enum Class : std::uint8_t {
   kPlain,     // copied unchanged: unreserved, sub-delims, ":", "@", "/"
   kDot,       // copied unchanged, but may form a dot segment
-  kQuestion,  // ends the path
+  kQuestion,  // "?", which ends the path
   kEncode,    // not a URI character, so it is percent-encoded
   kPercent,   // starts a percent-encoding
-  kRefuse,    // control characters, space
+  kRefuse,    // invalid in a URI: control characters and space
   kHash,      // starts a fragment, which is invalid in a request
 };
 
@@ -134,8 +134,8 @@ bool is_dropped(std::string_view parameter, const UriPolicy& policy) {
       [&](const std::string& pattern) { return matches_pattern(pattern, parameter_name(parameter)); });
 }
 
-// Separator between a key and the original spelling. Unambiguous, because spellings contain no line feed and
-// Vary names are never empty.
+// Separates the normalized cache key from the URL as the client sent it. Unambiguous, because URLs contain no
+// line feed and Vary names are never empty.
 constexpr std::string_view kSpelling = "\n\nas ";
 
 void begin_spelling(std::string_view sent, UrlCacheKey& key) {

@@ -37,18 +37,19 @@ struct UriPolicy {
 enum class UriError : std::uint8_t { kNone, kScheme, kHost, kNul, kControl, kFragment, kNotAPath };
 std::string_view bad_message_name(UriError error);
 
-// Extracts the path and query to send to the origin from TargetKey::spelled.
+// Extracts the client's original path and query, which are sent to the origin, from TargetKey::spelled.
 std::string_view extract_original_target(std::string_view spelled);
 
 // A cache key and the offsets of its parts. Reusing the object reuses its strings' memory.
 struct UrlCacheKey {
   std::string text;
-  // The storage key for a target that was not sent in normalized form: `text`, a separator, and the original
-  // spelling. Empty if the target was already normalized.
+  // Storage key for a URL that the client did not send in normalized form: the normalized key `text`, a
+  // separator, and the path and query as sent. Empty if the URL was already normalized.
   std::string key_with_raw_target;
-  std::uint32_t host_begin = 0;  // offset just after "://"
+  std::uint32_t host_begin = 0;  // offset of the host in `text`, just after "://"
   std::uint32_t path_begin = 0;
-  bool has_query = false;  // false guarantees that path() has no query
+  bool has_query = false;  // true if path() may have a query; false guarantees that it has none
+
   // The normalized scheme and authority of the previous key, cached because the next request usually has the
   // same.
   std::string last_origin;
@@ -86,7 +87,7 @@ bool extract_host(std::string_view authority, std::string& host);
 struct ResolvedUri {
   std::string scheme;
   std::string authority;
-  std::string path;  // includes the query, but not the fragment
+  std::string path;  // path and query, without the fragment
 };
 bool resolve_uri_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to);
 

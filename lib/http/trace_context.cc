@@ -58,7 +58,8 @@ std::optional<TraceParent> parse_traceparent(const FieldList& fields) {
   return parse_traceparent(fields.value(FieldId::kTraceparent));
 }
 
-// Writes only the sampled flag, because some implementations reject a traceparent with unknown flags.
+// Formats a traceparent value. Writes no flag other than `sampled`, because some implementations reject
+// unknown flags.
 TraceParentText format_traceparent(const TraceParent& parent) {
   TraceParentText text;
   auto to = std::copy_n("00-", 3, text.begin());

@@ -12,7 +12,7 @@
 namespace meridian::http {
 
 struct TraceParent {
-  // Lowercase hex digits, not all zero.
+  // Trace id as lowercase hex digits, not all zero.
   std::array<char, 32> trace_id = {};
   std::array<char, 16> span_id = {};  // id of the span that sent the request
   bool is_sampled = false;

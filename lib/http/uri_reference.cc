@@ -28,7 +28,7 @@ void set_authority_and_path(std::string_view rest, ResolvedUri& to) {
 }
 
 // Resolves a reference without scheme and authority (RFC 3986 section 5.2.2). Dot segments are left for
-// make_key().
+// make_cache_key().
 void set_relative(std::string_view base_path, std::string_view reference, ResolvedUri& to) {
   if (reference.empty()) {
     to.path = base_path;

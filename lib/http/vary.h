@@ -16,10 +16,11 @@ struct VaryPolicy {
   // Accept-Encoding is normalized to the acceptable subset of these codings, in this order, because the
   // origin's choice depends only on that. An empty list disables normalization.
   std::vector<std::string> encodings = {"zstd", "br", "gzip"};
-  // Sorts the members of Accept-Language with equal weight. Off by default, because some origins use the
-  // first one.
+  // Whether to sort the Accept-Language members that have equal weight. Off by default, because some origins
+  // use the first member.
   bool sort_languages = false;
-  // An extra value, possibly empty, that selects the variant in addition to the request's headers.
+  // Optional extra value that selects the cache variant, in addition to the request headers named in Vary.
+  // May be empty.
   std::optional<std::string> selector;
   // Headers whose client values are not forwarded to the origin. They are treated as absent when selecting a
   // variant.

@@ -24,7 +24,8 @@ void write(const LiveQuery& query, wire::JsonWriter& writer) {
 std::vector<RawFilter> read_filter(const wire::Json& json) {
   std::vector<RawFilter> filter;
   for (std::size_t i = 0; i < json.items().size(); ++i) {
-    // Keep non-string values from newer versions as JSON text, which no current filter accepts.
+    // Keep a non-string filter value, as a newer version might send, as JSON text. Compiling the filter then
+    // rejects it.
     const wire::Json& value = json.items()[i];
     filter.push_back(
         {json.member_names()[i], value.is(wire::Json::Kind::kString) ? value.text() : value.to_text()});
@@ -32,7 +33,8 @@ std::vector<RawFilter> read_filter(const wire::Json& json) {
   return filter;
 }
 
-// Rejects unknown members, because a partly understood query would give wrong results.
+// Parses one live query. Rejects unknown JSON members, because a partly understood query would give wrong
+// results.
 ReceivedQuery read_live_query(const wire::Json& json) {
   ReceivedQuery received;
   LiveQuery& query = received.query;

@@ -10,13 +10,12 @@
 #include "lib/base/result.h"
 #include "lib/live/request_filter.h"
 
-// The live queries that a control node sends to an edge, in its response to the edge's report. Pure
-// functions.
+// Live queries, which a control node sends to an edge in its response to the edge's report. Pure functions.
 //
 //   {"questions":[{"id":"3f0a...","ask":"requests","filter":{"status":"5xx"},"most":100},
 //                 {"id":"81c2...","ask":"top","by":"url","filter":{},"most":512}]}
 //
-// The edge sends results to the same node (answer.h) until a response no longer lists the query. A node
+// The edge sends results to the same node (query_result.h) until a response no longer lists the query. A node
 // without live query support responds with 204, and an edge without it ignores the body.
 namespace meridian::live {
 
@@ -27,8 +26,8 @@ std::optional<TopBy> parse_top_by(std::string_view text);
 std::string top_by_names();
 
 struct LiveQuery {
-  std::string id;            // 16 hex digits
-  std::optional<TopBy> top;  // nullopt requests log lines instead of top keys
+  std::string id;            // query id, as 16 hex digits
+  std::optional<TopBy> top;  // what to rank in a top-keys query; nullopt for a query that samples log lines
   std::vector<RawFilter> filter;
   std::uint64_t limit = 0;  // maximum log lines per second, or maximum number of keys
   bool operator==(const LiveQuery&) const = default;
@@ -36,7 +35,8 @@ struct LiveQuery {
 
 // Maximum number of queries from one control node to one edge.
 inline constexpr std::size_t kMaxQueriesPerEdge = 64;
-inline constexpr std::uint64_t kMaxLines = 100;  // log lines per second, per edge
+// Maximum log lines per second that one edge returns for a query.
+inline constexpr std::uint64_t kMaxLines = 100;
 inline constexpr std::uint64_t kMaxKeys = 512;
 
 // A live query as parsed by an edge, with any validation error.

@@ -19,6 +19,7 @@ struct PartialQueryResult {
       : id(query.id), lines(static_cast<std::size_t>(query.top ? 0 : query.limit), seed) {}
 
   std::string id;  // id of the query
+
   // A sample of the requests since the previous partial result.
   LogLineReservoir lines;
   // For a top-keys query, the number of requests since the query started.

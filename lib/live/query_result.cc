@@ -9,7 +9,8 @@
 namespace meridian::live {
 namespace {
 
-constexpr std::size_t kMaxTextBytes = 512;  // limit per string value in an oversized line
+// Length to which string values are truncated in an oversized log line.
+constexpr std::size_t kMaxTextBytes = 512;
 constexpr std::size_t kMaxProblemBytes = 1024;
 
 std::vector<WeightedLogLine> read_lines(const wire::Json* list, wire::JsonObjectReader& outer) {

@@ -12,7 +12,7 @@
 namespace meridian::live {
 namespace {
 
-// Limits the cost per request of matching a filter's pattern.
+// Maximum length of a filter value. Bounds the per-request cost of pattern matching.
 constexpr std::size_t kMaxValueBytes = 256;
 
 enum class Field : std::uint8_t { kSite, kStatus, kMethod, kPath, kClient, kCache, kSlower };

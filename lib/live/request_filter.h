@@ -28,7 +28,7 @@ struct RawFilter {
 struct FinishedRequest {
   std::string_view site = {};
   std::string_view method = {};
-  std::string_view path = {};  // includes the query
+  std::string_view path = {};  // request path, including the query string
   int status = 0;
   stats::CacheResult result = stats::CacheResult::kLocal;
   std::int64_t duration_ms = 0;
@@ -49,7 +49,8 @@ class RequestFilter {
            matches_non_status_fields(request);
   }
   const Statuses& statuses() const { return statuses_; }
-  // Test the client last, because finding its address costs more than all other checks.
+  // Returns true if the client address passes the filter. Call after matches(), because finding the address
+  // costs more than all other checks.
   bool matches_client(const SocketAddress& client) const { return !client_ || client_->contains(client); }
 
  private:
@@ -60,7 +61,7 @@ class RequestFilter {
   Statuses statuses_;
   std::uint32_t results_ = UINT32_MAX;  // bitmask of the accepted cache results
   std::int64_t min_duration_ms_ = 0;
-  std::string site_, method_, path_;  // empty matches any value
+  std::string site_, method_, path_;  // required site, method and path pattern; empty matches any value
   bool is_path_with_query_ = false;
   std::optional<Cidr> client_;
 };

@@ -21,7 +21,7 @@ struct KeyCount {
 // Agrawal and El Abbadi 2005). A new key replaces the key with the smallest count. Not thread-safe.
 class TopKeys {
  public:
-  // Longer keys are truncated, so keys with the same prefix count as one.
+  // Maximum key length. Longer keys are truncated, so keys that share this prefix are counted together.
   static constexpr std::size_t kMaxKeyBytes = 200;
 
   // `max_keys` is the number of counters. `seed` prevents attackers from choosing keys whose hashes collide.

@@ -38,7 +38,8 @@ std::string coordinate(EVP_PKEY* key, const char* name) {
   return padded(BigNumberPtr(number).get());
 }
 
-// Builds the extension as an object, because a name could inject extra entries into OpenSSL's text syntax.
+// Builds a subjectAltName extension for one DNS name. Avoids OpenSSL's text syntax, in which a crafted name
+// could inject extra entries.
 ExtensionPtr name_extension(const std::string& name, bool is_critical) {
   const GeneralNamesPtr list(GENERAL_NAMES_new());
   GENERAL_NAME* const general = a2i_GENERAL_NAME(nullptr, nullptr, nullptr, GEN_DNS, name.c_str(), 0);

@@ -15,7 +15,7 @@ namespace meridian::acme {
 class AccountKey {
  public:
   [[nodiscard]] static Result<AccountKey> from_pem(std::string_view pem);
-  // Return the coordinates of the public key, 32 bytes each.
+  // x() and y() return the coordinates of the public key, 32 bytes each.
   const std::string& x() const { return x_; }
   const std::string& y() const { return y_; }
   // Returns the ES256 signature (RFC 7518 section 3.4): R and S, 32 bytes each. Returns "" if OpenSSL fails.

@@ -14,7 +14,7 @@ Failure bad_address(std::string_view text, std::string_view why) {
               "\"" + std::string(text) + "\" is not a valid address: " + std::string(why));
 }
 
-// Accepts only digits: no sign, white space or trailing characters.
+// Parses a decimal number up to `limit`. Accepts only digits: no sign, white space or trailing characters.
 bool parse_number(std::string_view text, unsigned limit, unsigned& value) {
   const char* end = text.data() + text.size();
   const auto [stopped, error] = std::from_chars(text.data(), end, value);
@@ -70,7 +70,7 @@ SocketAddress SocketAddress::from_sockaddr(const sockaddr* raw, socklen_t length
   return address;
 }
 
-// sockaddr_in and sockaddr_in6 store the port at the same offset.
+// Reads the port through sockaddr_in for both families, because sockaddr_in6 stores it at the same offset.
 std::uint16_t SocketAddress::port() const { return ntohs(storage_.v4.sin_port); }
 
 void SocketAddress::set_port(std::uint16_t port) { storage_.v4.sin_port = htons(port); }
@@ -179,7 +179,8 @@ SocketAddress extract_embedded_ipv4(const SocketAddress& address) {
   const auto begins = [bytes](const unsigned char(&prefix)[12]) {
     return std::memcmp(bytes, prefix, sizeof prefix) == 0;
   };
-  const bool is_low = bytes[12] == 0 && bytes[13] == 0 && bytes[14] == 0;  // excludes :: and ::1
+  // True for :: and ::1, which do not embed an IPv4 address.
+  const bool is_low = bytes[12] == 0 && bytes[13] == 0 && bytes[14] == 0;
   const bool is_last = begins(kMappedPrefix) || begins(kNat64) || (begins(kCompatible) && !is_low);
   const bool is_6to4 = bytes[0] == 0x20 && bytes[1] == 0x02;
   if (!is_last && !is_6to4) return address;

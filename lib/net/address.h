@@ -28,8 +28,8 @@ class SocketAddress {
   int family() const { return storage_.any.sa_family; }
   std::uint16_t port() const;
   void set_port(std::uint16_t port);
-  std::string ip() const;         // for example "127.0.0.1" or "::1"
-  std::string to_string() const;  // in the format that parse() accepts
+  std::string ip() const;         // the address without the port, such as "127.0.0.1" or "::1"
+  std::string to_string() const;  // address and port, in the format that parse() accepts
   bool valid() const { return size_ != 0; }
   bool is_unspecified() const;  // true for 0.0.0.0 and ::
   bool operator==(const SocketAddress& other) const;
@@ -59,15 +59,16 @@ class Cidr {
   bool operator==(const Cidr&) const = default;
   // Formats the network as parse() accepts it, always with a prefix length: "10.0.0.0/8".
   std::string to_string() const;
-  // Return the network's base address and prefix length, in its own address family.
+  // base_address() and prefix_length() describe the network in its own address family, so an IPv4 prefix is
+  // at most 32.
   SocketAddress base_address() const;
   unsigned prefix_length() const;
 
  private:
   bool is_v4() const;
 
-  unsigned char bytes_[16] = {};  // IPv4 is stored as ::ffff:a.b.c.d
-  int prefix_bits_ = 0;           // prefix length within the 128-bit form
+  unsigned char bytes_[16] = {};  // network address; IPv4 is stored as ::ffff:a.b.c.d
+  int prefix_bits_ = 0;           // prefix length relative to the 128-bit address, even for IPv4
 };
 
 }  // namespace meridian

@@ -18,8 +18,10 @@ class OutboundAddressRules {
   struct Options {
     bool allows_loopback = false;
     std::vector<Cidr> allowed = {};  // addresses in these networks are always allowed
-    // Addresses on which this program listens. An unspecified address (0.0.0.0, ::) stands for all addresses
-    // of this machine. `allows_loopback` never allows them; `allowed` does.
+
+    // Addresses on which this program listens; connections to them are forbidden. An unspecified address
+    // (0.0.0.0, ::) stands for all addresses of this machine. Only `allowed` overrides this, not
+    // `allows_loopback`.
     std::vector<SocketAddress> own = {};
     bool operator==(const Options&) const = default;
   };

@@ -14,7 +14,7 @@
 namespace meridian {
 namespace {
 
-// Stops reading once the text exceeds kMaxPemBytes, so that the parser rejects it as too long.
+// Reads a PEM file. Stops once the text exceeds kMaxPemBytes, so that the parser rejects it as too long.
 Result<std::string> read_pem_file(const std::string& path) {
   return read_file_prefix(path, kMaxPemBytes + 1, /*may_wait=*/false);
 }
@@ -23,7 +23,8 @@ void add_subfolder(const std::string& folder, std::vector<CertificateFiles>& to)
   static constexpr std::pair<const char*, const char*> kLayouts[] = {{"/fullchain.pem", "/privkey.pem"},
                                                                      {"/tls.crt", "/tls.key"}};
   for (const auto& [certificate, key] : kLayouts) {
-    // An inaccessible directory is reported as an unreadable certificate.
+    // Add the entry even if the directory is inaccessible, so that it is reported as an unreadable
+    // certificate.
     if (::access((folder + certificate).c_str(), F_OK) == 0 || errno == EACCES)
       return to.push_back({folder + certificate, folder + key});
   }
@@ -44,7 +45,8 @@ Result<std::vector<CertificateFiles>> list_certificate_files(const std::string& 
                 "cannot read the folder of certificates " + folder + ": " + failed.message());
   }
   std::vector<CertificateFiles> found;
-  // In a certbot directory for one certificate, use only these two files; the others duplicate parts of them.
+  // If this is a certbot directory for one certificate, use only fullchain.pem and privkey.pem. Its other
+  // files duplicate parts of them.
   const std::string chain = std::filesystem::path(folder) / "fullchain.pem";
   const std::string its_key = std::filesystem::path(folder) / "privkey.pem";
   if (paths.contains(chain) && paths.contains(its_key))

@@ -14,7 +14,7 @@ namespace meridian {
 
 struct CertificateFiles {
   std::string certificate;
-  std::string key;  // may be the same file as `certificate`
+  std::string key;  // path of the private key; may be the same file as `certificate`
 };
 
 // Lists the certificates in a directory, sorted by name: NAME.pem or NAME.crt, with the key in NAME.key or
@@ -48,7 +48,8 @@ class CertificateIndex {
 
   Certificates all_;
   std::vector<std::string> reload_warnings_;
-  std::unordered_map<std::string_view, Certificates> by_name_;  // the keys point into the certificates
+  // Certificates by host name; the keys point into the certificates.
+  std::unordered_map<std::string_view, Certificates> by_name_;
 };
 
 }  // namespace meridian

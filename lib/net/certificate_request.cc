@@ -7,7 +7,8 @@
 namespace meridian {
 namespace {
 
-constexpr std::size_t kMaxCommonName = 64;  // ub-common-name, RFC 5280 appendix A
+// Maximum length of a common name (ub-common-name, RFC 5280 appendix A).
+constexpr std::size_t kMaxCommonName = 64;
 constexpr int kMinRsaBits = 2048;
 constexpr int kMaxRsaBits = 4096;  // larger keys make signature verification too expensive
 
@@ -29,7 +30,8 @@ bool is_good_key(EVP_PKEY* key) {
   }
 }
 
-// Accepts exactly one PEM block and nothing else, because other programs might interpret additional text.
+// Returns true if the text is exactly one PEM certificate request. Surrounding text is rejected, because
+// other programs might interpret it.
 bool is_one_block(std::string_view pem) {
   constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE REQUEST-----\n";
   constexpr std::string_view kEnd = "-----END CERTIFICATE REQUEST-----";

@@ -89,7 +89,8 @@ std::shared_ptr<ServerCertificate> CertificateStore::managed_certificate(const s
   return find_managed_certificate(host);
 }
 
-// Prefers an exact match to a wildcard, unless the exact certificate has expired.
+// Returns the managed certificate for a host. Prefers an exact match to a wildcard, unless the exact
+// certificate has expired.
 std::shared_ptr<ServerCertificate> CertificateStore::find_managed_certificate(const std::string& host) const {
   const auto exact = managed_.find(host);
   if (exact != managed_.end() && exact->second->summary().validity.not_after_ms > clock_.wall_ms())

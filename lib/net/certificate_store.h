@@ -64,8 +64,8 @@ class CertificateStore {
   void set_certificate_files(std::vector<std::shared_ptr<const CertificateIndex>> files,
                              std::string ticket_secret);
 
-  // Returns the managed certificate for a host, or nullptr. This and the following methods are used by
-  // handshakes.
+  // Returns the managed (automatically obtained) certificate for a host, or nullptr. Called during TLS
+  // handshakes, like the methods below.
   std::shared_ptr<ServerCertificate> managed_certificate(const std::string& host) const;
   // Returns any managed certificate, for clients that send no SNI.
   std::shared_ptr<ServerCertificate> any_managed_certificate() const;

@@ -16,7 +16,7 @@ struct DerValue {
   std::string_view whole;
   std::string_view content;
   int tag = 0;
-  bool is_tagged = false;  // the tag is context-specific
+  bool is_tagged = false;  // true if the tag is context-specific
 };
 
 const unsigned char* der_bytes(std::string_view text) {

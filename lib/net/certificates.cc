@@ -38,7 +38,8 @@ bool add_extension(X509* certificate, X509* issuer, int kind, const std::string&
   return extension != nullptr && X509_add_ext(certificate, extension.get(), -1) == 1;
 }
 
-// Builds the names as objects, because a name could inject extra entries into OpenSSL's text syntax.
+// Adds the subjectAltName extension. Avoids OpenSSL's text syntax, in which a crafted name could inject extra
+// entries.
 bool add_names(X509* certificate, const std::vector<std::string>& names) {
   const GeneralNamesPtr list(GENERAL_NAMES_new());
   if (list == nullptr) return false;
@@ -61,7 +62,8 @@ bool add_names(X509* certificate, const std::vector<std::string>& names) {
   return X509_add1_ext_i2d(certificate, NID_subject_alt_name, list.get(), 0, 0) == 1;
 }
 
-// The path length allows a chain of successor CAs, each signed by the previous one; see cross_sign().
+// Adds the X.509 extensions of a CA certificate. The path length allows a chain of successor CAs, each signed
+// by the previous one; see cross_sign().
 bool add_ca_extensions(X509* certificate, X509* issuer) {
   return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE,pathlen:8") &&
          add_extension(certificate, issuer, NID_key_usage, "critical,keyCertSign,cRLSign") &&

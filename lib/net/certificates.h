@@ -34,10 +34,10 @@ struct CertificateRequest {
 
 struct CertificateInfo {
   std::string common_name;
-  std::string serial;              // lowercase hex, without leading zeros
+  std::string serial;              // serial number in lowercase hex, without leading zeros
   std::string fingerprint;         // SHA-256 of the whole certificate, in hex
   std::string public_key;          // SHA-256 of the SubjectPublicKeyInfo, in hex
-  std::int64_t not_before_ms = 0;  // milliseconds since the Unix epoch
+  std::int64_t not_before_ms = 0;  // start of validity, in milliseconds since the Unix epoch
   std::int64_t not_after_ms = 0;
   bool is_ca = false;
   std::vector<std::string> names;  // DNS names and IP addresses in subjectAltName
@@ -59,15 +59,15 @@ struct ValidityPeriod {
 // Creates a new self-signed CA.
 [[nodiscard]] Result<SigningCa> make_self_signed_ca(std::string_view common_name,
                                                     const ValidityPeriod& validity);
-// Returns the CA certificate `authority`, with the same name and key, signed by `signer`. Clients that trust
-// `signer` then also trust the certificates that this CA issues.
+// Cross-signs a CA: returns a certificate with the same name and key as `authority`, signed by `signer`.
+// Clients that trust `signer` then also trust the certificates that this CA issues.
 [[nodiscard]] Result<std::string> cross_sign_ca(const SigningCa& signer, std::string_view ca);
 
 struct CertificateProfile {
   std::string common_name;
-  std::vector<std::string> names;  // DNS names, and IP addresses without a port
-  ValidityPeriod validity;         // clamped to the CA's validity period
-  bool for_servers = true;  // extendedKeyUsage; at least one of `for_servers` and `for_clients` must be set
+  std::vector<std::string> names;  // subject alternative names: DNS names, and IP addresses without a port
+  ValidityPeriod validity;         // requested validity; clamped to the CA's validity period
+  bool for_servers = true;         // allows serverAuth in extendedKeyUsage; this or `for_clients` must be set
   bool for_clients = true;
 };
 // Issues a certificate for a signing request, using only the request's public key. The serial number is

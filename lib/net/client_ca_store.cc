@@ -13,8 +13,8 @@
 namespace meridian {
 namespace {
 
-// Calls `take` for each object that `read` parses from the file. Returns false if there is none or any is
-// invalid.
+// Calls the callback for each PEM object that `read` parses from the file. Returns false if there is none or
+// any is invalid.
 template <class Read, class Take>
 bool for_each_in_file(const std::string& file, Read read, Take on_object) {
   ERR_clear_error();
@@ -136,8 +136,8 @@ PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_agai
   return wall_ms < until_ms ? VerifyResult::kValid : VerifyResult::kInvalid;
 }
 
-// Verifies against changed CAs, so that a connection survives a reload that adds a CRL or a CA. A failure is
-// not final, because the client may have another certificate for these CAs.
+// Verifies the client's chain against a reloaded CA store, so that a connection survives the addition of a
+// CRL or a CA. A failure yields kNotAsked, because the client may have another certificate for these CAs.
 PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_chain_again(
     const ClientCaStore& ca) const {
   X509* const certificate = SSL_get0_peer_certificate(connection_);

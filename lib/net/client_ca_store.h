@@ -43,7 +43,7 @@ class PresentedClientCertificate {
     kMissing,
     kInvalid,
     kRevoked,
-    kNotRequested,  // the handshake named other CAs, so a new handshake may succeed
+    kNotRequested,  // the handshake requested a certificate for other CAs, so a new handshake may succeed
   };
 
   // `connection` must have completed a handshake configured by `handshake_cas`, and must outlive all use of

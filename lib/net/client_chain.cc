@@ -24,7 +24,8 @@ std::string_view session_app_data(SSL_SESSION* session) {
   return {static_cast<const char*>(data), size};
 }
 
-// The trust anchor was configured by the operator, so it needs no CRL from its own issuer.
+// Verification callback that accepts a trust anchor without a CRL. The operator configured the anchor, so it
+// needs no revocation check.
 int allow_anchor_without_crl(int is_ok, X509_STORE_CTX* context) {
   const int depth = X509_STORE_CTX_get_error_depth(context);
   if (is_ok == 1 || X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_CRL || depth == 0 ||
@@ -49,7 +50,8 @@ std::int64_t crl_expiry_ms(X509_STORE_CTX* context, const X509* certificate) {
 }  // namespace
 
 bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session) {
-  // A ticket holds at most 64 KiB and must fit into the client's next ClientHello.
+  // Maximum size of the intermediates stored in a session. A ticket holds at most 64 KiB and must fit into
+  // the client's next ClientHello.
   constexpr std::size_t kMaxNoteBytes = 8 * 1024;
   X509_STORE_CTX_set_verify_cb(context, allow_anchor_without_crl);
   const bool is_valid = X509_verify_cert(context) == 1;

@@ -66,7 +66,8 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     watch_->set_interest(false, true);
   }
 
-  // Defers the choice of the local port until connect(), so that one port can serve several destinations.
+  // Binds the socket to the source address. Defers the choice of the local port until connect(), so that one
+  // port can serve several destinations.
   void bind_to_source() {
     SocketAddress source = options_.source;
     source.set_port(0);
@@ -135,7 +136,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     soon_.schedule();
   }
 
-  // The callback may destroy this operation.
+  // Delivers the result to the callback, which may destroy this operation.
   void finish(Result<std::unique_ptr<Stream>> result) {
     timer_.cancel();
     watch_.reset();

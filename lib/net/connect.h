@@ -21,11 +21,12 @@ class Operation {
 };
 
 struct ConnectOptions {
-  std::int64_t timeout_ms = 3000;         // covers the TCP and TLS handshakes together
+  std::int64_t timeout_ms = 3000;         // total timeout for the TCP and TLS handshakes
   std::shared_ptr<TlsClientContext> tls;  // nullptr for plain TCP
   std::string server_name;                // sent as SNI and verified against the certificate
-  // The local address to connect from, for a machine that has several and is identified by this one. The port
-  // is ignored. If the machine does not have the address, the kernel chooses one.
+
+  // Local address to connect from, for a machine with several addresses whose peers identify it by one. The
+  // port is ignored. If the machine does not have the address, the kernel chooses another.
   SocketAddress source = {};
 };
 
@@ -70,8 +71,9 @@ class Resolver {
     };
     std::string_view name;
     Status end = Status::kFound;
-    std::string_view why;  // empty for kFound
-    // How long ago the TTL of the stale addresses in use expired; nullopt if none are in use.
+    std::string_view why;  // error description; empty for kFound
+
+    // If stale addresses are being served, the time since their TTL expired; otherwise nullopt.
     std::optional<std::int64_t> out_of_date_ms;
     std::int64_t now_ms = 0;
   };
@@ -82,7 +84,8 @@ class Resolver {
     std::string nameserver;  // "ip:port"; if empty, the servers in resolv.conf are used
     std::string resolv_conf = "/etc/resolv.conf";
     std::string hosts_file = "/etc/hosts";
-    std::function<void(const LookupOutcome&)> on_lookup;  // optional; called on the resolver's event loop
+    // Optional callback after each DNS lookup; runs on the resolver's event loop.
+    std::function<void(const LookupOutcome&)> on_lookup;
   };
   static constexpr std::int64_t kStaleAfterMs = 500;
   static constexpr std::int64_t kMaxStaleMs = 3 * 86'400'000;

@@ -76,7 +76,7 @@ class ConnectingToAny final : public Operation {
     }
   }
 
-  // The callback may destroy this operation.
+  // Delivers the result to the callback, which may destroy this operation.
   void finish(Result<std::unique_ptr<Stream>> result) {
     next_.cancel();
     running_.clear();
@@ -90,7 +90,7 @@ class ConnectingToAny final : public Operation {
   const std::int64_t end_ms_;
   UnresponsiveAddresses& unanswered_;
   ConnectCallback done_;
-  // Indexed like `addresses_`; nullptr if not started or finished.
+  // Connection attempts in progress, indexed like `addresses_`; nullptr if not started or finished.
   std::vector<std::unique_ptr<Operation>> running_;
   std::size_t tried_ = 0;
   Error error_{};

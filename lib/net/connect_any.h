@@ -31,13 +31,13 @@ class UnresponsiveAddresses {
   std::vector<Entry> entries_ GUARDED_BY(mutex_);
 };
 
-// connect_any() connects to the first of a server's addresses that accepts. The next address is tried in
-// parallel after kAttemptDelayMs (RFC 8305 section 5), so an unresponsive address does not delay the others.
-// `options.timeout_ms` covers all attempts. On failure it reports the last address's error, unless that
-// address could not be tried at all.
+// Delay before connect_any() tries the next address in parallel (RFC 8305 section 5), so that an unresponsive
+// address does not hold up the others.
 inline constexpr std::int64_t kAttemptDelayMs = 250;
 inline constexpr std::size_t kMaxParallelAttempts = 4;
-// `addresses` must not be empty. `unanswered` must outlive the operation.
+// Connects to whichever of a server's addresses accepts first. `options.timeout_ms` covers all attempts. On
+// failure, reports the most informative error. `addresses` must not be empty, and `unanswered` must outlive
+// the operation.
 [[nodiscard]] std::unique_ptr<Operation> connect_to_any_address(EventLoop& loop,
                                                                 std::vector<SocketAddress> addresses,
                                                                 const ConnectOptions& options,

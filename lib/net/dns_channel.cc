@@ -1,6 +1,7 @@
 #include "lib/net/dns_channel.h"
 
-// c-ares 1.28 deprecates the calls for queries, replies and servers, but 1.18 lacks their successors.
+// Suppress deprecation warnings: c-ares 1.28 deprecates the functions used here, but 1.18 lacks their
+// replacements.
 #define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <arpa/nameser.h>
@@ -17,7 +18,7 @@ namespace {
 // Attempts per server. c-ares doubles the timeout on the second attempt.
 constexpr int kRounds = 2;
 constexpr std::int64_t kSharesOfAllRounds = 3;
-// The largest UDP answer that passes everywhere without fragments (dnsflagday.net/2020).
+// Largest UDP response that avoids IP fragmentation on practically all paths (dnsflagday.net/2020).
 constexpr int kUdpBytes = 1232;
 
 // Initializes c-ares once, which must happen before the first channel is created. Returns false on failure.
@@ -109,7 +110,7 @@ struct DnsChannel::PendingQuery {
   std::string name;
   DnsType type;
   Done done;
-  std::int64_t until_ms;  // deadline for leaving the queue
+  std::int64_t until_ms;  // time at which the query fails if it is still queued
   bool is_second = false;
 };
 
@@ -226,7 +227,8 @@ void DnsChannel::rearm_timeout_timer() {
   timer_.arm(std::int64_t{left.tv_sec} * 1000 + left.tv_usec / 1000 + 1);
 }
 
-// Defers the caller's callback, because it may destroy the channel, which is unsafe inside a c-ares callback.
+// Handles a c-ares result. The caller's callback is deferred because it may destroy the channel, which is
+// unsafe inside c-ares.
 void DnsChannel::on_answer(void* argument, int status, int timeouts, unsigned char* packet, int size) {
   auto& question = *static_cast<PendingQuery*>(argument);
   DnsChannel& channel = question.channel;

@@ -31,7 +31,7 @@ struct DnsAnswer {
   std::vector<ServiceRecord> services;   // results of an SRV query
   std::int64_t ttl_ms = 0;
   std::string error_text;    // error description, set for kNone and kFailed
-  bool was_refused = false;  // with kFailed: the query failed with an error, not a timeout
+  bool was_refused = false;  // true if a kFailed query got an error response rather than a timeout
 };
 
 // Sends DNS queries to a fixed list of name servers using c-ares, whose sockets and timer run on the event

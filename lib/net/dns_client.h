@@ -41,7 +41,8 @@ class DnsClient {
   ResolvConf conf_;
   std::vector<SocketAddress> servers_;   // name servers in their current order of preference
   std::int64_t avoids_until_ms_ = 0;     // when to restore the configured server order; 0 if it is in effect
-  std::unique_ptr<DnsChannel> channel_;  // nullptr before the first query
+  std::unique_ptr<DnsChannel> channel_;  // channel for new queries; nullptr before the first query
+
   // Replaced channels, kept until their last query completes.
   std::vector<std::unique_ptr<DnsChannel>> outdated_;
 };

@@ -144,7 +144,7 @@ void EventLoop::set_wake_timer() {
   const std::int64_t next_ms = timer_wheel_->next_wakeup_ms();
   if (next_ms == wake_ms_) return;
   wake_ms_ = next_ms;
-  itimerspec when{};  // all zero disarms the timerfd
+  itimerspec when{};  // an all-zero value disarms the timerfd
   if (next_ms != 0) {
     const std::int64_t delay_ms = std::max<std::int64_t>(next_ms - clock_.mono_ms(), 0);
     when.it_value.tv_sec = delay_ms / 1000;
@@ -159,8 +159,8 @@ void EventLoop::on_wake_timer() {
   wake_ms_ = 0;
 }
 
-// Callbacks scheduled during this call wait for the next iteration, so a stream with endless input cannot
-// starve the loop.
+// Runs the scheduled callbacks. Those scheduled during this call wait for the next iteration, so that a
+// stream with endless input cannot starve the loop.
 void EventLoop::run_deferred_calls() {
   if (deferred_calls_.next == &deferred_calls_) return;
   DeferredCallLink running;

@@ -20,7 +20,7 @@ class TimerWheel;
 class SendBatch;
 class EventLoop;
 class Network;
-Network& system_network();  // see lib/net/connect.h
+Network& system_network();  // the Network that uses real sockets; see lib/net/connect.h
 
 // A node of the circular doubly linked list of deferred callbacks.
 struct DeferredCallLink {
@@ -77,8 +77,8 @@ class EventLoop {
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
-  // Runs until stop(), and may be called again afterwards. If stop() was called before flush(), runs one
-  // iteration.
+  // Runs the event loop until stop() is called; may be called again afterwards. If stop() was called
+  // beforehand, runs a single iteration.
   void run();
   // Runs one iteration without blocking, for tests that step the loop manually. Timers follow the injected
   // clock.
@@ -88,7 +88,7 @@ class EventLoop {
   // Returns true if callbacks or sends are queued for the next iteration. Timers and I/O readiness are not
   // considered.
   bool has_queued_work() const EXCLUDES(posted_mutex_);
-  // Makes flush() return. Thread-safe.
+  // Stops the event loop after the current iteration. Thread-safe.
   void stop();
   // Queues `work` to run on the loop's thread, in FIFO order. Thread-safe. Consecutive posts wake the loop
   // only once.
@@ -110,7 +110,7 @@ class EventLoop {
 
   // Enables batching of the small sends of each loop iteration; see BatchedSend.
   void enable_send_batching();
-  // Returns nullptr if send batching is disabled.
+  // Returns the loop's batch of pending sends, or nullptr if send batching is disabled.
   SendBatch* send_batch() const { return send_batch_.get(); }
   // Bodies of at least this size are sent with sendfile(); smaller bodies are copied. See
   // measure_sendfile_threshold().
@@ -138,7 +138,7 @@ class EventLoop {
   Result<void> open();
   void run_iteration(bool may_wait);
   void run_timers_and_callbacks();
-  bool has_local_work() const;  // excludes work posted by other threads
+  bool has_local_work() const;  // true if this thread has queued callbacks or sends; ignores posted work
   bool has_posted_work() const EXCLUDES(posted_mutex_);
   void update_cached_time();
   void run_end_of_iteration();
@@ -162,7 +162,7 @@ class EventLoop {
   std::int64_t now_ms_ = 0;
   std::int64_t now_us_ = 0;
   std::int64_t wall_ms_ = 0;
-  std::int64_t wake_ms_ = 0;  // the deadline of wake_fd_; 0: not set
+  std::int64_t wake_ms_ = 0;  // time at which the timerfd fires; 0 if it is not armed
   std::unique_ptr<TimerWheel> timer_wheel_;
   std::unique_ptr<SendBatch> send_batch_;
   std::size_t min_sendfile_bytes_ = kMinFileBytes;
@@ -234,7 +234,8 @@ class FdWatch {
   event* write_event_ = nullptr;
   bool want_read_ = false;
   bool want_write_ = false;
-  bool watching_read_ = false;  // registered with the kernel for reads, possibly while `want_read_` is false
+  // True if registered with the kernel for reads; may stay true while `want_read_` is false.
+  bool watching_read_ = false;
   bool watching_write_ = false;
 };
 

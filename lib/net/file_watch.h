@@ -9,7 +9,7 @@ namespace meridian {
 struct FileStamp {
   std::int64_t changed_ns = 0;
   std::uint64_t inode = 0;
-  std::int64_t size = -1;  // -1 if the file does not exist
+  std::int64_t size = -1;  // file size in bytes; -1 if the file does not exist
   bool operator==(const FileStamp&) const = default;
 
   static FileStamp from_path(const std::string& path);

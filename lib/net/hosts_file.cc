@@ -32,7 +32,7 @@ void HostsFile::refresh(std::int64_t now_ms) {
 
 void HostsFile::read() {
   names_.clear();
-  // Hosts files used as block lists can be tens of megabytes.
+  // Allow a large file, because hosts files used as block lists can be tens of megabytes.
   constexpr std::size_t kMaxBytes = std::size_t{256} * 1024 * 1024;
   const Result<std::string> text = read_bounded_file(watch_.path(), kMaxBytes);
   for (std::string_view rest = text ? std::string_view(*text) : std::string_view(); !rest.empty();) {

@@ -98,7 +98,8 @@ IoRing::~IoRing() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-// Returns nullptr if the submission queue is full.
+// Returns the next free submission queue entry, initialized with the operation and tag, or nullptr if the
+// queue is full.
 io_uring_sqe* IoRing::next_submission_entry(std::uint8_t operation, std::uint64_t tag) {
   const unsigned tail = *submit_tail_;
   if (tail - load(submit_head_) > submit_mask_) return nullptr;

@@ -19,8 +19,8 @@ namespace meridian {
 // readable while completions are pending, so an event loop can watch it like a socket.
 class IoRing {
  public:
-  // create() takes the file to read, or kNoFile for a ring that sends. It fails if the kernel does not allow
-  // io_uring.
+  // Value of create()'s `file` argument for a ring that sends to sockets instead of reading a file. create()
+  // fails if the kernel does not allow io_uring.
   static constexpr int kNoFile = -1;
   [[nodiscard]] static Result<std::unique_ptr<IoRing>> create(int file, unsigned entries);
   ~IoRing();
@@ -49,7 +49,7 @@ class IoRing {
 
   struct Completion {
     std::uint64_t tag = 0;
-    std::int32_t result = 0;  // bytes, or a negative errno
+    std::int32_t result = 0;  // bytes transferred, or a negative errno
   };
   bool pop_completion(Completion* answer);
 

@@ -24,8 +24,8 @@ SocketAddress bound_address(int fd) {
   return ::getsockname(fd, raw, &size) == 0 ? SocketAddress::from_sockaddr(raw, size) : SocketAddress();
 }
 
-// Accepted connections inherit TCP_NODELAY and SO_KEEPALIVE on Linux, which saves two system calls per
-// connection.
+// Sets TCP_NODELAY and SO_KEEPALIVE on the listening socket. Accepted connections inherit them on Linux,
+// which saves two system calls each.
 bool set_inherited_options(int fd) {
   return turn_on(fd, IPPROTO_TCP, TCP_NODELAY) && enable_tcp_keepalive(fd);
 }

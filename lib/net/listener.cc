@@ -67,7 +67,7 @@ class Listener::Impl final : private FdHandler {
     }
   }
 
-  // Returns false if no more connections can be accepted now.
+  // Accepts one connection. Returns false if no more can be accepted now.
   bool accept_one() {
     sockaddr_storage storage;
     socklen_t size = sizeof storage;

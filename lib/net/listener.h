@@ -30,7 +30,8 @@ class ListenSocket {
   ListenSocket& operator=(ListenSocket&& other) noexcept;
   ~ListenSocket();
   int fd() const { return fd_; }
-  const SocketAddress& address() const { return address_; }  // includes the port that the kernel chose
+  // The bound address, including a port chosen by the kernel.
+  const SocketAddress& address() const { return address_; }
 
  private:
   ListenSocket(int fd, SocketAddress address) : fd_(fd), address_(address) {}
@@ -43,8 +44,8 @@ class DescriptorReserve {
  public:
   // Returns the lowest reserved descriptor number; see lib/net/descriptors.h.
   virtual int first_reserved_fd() const = 0;
-  // Closes expendable connections. The new client then gets the lowest free descriptor, which may be a
-  // reserved one.
+  // Closes expendable connections to free file descriptors. The new client then gets the lowest free
+  // descriptor, which may be a reserved one.
   virtual void close_expendable_connections() = 0;
   // Called when a client was rejected because no descriptor was available.
   virtual void on_client_rejected() = 0;

@@ -15,8 +15,8 @@ class MemoryStream;
 struct Pipe {
   std::string bytes;
   std::size_t window_bytes = 0;
-  bool ended = false;  // the writer has shut down its side
-  bool reset = false;  // the writer has reset the connection
+  bool ended = false;  // true if the writer has shut down its side
+  bool reset = false;  // true if the writer has reset the connection
   bool reader_gone = false;
   MemoryStream* reader = nullptr;
   MemoryStream* writer = nullptr;

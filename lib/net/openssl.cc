@@ -27,11 +27,13 @@ constexpr const char* kTls12Ciphers =
 constexpr const char* kTls13Ciphers =
     "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr const char* kGroups = "X25519:P-256:P-384";
-// The syntax of OpenSSL 3.5. A server prefers the groups before the slash. A client sends a key share for
-// each group with an asterisk, so that a server without ML-KEM needs no extra round trip.
+// Key exchange groups with post-quantum ML-KEM, in OpenSSL 3.5 syntax. A server prefers the groups before the
+// slash. A client sends a key share for each group with an asterisk, so that a server without ML-KEM needs no
+// extra round trip.
 constexpr const char* kPostQuantumGroups = "*X25519MLKEM768/*X25519:P-256:P-384";
 
-// The loaded library and its providers decide whether ML-KEM is available.
+// Enables the post-quantum groups if the loaded OpenSSL library supports ML-KEM, and otherwise only the
+// classical groups.
 bool set_key_exchange_groups(SSL_CTX* context) {
   if (SSL_CTX_set1_groups_list(context, kPostQuantumGroups) == 1) return true;
   ERR_clear_error();

@@ -21,6 +21,7 @@ struct ProxyHeader {
   };
   Kind kind = Kind::kPartial;
   std::size_t size = 0;  // header length in bytes, set for kComplete
+
   // The client's address. Invalid for the load balancer's own connections (LOCAL), and for clients without an
   // IP address.
   SocketAddress client = {};

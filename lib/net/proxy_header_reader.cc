@@ -29,7 +29,8 @@ ProxyHeaderReader::~ProxyHeaderReader() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-// Peeks before reading, so that no TLS or HTTP bytes are consumed.
+// Reads more of the PROXY header. Peeks first, so that none of the TLS or HTTP bytes that follow it are
+// consumed.
 void ProxyHeaderReader::on_fd_ready(bool, bool) {
   char* const bytes = loop_.scratch_buffer();
   const std::size_t before = partial_header_.copy(bytes, partial_header_.size());

@@ -16,10 +16,10 @@ struct ResolvConf {
   static constexpr std::size_t kMaxDomains = 16;
   static constexpr std::size_t kMaxDots = 15;
 
-  std::vector<SocketAddress> servers;  // never empty; defaults to 127.0.0.1
+  std::vector<SocketAddress> servers;  // name servers; never empty, defaults to 127.0.0.1
   std::vector<std::string> domains;    // search list, from the "search" or "domain" line
-  std::size_t dots = 1;                // the "ndots" option
-  bool tcp_only = false;               // the "use-vc" option
+  std::size_t dots = 1;                // "ndots": names with fewer dots are tried in the search domains first
+  bool tcp_only = false;               // "use-vc": send all queries over TCP
 
   // Parses resolv.conf text, skipping invalid entries. A "nameserver" may include a port, as in
   // "127.0.0.1:5353".

@@ -11,7 +11,8 @@
 namespace meridian {
 namespace {
 
-constexpr std::size_t kLongestName = 253;  // RFC 1035 section 2.3.4, as text
+constexpr std::size_t kLongestName = 253;  // maximum length of a host name as text (RFC 1035 section 2.3.4)
+
 // How long to wait for IPv6 addresses once IPv4 addresses have arrived (RFC 8305 section 3 recommends 50 ms).
 constexpr std::int64_t kOtherFamilyMs = 50;
 
@@ -70,7 +71,8 @@ struct Entry {
   DnsAnswer v4;
   DnsAnswer v6;
   Timer deadline;
-  Timer grace_timer;  // limits the wait for a better answer when usable addresses are available
+  // Limits how long to wait for a fresh or IPv6 answer when usable addresses are available.
+  Timer grace_timer;
 };
 
 // Returns whichever of the A and AAAA answers best explains a failed lookup.

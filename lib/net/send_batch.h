@@ -25,7 +25,7 @@ class BatchedSend : private DeferredCallLink {
    public:
     // Returns the message to send; called at send time. The bytes must stay valid until on_sent().
     virtual Message pending_message() = 0;
-    // `result` is what Stream::write() would have returned. May destroy the owner.
+    // Called after the send. `result` is what Stream::write() would have returned. May destroy the owner.
     virtual void on_sent(const IoResult& result) = 0;
 
    protected:

@@ -24,7 +24,7 @@ constexpr std::array<std::size_t, 3> kSizes = {16 * 1024, 64 * 1024, 256 * 1024}
 // Bodies of this size or more always use sendfile(), because copying them would flush the CPU caches.
 constexpr std::size_t kAlwaysByFile = 512 * 1024;
 constexpr std::size_t kBodiesBytes =
-    2 * 1024 * 1024;  // larger than the L1 and L2 caches, like a real working set
+    2 * 1024 * 1024;  // total size of the test bodies; exceeds the L1 and L2 caches, like a real working set
 constexpr int kMeasurements = 11;
 constexpr timeval kSocketTimeout = {0, 200'000};  // socket timeout, in case a firewall drops loopback traffic
 
@@ -48,7 +48,7 @@ class LoopbackPair {
         ::getsockname(listener, raw, &size) == 0) {
       reader_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
       ::setsockopt(reader_, SOL_SOCKET, SO_SNDTIMEO, &kSocketTimeout,
-                   sizeof kSocketTimeout);  // also limits connect()
+                   sizeof kSocketTimeout);  // the send timeout also limits connect()
       ::setsockopt(reader_, SOL_SOCKET, SO_RCVTIMEO, &kSocketTimeout, sizeof kSocketTimeout);
       if (::connect(reader_, raw, size) == 0)
         writer_ = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);

@@ -38,7 +38,8 @@ class ServerCertificate {
   // Returns the error message for operators if the state is kBroken.
   const std::string& error_message() const { return error_message_; }
 
-  // The key type of a loaded certificate. A connection can offer one certificate for each type of key.
+  // Returns the OpenSSL key type (such as RSA or EC) of a loaded certificate. A connection can offer one
+  // certificate per key type.
   int key_type() const;
   bool install_on_connection(ssl_st* connection) const;
 

@@ -6,7 +6,7 @@
 namespace meridian {
 namespace {
 
-constexpr std::size_t kHeaderBytes = 12;  // RFC 1035 section 4.1.1
+constexpr std::size_t kHeaderBytes = 12;  // size of a DNS message header (RFC 1035 section 4.1.1)
 
 // Reads a DNS message sequentially. Reading past the end returns 0 and makes ok() false.
 class MessageReader {

@@ -48,13 +48,15 @@ class SessionTicketKeys {
 
   const Clock& clock_;
   const std::int64_t life_ms_;
-  EVP_CIPHER* const aes_;  // cached, because fetching a cipher by name for each ticket is slow
+  EVP_CIPHER* const aes_;  // AES cipher, cached because looking it up by name for each ticket is slow
+
   // Guards the keys of session tickets. Held while a key is read or rotated.
   Mutex mutex_;
   std::optional<Key> current_ GUARDED_BY(mutex_);
   std::optional<Key> previous_ GUARDED_BY(mutex_);
   std::string secret_ GUARDED_BY(mutex_);
-  // Keys for the previous, current and next period. A server whose clock is ahead may already use the next.
+  // Ticket keys derived from the shared secret for the previous, current and next rotation period. A server
+  // whose clock is ahead may already use the next.
   std::vector<Key> derived_ GUARDED_BY(mutex_);
   std::int64_t period_ GUARDED_BY(mutex_) = 0;
 };

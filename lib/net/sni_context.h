@@ -30,11 +30,12 @@ struct SniSettings {
   // Looks up a lower-case host name ("" if the client sent no SNI). Returns nullopt if no site has that host.
   // Thread-safe.
   std::function<std::optional<Host>(std::string_view host)> find_host;
-  std::shared_ptr<const CertificateIndex> files;  // never nullptr
-  bool has_default = false;      // the first certificate file is the default for hosts without their own
-  bool serves_any_name = false;  // also accept SNI names that belong to no site
-  // Host names of load balancers in front of the listener, which health checkers send. Unless a site has such
-  // a name, it is treated like a handshake without SNI.
+  std::shared_ptr<const CertificateIndex> files;  // certificates loaded from files; never nullptr
+  bool has_default = false;  // true if the first certificate file is the default for hosts without their own
+  bool serves_any_name = false;  // true to also accept SNI names that belong to no site
+
+  // Host names of the load balancers in front of the listener, which their health checks send as SNI. Unless
+  // a site has such a name, it is treated like a handshake without SNI.
   std::vector<std::string> balancer_names;
 };
 
@@ -43,7 +44,7 @@ struct SniSettings {
 class SniTlsContext : public std::enable_shared_from_this<SniTlsContext> {
  public:
   struct Options {
-    std::string min_version = "1.2";  // "1.2" or "1.3"
+    std::string min_version = "1.2";  // minimum TLS version: "1.2" or "1.3"
     std::vector<std::string> alpn = {"http/1.1"};
     bool operator==(const Options&) const = default;
   };

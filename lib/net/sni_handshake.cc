@@ -25,7 +25,8 @@ std::string_view hello_extension(SSL* ssl, unsigned int type) {
 // Returns the SNI host name, or "" if there is none or it is an IP address, which RFC 6066 section 3 forbids.
 // OpenSSL validates the extension's lengths later, and allows only one name.
 std::string sni_host_name(SSL* ssl) {
-  constexpr std::size_t kHeadBytes = 5;  // list length (2), name type (1), name length (2)
+  // SNI extension bytes before the name: list length (2), name type (1), name length (2).
+  constexpr std::size_t kHeadBytes = 5;
   std::string_view name = hello_extension(ssl, TLSEXT_TYPE_server_name);
   name.remove_prefix(std::min(kHeadBytes, name.size()));
   if (name.ends_with('.')) name.remove_suffix(1);
@@ -67,7 +68,7 @@ SniHandshake& SniHandshake::from_ssl(SSL* ssl) { return *static_cast<SniHandshak
 void SniHandshake::install_callbacks(SSL_CTX* context) {
   SSL_CTX_set_client_hello_cb(
       context, [](SSL* ssl, int* alert, void*) { return from_ssl(ssl).on_client_hello(*alert); }, nullptr);
-  // OpenSSL does not call this callback for resumed sessions.
+  // Install the selected certificates. OpenSSL skips this callback for resumed sessions.
   SSL_CTX_set_cert_cb(
       context,
       [](SSL* ssl, void*) {
@@ -141,8 +142,8 @@ bool SniHandshake::accept_acme_challenge(const std::string& host) {
   return is_acme_challenge_;
 }
 
-// Certificate files take precedence; a managed certificate is used only if they are missing, invalid or
-// expired.
+// Selects the certificates for a host. Certificate files take precedence; a managed certificate is used only
+// if they are missing, invalid or expired.
 bool SniHandshake::select_host_certificates(const SniSettings& sni_settings, const std::string& host) {
   CertificateIndex::Certificates candidates = sni_settings.files->find(host);
   const std::int64_t now_ms = context_.store_->clock().wall_ms();
@@ -218,8 +219,8 @@ void SniHandshake::end_certificate_wait() {
   waiting_.reset();
 }
 
-// OpenSSL resumes a session only within the same session ID context. A ticket carries the client certificate
-// and its verification result, so the context includes the host and the trusted CAs.
+// Sets the session ID context, within which alone OpenSSL resumes a session. It covers the host and the
+// trusted CAs, because a ticket carries the client certificate's verification result.
 void SniHandshake::set_session_id_context(std::string_view settings, const std::string& host) {
   const std::string context = sha256(std::to_string(host.size()) + " " + host + std::string(settings));
   SSL_set_session_id_context(ssl_, reinterpret_cast<const unsigned char*>(context.data()),

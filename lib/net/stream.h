@@ -32,11 +32,11 @@ class StreamHandler {
 
 class PresentedClientCertificate;
 
-// Is notified of connections that are rejected before they can carry a request. Called on the connection's
-// loop.
+// Callback interface for connections that are rejected before they can carry a request. Called on the
+// connection's event loop.
 class ConnectionRejectionListener {
  public:
-  // `reason` is a stable token, such as "tls-unknown-name".
+  // Called when a connection is rejected. `reason` is a stable name, such as "tls-unknown-name".
   virtual void on_rejected(std::string_view reason, const SocketAddress& peer) = 0;
 
  protected:
@@ -44,19 +44,22 @@ class ConnectionRejectionListener {
 };
 
 struct TlsInfo {
-  std::string_view version;  // for example "TLSv1.3"
+  std::string_view version;  // protocol version, such as "TLSv1.3"
   std::string_view cipher;
   std::string_view alpn;         // negotiated protocol; empty if none
   std::string_view server_name;  // lower-case SNI name; empty if none
   bool resumed = false;
   std::int64_t handshake_us = 0;  // how long the handshake took
+
   // On a server: true if the client presented a valid certificate from a CA in TlsServerOptions. The
   // following fields describe that certificate.
   bool client_verified = false;
   // Subject common name; empty unless there is exactly one and it is valid UTF-8.
   std::string_view client_name;
-  std::string_view client_serial;    // lower-case hex, without leading zeros
+  // Client certificate's serial number in lowercase hex, without leading zeros.
+  std::string_view client_serial;
   std::int64_t client_until_ms = 0;  // certificate expiry as Unix time
+
   // The client's response to the certificate request, or nullptr if none was requested. SniContext
   // connections set this instead of the client fields above.
   const PresentedClientCertificate* client_certificate = nullptr;
@@ -70,10 +73,11 @@ class Stream {
   virtual ~Stream() = default;
   virtual void set_handler(StreamHandler* handler) = 0;
   virtual void set_interest(bool readable, bool writable) = 0;
-  // A short read means that no more data is available now, so reading again would only waste a system call.
+  // Reads up to `size` bytes. After a short read no more data is available, so reading again would only waste
+  // a system call.
   virtual IoResult read(char* to, std::size_t size) = 0;
-  // A short write means that the stream accepts no more now. The next write must begin with the unaccepted
-  // bytes, because TLS may have encrypted them already.
+  // Writes the buffers. After a short write the stream is full, and the next write must begin with the
+  // unaccepted bytes, because TLS may have encrypted them already.
   virtual IoResult write(const iovec* parts, int count) = 0;
   // Returns the minimum size for which write_file() should be used, or SIZE_MAX if it is unsupported.
   virtual std::size_t min_sendfile_bytes() const { return SIZE_MAX; }
@@ -92,11 +96,13 @@ class Stream {
   // Returns the number of written bytes that the peer has not acknowledged, or 0 if unknown. Costs a system
   // call.
   virtual std::size_t unacked_bytes() const { return 0; }
-  // True when the peer of an idle connection has sent data or disconnected, so that the connection can no
-  // longer be used.
+  // Returns true if an idle connection can no longer be reused, because the peer has sent data or
+  // disconnected.
   virtual bool is_unfit_for_reuse() const = 0;
-  virtual int fd() const = 0;  // -1 for in-memory streams
-  // A description of the last kError if errno is not specific enough, as for a TLS failure. Otherwise empty.
+  virtual int fd() const = 0;  // the socket descriptor, or -1 for in-memory streams
+
+  // Returns a description of the last kError if errno is not specific enough, as for a TLS failure. Otherwise
+  // returns "".
   virtual std::string_view error_detail() const { return {}; }
 };
 

@@ -49,8 +49,8 @@ class TcpStream final : public Stream, private FdHandler {
   int fd() const override { return socket_.fd(); }
 
  private:
-  // FdWatch reports one direction per call, so no member is accessed after the handler, which may destroy the
-  // stream.
+  // Calls exactly one handler method, since FdWatch reports one direction per call. The handler may destroy
+  // the stream, so no member is accessed afterwards.
   void on_fd_ready(bool readable, bool) override {
     if (handler_ == nullptr) return;
     if (readable) {
@@ -96,7 +96,8 @@ IoResult TcpSocket::read(char* to, std::size_t size) {
   }
 }
 
-// Remembers a reset, because the kernel reports it only once and a later read would see a clean EOF.
+// Converts errno after a failed write. Records a connection reset, because the kernel reports it only once
+// and a later read would see a clean EOF.
 IoResult TcpSocket::handle_write_error() {
   was_reset_ = was_reset_ || errno == ECONNRESET;
   return from_errno();

@@ -35,7 +35,7 @@ class TcpSocket {
 
   int fd_;
   bool reset_on_close_ = false;
-  bool was_reset_ = false;  // a write has reported ECONNRESET
+  bool was_reset_ = false;  // true once a write has failed with ECONNRESET
   SocketAddress peer_;
   mutable SocketAddress local_;
 };

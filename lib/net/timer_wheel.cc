@@ -41,8 +41,8 @@ void TimerWheel::remove_from_slot(Timer& timer) {
   if (slot.head == nullptr) occupied_[index / 64] &= ~(std::uint64_t{1} << (index % 64));
 }
 
-// All occupied slots are within the kSlots - 1 ticks after `position_`, so a slot's distance around the wheel
-// determines its tick.
+// Returns the tick of the next non-empty slot, or 0. All timers lie within kSlots - 1 ticks after
+// `position_`, so a slot's distance around the wheel determines its tick.
 std::int64_t TimerWheel::next_occupied_tick() const {
   const std::size_t start = slot_index(position_ + 1);
   constexpr std::size_t kWords = kSlots / 64;
@@ -71,7 +71,8 @@ void TimerWheel::advance(std::int64_t now_ms) {
   if (due) next_tick_ = next_occupied_tick();
 }
 
-// Timers are only ever inserted after `position_`, so the slot being drained gains no new entries.
+// Fires or reschedules the timers in the current slot. The loop terminates because timers are only ever
+// inserted into later slots.
 void TimerWheel::expire_current_slot() {
   Slot& slot = slots_[slot_index(position_)];
   while (slot.head != nullptr) {

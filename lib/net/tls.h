@@ -20,7 +20,7 @@ class Stream;
 struct TlsServerOptions {
   std::string certificate_file;  // certificate chain in PEM format
   std::string key_file;
-  std::string min_version = "1.2";  // "1.2" or "1.3"
+  std::string min_version = "1.2";  // minimum TLS version: "1.2" or "1.3"
   std::vector<std::string> alpn = {"http/1.1"};
   // PEM file of CAs, one of which must have signed each client's certificate. If empty, no client certificate
   // is requested.
@@ -41,7 +41,8 @@ struct TlsServerOptions {
 // Thread-safe. Hides OpenSSL from code outside lib/net.
 class TlsServerContext {
  public:
-  // How long one key encrypts new tickets. For the same time afterwards it still decrypts them.
+  // Time for which one session ticket key encrypts new tickets. The key still decrypts tickets for the same
+  // time afterwards.
   static constexpr std::int64_t kTicketKeyLifeMs = 6 * 3'600'000;
 
   // Creates the context. Error messages name the offending file. Passphrase-protected keys are rejected.
@@ -77,11 +78,13 @@ std::unique_ptr<Stream> make_tls_server_stream(EventLoop& loop, int fd, const So
 
 struct TlsClientOptions {
   bool verify = true;
-  std::string ca_file;           // if this, `ca_pem` and `pin` are all empty, the system's CAs are used
+  // PEM file of trusted CAs; if this, `ca_pem` and `pin` are all empty, the system's CAs are used.
+  std::string ca_file;
   std::string certificate_file;  // client certificate, optional
   std::string key_file;
   std::vector<std::string> alpn = {"http/1.1"};
   std::string ca_pem = {};  // CAs trusted in addition to `ca_file`
+
   // The client certificate in memory instead of files.
   std::string certificate_pem = {};
   std::string key_pem = {};

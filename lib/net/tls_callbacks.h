@@ -13,8 +13,8 @@ namespace meridian {
 int select_alpn_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_size,
                          const unsigned char* offered, unsigned int offered_size, void* names);
 
-// A client with an untrusted certificate is accepted like one without a certificate: TlsInfo has the result.
-// Such a client gets no session ticket, because the result may change, for example when a clock is corrected.
+// Verification callback that accepts a client with an untrusted certificate as if it had none. Such a client
+// gets no session ticket, because the result may change, for example when a clock is corrected.
 int verify_optional_client_cert(X509_STORE_CTX* context, void*);
 
 // Rejects a session ticket whose client certificate has expired. The chain was verified in the original

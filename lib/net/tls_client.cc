@@ -26,7 +26,8 @@ int name_index() {
   return index;
 }
 
-// TLS 1.3 sessions are single-use (RFC 8446 appendix C.4), so several are cached per server.
+// Maximum cached sessions per server name. Several are needed because TLS 1.3 sessions are single-use (RFC
+// 8446 appendix C.4).
 constexpr std::size_t kMaxSessionsPerName = 8;
 
 // A cache of recent TLS sessions per server name. When it is full, the name that was added first is evicted.

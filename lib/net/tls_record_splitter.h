@@ -20,7 +20,7 @@ class TlsRecordSplitter {
 
   struct Record {
     const char* data = nullptr;
-    std::size_t size = 0;  // 0 if no data is left
+    std::size_t size = 0;  // record length in bytes; 0 if no data is left
   };
   // Returns the next record without consuming it. The record has at least `least` bytes if that many remain,
   // because OpenSSL requires a retried write to be at least as long as the original.

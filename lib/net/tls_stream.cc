@@ -155,7 +155,8 @@ IoResult TlsStream::handle_ssl_error(int result, bool writing) {
     ended_ = true;
     return {IoResult::Kind::kEof, 0, 0};
   }
-  // The peer has closed, but what it sent before can still be read: an early response, for example.
+  // The peer has closed the connection. Fail only the write, because data that it sent earlier, such as an
+  // early response, can still be read.
   if (writing && (system_error == EPIPE || system_error == ECONNRESET) && cause != SSL_ERROR_SSL) {
     ERR_clear_error();
     write_ended_ = true;

@@ -84,12 +84,12 @@ class TlsStream final : public Stream, private FdHandler {
   } waiting_ = CertificateWaitState::kNo;
   bool want_read_ = false;
   bool want_write_ = false;
-  bool read_needs_writable_ = false;  // OpenSSL must write before it can continue reading
+  bool read_needs_writable_ = false;  // true if OpenSSL must write before it can continue reading
   bool write_needs_readable_ = false;
-  bool has_partial_record_ = false;  // OpenSSL has buffered only an incomplete record
-  bool ended_ = false;               // the peer's close_notify was received
-  bool ending_ = false;              // close_notify and then FIN still have to be sent
-  bool write_ended_ = false;         // FIN has been sent, or the peer accepts no more
+  bool has_partial_record_ = false;  // true if OpenSSL has buffered only an incomplete record
+  bool ended_ = false;               // true once the peer's close_notify has been received
+  bool ending_ = false;              // true while close_notify and then FIN still have to be sent
+  bool write_ended_ = false;         // true once FIN has been sent, or the peer accepts no more data
   int error_ = 0;
   const std::int64_t began_us_ = loop_.now_us();
   // Size of an encrypted record that is not yet fully sent; 0 if there is none.

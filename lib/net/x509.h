@@ -27,7 +27,7 @@ struct X509Deleter {
   void operator()(X509_EXTENSION* extension) const { X509_EXTENSION_free(extension); }
   void operator()(GENERAL_NAMES* names) const { GENERAL_NAMES_free(names); }
   void operator()(BIGNUM* number) const { BN_free(number); }
-  // The list does not own its members.
+  // Frees only the stack, which does not own its certificates.
   void operator()(STACK_OF(X509) * list) const { sk_X509_free(list); }
 };
 using BioPtr = std::unique_ptr<BIO, X509Deleter>;
@@ -53,7 +53,7 @@ BioPtr make_read_bio(std::string_view pem);
 BioPtr make_memory_bio();
 std::string bio_contents(BIO* memory);
 
-// Returns nullptr if the text has no private key, or only a passphrase-protected key.
+// Parses a PEM private key. Returns nullptr if the text has none, or only a passphrase-protected key.
 KeyPtr read_key_pem(std::string_view pem);
 X509Ptr read_certificate_pem(std::string_view pem);
 // Parses all certificates in `pem`. Fails if there are none or too many, or if any is malformed.
@@ -62,13 +62,14 @@ std::string certificate_to_pem(X509* certificate);
 
 // Returns a distinguished name that has only this common name, or nullptr on failure.
 X509NamePtr make_subject(std::string_view common_name);
-// Returns false on failure.
+// Sets the certificate's subject to this common name. Returns false on failure.
 bool set_subject_common_name(X509* certificate, std::string_view common_name);
 // Returns the subject's common name, or "" unless there is exactly one and it is valid UTF-8.
 std::string subject_common_name(const X509_NAME* name);
 // Returns the serial number in lower-case hex, without leading zeros.
 std::string certificate_serial_hex(const X509* certificate);
-// These return the hex SHA-256 digest of a whole certificate and of a public key, respectively.
+// fingerprint_of() returns the SHA-256 of a whole certificate, and public_key_digest() that of a public key,
+// both in hex.
 std::string certificate_fingerprint(const X509* certificate);
 std::string public_key_digest(EVP_PKEY* key);
 // Lower-cases ASCII letters only, as is right for host names.

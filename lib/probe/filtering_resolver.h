@@ -9,8 +9,9 @@
 
 namespace meridian::probe {
 
-// A resolver that returns only the addresses that the rules allow, also for IP literals. This prevents a
-// declared edge from making other edges connect to their internal addresses (SSRF). Runs on one loop.
+// A resolver that returns only addresses allowed by the outbound address rules, even for IP literals. This
+// prevents SSRF: an edge cannot advertise an address that makes its observers connect to their own internal
+// network. Runs on one event loop.
 class FilteringResolver final : public Resolver {
  public:
   FilteringResolver(Resolver& resolver, std::shared_ptr<const OutboundAddressRules> rules)

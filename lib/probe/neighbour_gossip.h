@@ -43,7 +43,8 @@ class NeighbourGossip final : FdHandler {
   NeighbourGossip(const NeighbourGossip&) = delete;
   NeighbourGossip& operator=(const NeighbourGossip&) = delete;
 
-  const SocketAddress& address() const { return options_.listen; }  // includes the port that the kernel chose
+  // The bound UDP address, including a port chosen by the kernel.
+  const SocketAddress& address() const { return options_.listen; }
   void broadcast_observations();
   // Replaces the list of neighbours, preserving the state of those that remain.
   void set_neighbour_addresses(const std::vector<SocketAddress>& addresses);
@@ -69,7 +70,7 @@ class NeighbourGossip final : FdHandler {
     std::map<std::string, std::pair<wire::HealthObservation, std::int64_t>> regions;
     std::string last_error;  // last error logged for this neighbour
     bool is_self = false;
-    bool is_alive = false;  // liveness as last logged
+    bool is_alive = false;  // whether the neighbour was last logged as alive or as silent
   };
   // Owns the descriptor, so that it is closed only after the FdWatch is destroyed.
   struct Socket {
@@ -90,7 +91,7 @@ class NeighbourGossip final : FdHandler {
   const std::uint64_t run_;
   std::int64_t last_us_ = 0;  // timestamp of the last datagram sent
   std::vector<NeighbourState> neighbours_;
-  bool logged_unknown_sender_ = false;  // a message from an unknown sender was already logged
+  bool logged_unknown_sender_ = false;  // true once a message from an unknown sender has been logged
   FdWatch watch_;
   Timer timer_;
 };

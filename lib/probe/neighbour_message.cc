@@ -18,7 +18,8 @@ constexpr std::size_t kHeadBytes = kVersion.size() + kNonceBytes;
 constexpr std::size_t kMaxTextBytes = MessageCipher::kMaxBytes - kHeadBytes - Aes256Gcm::kTagBytes;
 constexpr std::size_t kSecretDigits = 32;
 constexpr std::size_t kMaxSecrets = 8;
-// Reason texts are truncated to this length. The full text is in the observer's own metrics and logs.
+// Maximum length of a failure reason in a gossip message. The full text is in the observer's own metrics and
+// logs.
 constexpr std::size_t kMaxWhyBytes = 120;
 
 Failure bad(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }

@@ -17,6 +17,7 @@ namespace meridian::probe {
 struct NeighbourMessage {
   health::ObserverCandidate from;
   std::uint64_t run_id = 0;  // random ID of the sending process, constant until it exits
+
   // Unix time on the sender's clock. Increases with each message, so that replays can be rejected.
   std::int64_t sent_us = 0;
   wire::HealthView view;
@@ -28,8 +29,8 @@ class MessageCipher {
  public:
   // The largest datagram that avoids IP fragmentation on any network.
   static constexpr std::size_t kMaxBytes = 1232;
-  // The size limit for a datagram that describes one region with very many faults, and is therefore
-  // fragmented by IP.
+  // Maximum size of a datagram that cannot be split because it describes one region with very many faults. IP
+  // fragments such a datagram.
   static constexpr std::size_t kMaxFragmentedBytes = 32 * 1024;
 
   // Parses a secrets file with one secret of 32 hex digits per line, as for DNS cookies
@@ -47,7 +48,7 @@ class MessageCipher {
   explicit MessageCipher(std::vector<Aes256Gcm::Key> keys) : keys_(std::move(keys)) {}
   std::string encrypt_datagram(std::string text) const;
 
-  std::vector<Aes256Gcm::Key> keys_;  // never empty
+  std::vector<Aes256Gcm::Key> keys_;  // keys derived from the secrets; never empty, and the first encrypts
 };
 
 }  // namespace meridian::probe

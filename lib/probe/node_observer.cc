@@ -6,8 +6,8 @@
 namespace meridian::probe {
 namespace {
 
-// After this long without messages, a neighbour's probes are reassigned to other nodes. Until then, a region
-// may lose up to four of its five observers.
+// Time without messages after which a neighbour's probes are reassigned to other nodes. Until then, a region
+// may be without up to four of its five observers.
 constexpr std::int64_t kNeighbourExpiryMs = 60'000;
 // A neighbour counts as reachable if its last message is at most this old.
 constexpr std::int64_t kReachableWithinMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
@@ -121,8 +121,8 @@ wire::HealthView NodeObserver::build_local_health_view() {
   bool reaches_region = false;
   for (const RegionObserver::RegionStatus& each : *seen) {
     (each.was_reached ? reached : unreached).push_back(each.observation);
-    // A partitioned node loses regions one by one, so a region whose state is in doubt is no proof of
-    // connectivity.
+    // Only a stably healthy region proves connectivity: a partitioned node loses regions one by one, so a
+    // region in doubt may be next.
     reaches_region =
         reaches_region || (each.observation.region != options_.self.region &&
                            each.observation.state == wire::RegionHealthState::kUp && !each.is_in_doubt);

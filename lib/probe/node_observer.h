@@ -25,8 +25,9 @@ class NodeObserver {
     std::string program;  // program name, such as "meridian-dns"
     health::ObserverCandidate self;
     std::optional<NeighbourGossip::Options> neighbours;  // nullopt if the node observes without neighbours
-    // If true, a response from another region proves that this node is not partitioned, just as a response
-    // from an origin does.
+
+    // If true, a probe response from another region counts as proof that this node is not partitioned from
+    // the network, as reaching an origin does.
     bool trusts_regions = false;
   };
   struct Dependencies {

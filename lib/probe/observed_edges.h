@@ -8,7 +8,7 @@
 
 namespace meridian::probe {
 
-// The facts about an edge that an observer of its region needs.
+// The properties of an edge that are needed to probe its region.
 struct ObservedEdge {
   std::string name;
   std::string region;

@@ -14,15 +14,16 @@
 
 namespace meridian::probe {
 
-// Runs an RegionObserver on a dedicated thread, so that request load or a slow disk cannot distort probe
-// latencies. The thread starts when the fleet configuration first contains `health`. Create and destroy it on
-// the main thread.
+// Runs a RegionObserver on a dedicated thread, so that request load or a slow disk cannot distort probe
+// latencies. The thread starts when the fleet configuration first contains `health`. Create and destroy this
+// object on the main thread.
 class ObserverThread {
  public:
   struct Dependencies {
     std::string program;
     std::string self;
-    std::function<std::uint64_t()> lost_requests;  // see RegionObserver; called on the observer thread
+    // Returns the count of failed requests to other regions; called on the observer thread.
+    std::function<std::uint64_t()> lost_requests;
     std::function<void()> changed;  // called on the observer thread when a region's state or faults change
     Logger logger;
     // Receives the results after each probe, on the observer thread. Optional.
@@ -60,13 +61,14 @@ class ObserverThread {
   const Dependencies parts_;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<RegionObserver> observer_;  // nullptr while probing is disabled
+
   // Guards the thread's configuration and results. Held while they are copied.
   mutable Mutex mutex_;
   ObserverConfig config_ GUARDED_BY(mutex_);
   bool is_on_ GUARDED_BY(mutex_) = false;
   std::vector<RegionObserver::RegionStatus> region_statuses_ GUARDED_BY(mutex_);
   bool has_loop_ GUARDED_BY(mutex_) = false;
-  // A configuration update has been posted but not yet applied.
+  // True if a configuration update has been posted to the thread but not yet applied.
   bool has_pending_config_ GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };

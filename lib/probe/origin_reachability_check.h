@@ -24,7 +24,7 @@ class OriginReachabilityCheck {
   static constexpr std::size_t kMaxAtOnce = 3;
 
   struct Server {
-    std::string host;        // empty if the URL is invalid
+    std::string host;        // host name or IP address; empty if the URL is invalid
     std::uint16_t port = 0;  // 0 means the ports come from the host's SRV records
     bool operator==(const Server&) const = default;
   };
@@ -54,7 +54,8 @@ class OriginReachabilityCheck {
   std::shared_ptr<Resolver> allowed_;
   std::vector<std::string> origins_;
   std::size_t next_ = 0;
-  UnresponsiveAddresses unanswered_;  // must outlive `attempts_`, which write to it when cancelled
+  // Addresses to try last; must outlive `attempts_`, which update it when cancelled.
+  UnresponsiveAddresses unanswered_;
   std::vector<std::shared_ptr<Attempt>> attempts_;
   std::int64_t last_check_ms_ = -kTimeoutMs;
   std::int64_t reached_ms_ = -kResultTtlMs;

@@ -9,7 +9,8 @@
 namespace meridian::probe {
 namespace {
 
-// A result that arrives this long after its timeout means that this process was paused, and is discarded.
+// If a probe result arrives more than this long after its timeout, this process must have been paused, so the
+// result is discarded.
 constexpr std::int64_t kProcessPauseThresholdMs = 1000;
 
 }  // namespace

@@ -18,9 +18,9 @@ namespace meridian::probe {
 struct ProbeContext {
   EventLoop& loop;
   std::string agent;                      // User-Agent value, which identifies probes in the logs of proxies
-  std::shared_ptr<TlsClientContext> tls;  // accepts every certificate
+  std::shared_ptr<TlsClientContext> tls;  // TLS context that accepts every certificate
   std::shared_ptr<TlsClientContext>
-      date_checking_tls;  // accepts every certificate within its validity period
+      date_checking_tls;  // TLS context that checks only a certificate's validity period
   std::shared_ptr<Resolver> resolver = {};
   health::HealthCheckRules rules = {};
 };
@@ -35,21 +35,24 @@ class PeriodicProber {
   struct Request {
     std::string url;   // scheme, address and port
     std::string host;  // Host header value
+
     // If not empty, this name is sent by SNI, and the certificate must be within its validity period.
     std::string server_name = {};
     std::string target = "/";
-    std::int64_t extra_ms = 0;  // added to the probe timeout
-    // Makes the edge send the request to the origin itself, as it does with requests that it cannot cache.
+    std::int64_t extra_ms = 0;  // extra time added to the probe timeout
+
+    // If true, the edge must fetch from the origin directly, bypassing peers and the shield, as it does for
+    // uncacheable requests.
     bool is_direct = false;
   };
   struct Response {
     health::ProbeResult probe;
     bool is_allowed = true;  // false if the observer may not connect to the address
     bool is_cached = false;
-    bool is_local = false;  // the edge generated the response itself, such as a redirect
+    bool is_local = false;  // true if the edge generated the response itself, such as a redirect
     wire::EdgeCondition condition;
   };
-  // The callbacks must not destroy this object.
+  // Callbacks that supply the probe requests and receive the results. They must not destroy the prober.
   struct Callbacks {
     std::function<std::optional<Request>()> next;  // returns the next request, or nullopt to skip this probe
     std::function<void(const Response&)> done;
@@ -73,8 +76,8 @@ class PeriodicProber {
 
   const ProbeContext& context_;
   const Callbacks callbacks_;
-  // Declared in this order so that the operation is destroyed before its client, and the client before its
-  // resolver.
+  // The resolver, client and request of the running probe. Declared in this order so that each is destroyed
+  // before the object it uses.
   std::shared_ptr<Resolver> resolver_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> operation_;

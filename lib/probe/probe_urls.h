@@ -15,7 +15,7 @@ std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges
                                            const std::vector<SocketAddress>& region,
                                            const std::vector<std::string>& host_names = {});
 
-// Returns an empty list if the region has no entry.
+// Returns the region's addresses from the map, or an empty list if it has no entry.
 template <class Address>
 std::vector<Address> find_region_addresses(const std::map<std::string, std::vector<Address>>& all,
                                            const std::string& region) {

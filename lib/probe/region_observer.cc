@@ -73,8 +73,8 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
           std::make_unique<RegionProber>(context_, RegionProber::Callbacks{probed, not_allowed, answered})};
 }
 
-// Logs a region that has never responded. A node that is firewalled from a region cannot detect its failure,
-// and nothing else would reveal that.
+// Logs a warning for a region that has never responded. A firewall would keep this node from detecting the
+// region's failure, and nothing else would reveal that.
 void RegionObserver::warn_if_never_reached(const std::string& region) const {
   const RegionProber& watch = *probers_by_region_.find(region)->second.addresses;
   if (!is_node_ || watch.has_ever_succeeded() || watch.counts().silent != kProbesBeforeWarning) return;

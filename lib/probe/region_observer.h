@@ -18,17 +18,19 @@
 
 namespace meridian::probe {
 
-// The inputs of an observer.
+// The configuration of a RegionObserver: health check rules, and the regions and sites to probe.
 struct ObserverConfig {
   health::HealthCheckRules rules;
   std::shared_ptr<const OutboundAddressRules> address_rules;  // the addresses that probes may connect to
   std::vector<ObservedEdge> edges;                            // all edges of the fleet
-  // By region; only regions that have their own addresses.
+
+  // Client-facing IP addresses by region name, for the regions that configure their own.
   std::map<std::string, std::vector<SocketAddress>> region_addresses;
-  // The control nodes and name servers that share the probing, including this node. Empty on an edge, where
-  // the edges share it.
+  // The control nodes and name servers among which probing is divided, including this node. Empty on an edge,
+  // because edges divide probing among themselves.
   std::vector<health::ObserverCandidate> nodes;
-  std::map<std::string, std::vector<std::string>> region_host_names = {};  // probed like `region_addresses`
+  // client-facing host names by region, probed like `region_addresses`.
+  std::map<std::string, std::vector<std::string>> region_host_names = {};
   std::shared_ptr<const SiteDirectory::Sites> sites = {};
 };
 
@@ -55,8 +57,8 @@ class RegionObserver {
   struct RegionStatus {
     wire::HealthObservation observation;
     RegionProber::ProbeCounts counts;
-    bool is_in_doubt = false;  // recent probes contradict the observation
-    bool was_reached = true;   // the region has answered this observer at least once
+    bool is_in_doubt = false;  // true if recent probes contradict the observation
+    bool was_reached = true;   // true if a probe of the region has ever succeeded
   };
   // Returns the status of every region that has probe results, sorted by name.
   std::vector<RegionStatus> region_statuses() const;
@@ -75,7 +77,7 @@ class RegionObserver {
   std::unique_ptr<Resolver> resolver_;
   ProbeContext context_;
   std::map<std::string, RegionProbers> probers_by_region_;
-  std::string own_region_;  // set only on a control node or name server
+  std::string own_region_;  // this node's region; empty on an edge
   bool is_node_ = false;
   std::uint64_t lost_requests_ = 0;
   Timer requests_timer_;

@@ -9,8 +9,9 @@
 namespace meridian::probe {
 
 struct RegionProber::Target {
-  std::vector<std::string> urls;  // more than one only if the region has more than kMaxProbed URLs
-  std::string host;               // empty if there are several URLs
+  // URLs that this prober rotates through; several only if the region has more than kMaxProbed.
+  std::vector<std::string> urls;
+  std::string host;  // host of the probed URL; empty if there are several URLs
   health::ProbeState probes;
   std::size_t current = 0;
   bool is_draining = false;
@@ -24,7 +25,8 @@ RegionProber::RegionProber(const ProbeContext& context, Callbacks callbacks)
 RegionProber::~RegionProber() = default;
 
 void RegionProber::set_urls(std::vector<std::string> urls) {
-  // Sort by hash: adjacent addresses often fail together, so each target should get a mix.
+  // Sort the URLs by hash before grouping them. Adjacent addresses often fail together, so each group should
+  // get unrelated addresses.
   std::sort(urls.begin(), urls.end(), [](const std::string& a, const std::string& b) {
     return std::pair(hash_bytes(a), std::string_view(a)) < std::pair(hash_bytes(b), std::string_view(b));
   });

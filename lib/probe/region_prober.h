@@ -21,6 +21,7 @@ class RegionProber {
 
   struct Callbacks {
     std::function<void()> probed;  // called after each probe
+
     // Called when the address rules forbid connecting to an address.
     std::function<void(const std::string& why)> not_allowed;
     std::function<void(const std::string& url, const wire::EdgeCondition&)> answered;

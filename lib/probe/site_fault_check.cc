@@ -64,7 +64,7 @@ bool SiteFaultCheck::expire_suspect_urls() {
   return !suspects_.empty();
 }
 
-// Each request has a new cache key, so that it reaches the origin.
+// Builds a probe request with a random cache key, so that it reaches the origin.
 PeriodicProber::Request SiteFaultCheck::build_probe_request(const std::string& url,
                                                             std::int64_t extra_ms) const {
   const std::string number = std::to_string(context_.loop.random().next_u64());
@@ -109,7 +109,7 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() 
   };
   const auto failing = std::find_if(suspects_.begin(), suspects_.end(), fails);
   if (failing == suspects_.end()) {
-    // Old results must not confirm a later failure.
+    // No suspect is failing: clear the reference results, so that old successes cannot confirm a later fault.
     reference_results_ = {};
     return std::nullopt;
   }
@@ -120,7 +120,8 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() 
     const auto suspect = suspects_.find(url);
     if (suspect == suspects_.end() || !fails(*suspect)) return build_probe_request(url, kSlowPageMs);
   }
-  // The site fails at every address.
+  // No usable reference URL remains, because the site fails at every address. Record that as a reference
+  // failure.
   reference_results_.add(false);
   update_fault_states();
   return std::nullopt;

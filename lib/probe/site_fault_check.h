@@ -14,11 +14,13 @@
 
 namespace meridian::probe {
 
-// Requests one site at the addresses of a region where it is suspected to fail, and at a reference address,
-// to find out whether the failure is local (health::SiteFaultDetector). On one loop.
+// Determines whether a site fails only at some addresses of a region. Requests the site at the suspected
+// addresses and at a reference address, and compares the results with health::SiteFaultDetector. Runs on one
+// event loop.
 class SiteFaultCheck {
  public:
-  // A suspicion expires after this many probe intervals unless it is confirmed or renewed.
+  // A suspected URL is no longer probed after this many probe intervals, unless it is found faulty or
+  // reported again.
   static constexpr std::int64_t kSuspicionIntervals = 10;
 
   // `references` are the URLs that may serve the site, best first. `context` must outlive the check.
@@ -43,11 +45,12 @@ class SiteFaultCheck {
   struct Suspect {
     health::SiteFaultDetector comparison;
     std::int64_t suspected_ms = 0;
-    bool was_direct = false;  // the route of the last request
+    // True if the last request went directly to the origin, bypassing peers and the shield.
+    bool was_direct = false;
     std::unique_ptr<PeriodicProber> loop;
   };
-  // Returns true once three cache hits in a row show that the site's cache key ignores the query. A single
-  // hit may just come from an edge that saw the same request twice.
+  // Returns true if probes must use a random path instead of a random query, because three consecutive cache
+  // hits show that the site's cache key ignores the query. A single hit may just be a repeated request.
   bool should_use_random_path() const { return cached_in_a_row_ >= 3; }
   PeriodicProber::Request build_probe_request(const std::string& url, std::int64_t extra_ms) const;
   std::optional<std::string> failure_reason(const PeriodicProber::Response& response);
@@ -61,8 +64,9 @@ class SiteFaultCheck {
   const ProbeContext& context_;
   health::ProbedSite site_;
   const std::function<void()> changed_;
-  // Misses go through peers and the shield, and uncacheable requests go to the origin directly. Either route
-  // can fail alone, so requests alternate between them, and stay on a route while it fails.
+  // True if the next probe should go directly to the origin; false if through peers and the shield, like a
+  // cache miss. Either route can fail alone, so probes alternate between them, and stay on a route while it
+  // fails.
   bool is_direct_ = false;
   unsigned cached_in_a_row_ = 0;  // consecutive cache hits among the successful responses
   std::map<std::string, Suspect> suspects_;

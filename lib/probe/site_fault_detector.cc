@@ -8,7 +8,7 @@
 namespace meridian::probe {
 namespace {
 
-// An evicted site is not checked again for this many probe intervals.
+// After a site's check is evicted, the site is not checked again for this many probe intervals.
 constexpr std::int64_t kEvictedIntervals = 60;
 
 bool may_serve(const health::ProbedSite& site, const std::string& region) {
@@ -16,7 +16,8 @@ bool may_serve(const health::ProbedSite& site, const std::string& region) {
          std::find(site.regions.begin(), site.regions.end(), region) != site.regions.end();
 }
 
-// Matches the messages of OpenSSL's X509_verify_cert_error_string().
+// Returns true if the probe failed because the certificate has expired or is not yet valid. Matches the
+// messages of OpenSSL's X509_verify_cert_error_string().
 bool is_out_of_date(const health::ProbeResult& probe) {
   return probe.why.find("certificate has expired") != std::string::npos ||
          probe.why.find("certificate is not yet valid") != std::string::npos;
@@ -94,8 +95,8 @@ void SiteFaultMonitor::start_certificate_probes(const std::string& url, Endpoint
       context_.rules.interval_ms / 2);
 }
 
-// At the limit, evicts a check whose site fails everywhere, so that dead origins cannot block the checks of
-// other sites. Returns false if no slot is free.
+// Ensures capacity for another site check. At the limit, evicts a check whose site fails everywhere, so that
+// dead origins cannot block other sites. Returns false if none can be evicted.
 bool SiteFaultMonitor::ensure_capacity_for_check() {
   if (checks_.size() < kMaxChecked) return true;
   const auto evicted = std::find_if(checks_.begin(), checks_.end(),

@@ -18,11 +18,12 @@ class SiteDirectory {
  public:
   using Sites = std::vector<health::ProbedSite>;
   using Urls = std::map<std::string, std::vector<std::string>>;  // URLs by region
+
   // `sites` may be nullptr.
   SiteDirectory(std::shared_ptr<const Sites> sites, Urls urls);
 
   const Sites& sites() const { return *sites_; }
-  // Returns nullptr if no site has this config::site_host_hash().
+  // Returns the site that has a host with this config::site_host_hash(), or nullptr.
   const health::ProbedSite* find_by_host_hash(std::uint64_t host_hash) const;
   // Returns the URLs of the regions that may serve the site, interleaved by region. The URLs of region `last`
   // are at the end.
@@ -54,7 +55,7 @@ class SiteFaultMonitor {
   std::vector<wire::AddressFault> faults() const;
 
  private:
-  // The state of one URL that has answered.
+  // Probe state of one edge URL that has responded to a health probe.
   struct Endpoint {
     std::size_t next_site = 0;  // index of the next site whose certificate is checked
     std::uint64_t checked_token = 0;
@@ -68,9 +69,11 @@ class SiteFaultMonitor {
   const std::string region_;
   const std::function<void()> changed_;
   std::shared_ptr<const SiteDirectory> directory_;
-  std::map<std::string, Endpoint> endpoints_;                        // keyed by URL
-  std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;  // keyed by the site's first token
-  // Eviction times of sites that fail everywhere, keyed like `checks_`.
+  std::map<std::string, Endpoint> endpoints_;  // keyed by URL
+
+  // Running checks, keyed by the hash of the site's first host name.
+  std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;
+  // When each site's check was evicted for failing everywhere, keyed like `checks_`.
   std::map<std::uint64_t, std::int64_t> evicted_ms_;
 };
 

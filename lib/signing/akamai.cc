@@ -43,8 +43,8 @@ bool read_token_field(std::string_view name, std::string_view value, AccessGrant
   });
 }
 
-// Rejects unknown and repeated fields. Otherwise a client that gets the path "/a~acl=*" signed could present
-// the signed text, including its "url=", as a token for every path.
+// Parses the fields of an Akamai token, rejecting unknown and repeated ones. Otherwise a client could get the
+// path "/a~acl=*" signed, and reuse the signed text (with its "url=") as a token for every path.
 std::optional<AccessGrant> read_token_fields(std::string_view fields) {
   AccessGrant grant;
   std::vector<std::string_view> names;

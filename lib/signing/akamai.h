@@ -16,8 +16,8 @@ namespace meridian::signing {
 [[nodiscard]] Expected<AccessGrant, SignatureError> verify_akamai_token(std::string_view token,
                                                                         std::string_view target,
                                                                         const Keys& keys);
-// Returns true only if the token has an `acl`, so that the result of verify_akamai() does not depend on the
-// target.
+// Returns true if the Akamai token has an `acl` field, in which case verify_akamai() does not depend on the
+// request target.
 bool has_akamai_acl(std::string_view token);
 
 [[nodiscard]] Result<std::string> sign_akamai_token(const SigningRequest& request, const Key& secret);

@@ -43,7 +43,8 @@ void append_resource(std::string_view resource, std::vector<UrlPattern>& to) {
   append_url_patterns(origin, path < resource.size() ? resource.substr(path) : without_path, to);
 }
 
-// Returns false if the condition is malformed or unknown. An unknown condition must not count as satisfied.
+// Applies one CloudFront policy condition to `to`. Returns false if it is malformed or unknown, because an
+// unknown condition must not count as satisfied.
 bool read_condition(std::string_view name, const wire::Json& condition, AccessGrant& to) {
   const wire::Json* const value = condition.find(name == "IpAddress" ? "AWS:SourceIp" : "AWS:EpochTime");
   if (value == nullptr) return false;

@@ -17,7 +17,7 @@ std::string translated(std::string text, std::string_view from, std::string_view
   return text;
 }
 
-// Returns -1 if the text does not begin with two hex digits.
+// Decodes the two hex digits at the start of the text. Returns -1 if there are none.
 int hex_byte(std::string_view text) {
   if (text.size() < 2 || http::hex_value(text[0]) < 0 || http::hex_value(text[1]) < 0) return -1;
   return http::hex_value(text[0]) * 16 + http::hex_value(text[1]);

@@ -21,7 +21,7 @@ struct Url {
 // never match across components.
 struct UrlPattern {
   std::string scheme = "*";
-  std::string authority = "*";  // in lower case
+  std::string authority = "*";  // pattern for host and port, in lowercase
   std::string path = "*";
   std::string query = {};
 
@@ -34,7 +34,7 @@ void append_url_patterns(const UrlPattern& origin, std::string_view target, std:
 
 // The access that a signature allows.
 struct AccessGrant {
-  std::vector<UrlPattern> urls = {};  // empty means only the exact URL that was signed
+  std::vector<UrlPattern> urls = {};  // allowed URL patterns; empty allows only the exact URL that was signed
   std::int64_t begins_s = 0;
   std::int64_t expires_s = 0;
   std::optional<Cidr> network = {};

@@ -22,7 +22,7 @@ struct Algorithm {
   int bits;  // required key size; 0 means any
   SignatureScheme scheme;
 };
-// The first entry that matches a key is that key's default algorithm.
+// Supported JWT algorithms. The first entry that matches a key is that key's default.
 constexpr std::array<Algorithm, 14> kAlgorithms = {{
     {"RS256", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha256}},
     {"RS384", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha384}},
@@ -57,7 +57,7 @@ std::optional<wire::Json> read_object(std::string_view encoded) {
   return *std::move(object);
 }
 
-// A NumericDate may have a fractional part (RFC 7519 section 2).
+// Parses a time claim (NumericDate), which may have a fractional part (RFC 7519 section 2).
 std::optional<std::int64_t> read_time(const wire::Json* claim) {
   if (claim == nullptr || !claim->is(JsonKind::kNumber)) return std::nullopt;
   const std::string& text = claim->text();
@@ -66,7 +66,7 @@ std::optional<std::int64_t> read_time(const wire::Json* claim) {
   return static_cast<std::int64_t>(std::clamp(seconds, 0.0, 1e15));
 }
 
-// Returns nullopt if one of the keys verifies the signature.
+// Checks the JWT's signature against the keys. Returns the error, or nullopt if a key verifies it.
 std::optional<JwtError> check_signature(const wire::Json& header, std::string_view message,
                                         std::string_view signature, const Keys& keys) {
   const wire::Json* const named = header.find("alg");

@@ -15,7 +15,7 @@ enum class JwtError : std::uint8_t { kMalformed, kUnknownKey, kAlgorithm, kBadSi
 
 struct VerifiedJwt {
   wire::Json claims;
-  std::int64_t begins_s = 0;  // the `nbf` claim
+  std::int64_t begins_s = 0;  // start of validity in Unix seconds (the `nbf` claim)
   std::int64_t expires_s = 0;
 };
 

@@ -40,7 +40,8 @@ const EVP_MD* digest_method(DigestAlgorithm digest) {
   return methods[static_cast<std::size_t>(digest)];
 }
 
-// Also clears OpenSSL's error queue, so that TLS code on this thread does not see stale errors.
+// Returns an invalid-key error. Also clears OpenSSL's error queue, so that TLS code on this thread does not
+// see stale errors.
 Failure bad_key(std::string why) {
   ERR_clear_error();
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why));

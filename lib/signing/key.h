@@ -17,6 +17,7 @@ enum class DigestAlgorithm : std::uint8_t { kSha1, kSha256, kSha384, kSha512 };
 struct SignatureScheme {
   DigestAlgorithm digest = DigestAlgorithm::kSha256;  // ignored for Ed25519
   bool is_pss = false;                                // RSA only: use PSS instead of PKCS #1 v1.5
+
   // EC only: the signature is R and S concatenated (RFC 7518 section 3.4) instead of DER.
   bool is_raw_ecdsa = false;
 };
@@ -31,7 +32,8 @@ class Key {
 
   // Parses one PEM block: a public key, a certificate, or an unencrypted private key.
   [[nodiscard]] static Result<Key> from_pem(std::string_view block);
-  // These build keys from raw big-endian numbers. `curve` is "P-256", "P-384" or "P-521".
+  // from_rsa(), from_ec() and from_ed25519() build a public key from its raw bytes; numbers are big-endian.
+  // `curve` is "P-256", "P-384" or "P-521".
   [[nodiscard]] static Result<Key> from_rsa(std::string_view modulus, std::string_view exponent);
   [[nodiscard]] static Result<Key> from_ec(const std::string& curve, std::string_view x, std::string_view y);
   [[nodiscard]] static Result<Key> from_ed25519(std::string_view bytes);

@@ -12,12 +12,13 @@ namespace meridian::signing {
 // A key with its JSON Web Key metadata.
 struct NamedKey {
   Key key;
-  std::string id = {};         // `kid`; may be empty
-  std::string algorithm = {};  // `alg`; empty means the default for the key type
+  std::string id = {};         // the JWK key ID (`kid`); may be empty
+  std::string algorithm = {};  // the JWK algorithm (`alg`); empty means the default for the key type
 };
 using Keys = std::vector<NamedKey>;
 
-// An invalid signature is tried against every key, so this limit bounds its cost.
+// Maximum number of keys in a key file. Bounds the cost of an invalid signature, which is tried against every
+// key.
 inline constexpr std::size_t kMaxKeys = 32;
 
 // Parses a key file: either a JSON Web Key Set, or PEM blocks and hex-encoded secrets (one per line) with "#"

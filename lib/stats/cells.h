@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
-// A per-thread counter outside Sheet, for metrics whose labels depend on the configuration. Only the owning
-// thread writes; any thread may read.
+// A per-thread counter outside ThreadCounters, for metrics whose labels depend on the configuration. Only the
+// owning thread writes; any thread may read.
 namespace meridian::stats {
 
 class CounterCell {
@@ -37,7 +37,8 @@ struct HistogramTotals {
 template <class Buckets>
 class HistogramCells {
  public:
-  // Records `value`, in the buckets' raw unit as for MetadataPage::observe().
+  // Records a histogram sample. `value` is in the same unit as the bucket bounds, as for
+  // ThreadCounters::observe().
   void observe(std::int64_t value) {
     value = std::max<std::int64_t>(value, 0);
     std::size_t bucket = 0;

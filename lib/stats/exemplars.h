@@ -13,10 +13,10 @@ namespace meridian::stats {
 // An OpenMetrics exemplar: one traced request that was counted in a histogram bucket.
 struct Exemplar {
   std::string trace_id = {};
-  std::int64_t value = 0;  // in the raw unit of the buckets
+  std::int64_t value = 0;  // the observed sample, in the same unit as the bucket bounds
   std::int64_t wall_ms = 0;
 };
-// The latest exemplar of each bucket, keyed by the bucket's cell index in a Sheet.
+// The latest exemplar of each histogram bucket, keyed by the bucket's index in ThreadCounters.
 using ExemplarsByCell = std::map<std::size_t, Exemplar>;
 
 // The exemplars of one thread. Only that thread adds them, at most a few per second; any thread may read them

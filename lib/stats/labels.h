@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-// The label sets of labels.def as enumerations.
+// Generates one enum for each metric label declared in labels.def.
 namespace meridian::stats {
 
 #define V(id, text) id,
@@ -17,7 +17,7 @@ namespace meridian::stats {
 #undef LABELS
 #undef REGISTERED_LABELS
 
-// Identifies a label set in tables.
+// Identifies a label set (a metric label and its possible values) of labels.def.
 enum class LabelSet : std::uint8_t {
 #define LABELS(type, label, values) k##type,
 #define REGISTERED_LABELS(type, label, most) k##type,

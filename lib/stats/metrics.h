@@ -43,7 +43,8 @@ constexpr Registered label(E value) {
   return static_cast<Registered>(static_cast<std::uint8_t>(value));
 }
 
-// Bucket bounds are in the raw unit of observe(); dividing by kScale gives the exported unit.
+// Generates one struct of histogram bucket bounds per BUCKETS entry. Bounds are in the unit passed to
+// observe(); dividing by kScale gives the exported unit.
 namespace buckets {
 #define BUCKETS(id, scale, ...)                                                 \
   struct id {                                                                   \
@@ -66,7 +67,8 @@ struct Gauge {
   static constexpr std::size_t kCells = L::kCells;
   std::size_t first;
 };
-// Each label combination has one cell per bucket, one for the overflow bucket, and one for the sum.
+// A handle for a histogram metric. Each label combination uses one counter cell per bucket, one for the
+// overflow bucket, and one for the sum.
 template <class B, class L>
 struct Histogram {
   static constexpr std::size_t kStride = B::kBounds.size() + 2;
@@ -80,7 +82,8 @@ struct Histogram {
   }
 };
 
-// Treat a sourced histogram like any other sourced metric here; only table.cc needs its buckets.
+// Expand SOURCED_HISTOGRAM like any other metric that is collected by a callback. Only table.cc needs its
+// bucket bounds.
 #define SOURCED_HISTOGRAM(id, program, name, bounds, labels, help) \
   SOURCED(id, program, kHistogram, name, labels, help)
 #define NONE Labels<>

@@ -19,7 +19,7 @@ using LabelNames = std::array<std::vector<std::string>, static_cast<std::size_t>
 struct MetricsSnapshot {
   Program program = Program::kEdge;
   CollectedMetricValues sourced;
-  std::vector<std::uint64_t> cells = {};  // Sheet cells, summed over all threads
+  std::vector<std::uint64_t> cells = {};  // the cells of ThreadCounters, summed over all threads
   std::shared_ptr<const LabelNames> names = nullptr;
   ExemplarsByCell exemplars = {};  // latest exemplars across all threads
 };

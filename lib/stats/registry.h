@@ -16,13 +16,15 @@ namespace meridian::stats {
 // cache hit path.
 class Registry {
  public:
-  // `version` is exported in meridian_build_info. Process metrics (CPU, memory, descriptors) are built in.
+  // Creates the registry. `version` is exported in meridian_build_info. Process metrics (CPU, memory,
+  // descriptors) are built in.
   [[nodiscard]] static std::unique_ptr<Registry> create(Program program, std::string version);
   virtual ~Registry() = default;
 
   // Creates the counters for one thread. They live as long as the registry.
   virtual ThreadCounters& add_thread_counters() = 0;
-  // Names the values of a registered label set, in enum order. Call before the first scrape.
+  // Sets the value names of a label whose values are defined at run time, in enum order. Call before the
+  // first scrape.
   virtual void register_labels(LabelSet set, std::span<const std::string_view> values) = 0;
 
   // A handle for a callback that runs at each scrape, on the thread that calls read_sources(). Destroying the

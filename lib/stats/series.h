@@ -38,7 +38,7 @@ class SeriesVisitor {
   // Starts a metric; the following series belong to it.
   virtual void begin_metric(const MetricDefinition& row) = 0;
   virtual void on_sample(const MetricDefinition& row, std::span<const Label> labels, double value) = 0;
-  // `cells` holds one count per bucket followed by the sum, as in a Sheet.
+  // Visits one histogram series. `cells` holds one count per bucket, followed by the sum of all samples.
   virtual void on_histogram(const MetricDefinition& row, std::span<const Label> labels,
                             std::span<const std::uint64_t> cells, const BucketExemplars& exemplars) = 0;
 
@@ -50,7 +50,8 @@ class SeriesVisitor {
 // increase, and labelled histograms only for combinations that have occurred.
 void visit_series(const MetricsSnapshot& reading, SeriesVisitor& to);
 
-// The two output formats behind to_text().
+// prometheus_text() formats a scrape in the Prometheus text format; open_metrics_text() formats it as
+// OpenMetrics.
 std::string prometheus_text(const MetricsSnapshot& reading);
 std::string open_metrics_text(const MetricsSnapshot& reading);
 

@@ -7,8 +7,8 @@
 
 namespace meridian::stats {
 
-// Terminates each label value, so that concatenated labels sort like their values. Never occurs in a name or
-// address.
+// Terminator appended to each label value, so that concatenated labels sort like their values. Never occurs
+// in a name or address.
 constexpr char kEnd = '\0';
 
 void CollectedMetricValues::set(SourcedMetric metric, double value,
@@ -25,7 +25,8 @@ void CollectedMetricValues::set_histogram(SourcedMetric metric, std::span<const 
   counts_.push_back(sum);
 }
 
-// A wrong number of labels is counted as a bug instead of crashing the scrape.
+// Appends a new series. Returns false if the metric belongs to another program. A wrong label count or metric
+// type is counted as a bug instead of crashing the scrape.
 bool CollectedMetricValues::begin_series(SourcedMetric metric, std::initializer_list<std::string_view> labels,
                                          bool is_histogram) {
   const MetricDefinition& row = metric_definition(metric);

@@ -15,8 +15,9 @@ namespace meridian::stats {
 // buffer, so they add little load to the source's thread.
 class MetricSink {
  public:
-  // `labels` has one value per label in the metric's definition, in order. Values set for the same metric and
-  // labels in one scrape are summed, so each component may report its own share.
+  // Reports the value of one series. `labels` has one value per label in the metric's definition, in order.
+  // Values for the same metric and labels in one scrape are summed, so each component may report its own
+  // share.
   virtual void set(SourcedMetric metric, double value,
                    std::initializer_list<std::string_view> labels = {}) = 0;
   // Like set(), for a SOURCED_HISTOGRAM. `counts` has the non-cumulative count of each bucket, followed by

@@ -19,12 +19,12 @@ struct MetricDefinition {
   Program program = Program::kEvery;
   MetricType type = MetricType::kCounter;
   bool sourced = false;
-  // Per-thread metrics only: the label sets (the last varies fastest) and the index of the first cell in a
-  // Sheet.
+  // Per-thread metrics only: the label sets (the last varies fastest) and the index of the metric's first
+  // cell in ThreadCounters.
   LabelSet sets[2] = {};
   std::size_t set_count = 0;
   std::size_t first = 0;
-  // Sourced metrics only: the comma-separated label names and their number.
+  // The comma-separated label names and their count. Set only for metrics that are collected by a callback.
   std::string_view label_names = {};
   std::size_t label_count = 0;
   // Histograms only: the bucket bounds and their scale.
@@ -37,9 +37,11 @@ std::span<const MetricDefinition> metric_table();
 const MetricDefinition& metric_definition(SourcedMetric metric);
 
 struct LabelSetDefinition {
-  std::string_view name = {};                // label name, such as "status"
-  std::span<const std::string_view> values;  // empty for a registered set
-  std::size_t max_values = 0;                // maximum number of values
+  std::string_view name = {};  // label name, such as "status"
+
+  // The label's possible values; empty if they are registered at run time.
+  std::span<const std::string_view> values;
+  std::size_t max_values = 0;
 };
 const LabelSetDefinition& label_set_definition(LabelSet set);
 

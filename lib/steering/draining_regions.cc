@@ -5,7 +5,8 @@
 namespace meridian::steering {
 
 void DrainingRegions::apply_edge_update(const wire::EdgeRecordView& edge) {
-  // Snapshots lack edges that have not joined, so these must not count in later events either.
+  // Track only edges that have joined. Snapshots omit the others, and events must give the same result as a
+  // snapshot.
   if (edge.has_joined)
     edges_.insert_or_assign(edge.name, Edge{edge.region, edge.is_draining});
   else

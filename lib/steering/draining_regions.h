@@ -15,8 +15,9 @@ namespace meridian::steering {
 class DrainingRegions {
  public:
   void apply_edge_update(const wire::EdgeRecordView& edge);
-  // `record` is the payload of an entry of the kind "region-drain", or an item of a snapshot's "drains".
-  // Ignores a record that cannot be parsed, because a later version wrote it.
+  // Applies an operator's drain or undrain of a region. `record` is the payload of a "region-drain" log
+  // entry, or an item of a snapshot's "drains". An unparsable record is assumed to come from a later release
+  // and is ignored.
   void apply_drain_record(const wire::Json& record);
   // Returns the names of all draining regions, sorted.
   std::vector<std::string> region_names() const;

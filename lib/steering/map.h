@@ -17,7 +17,8 @@ namespace meridian::steering {
 inline constexpr std::size_t kMaxRegions = 1000;
 inline constexpr std::size_t kMaxClasses = 64;
 
-// The regions that may serve a site: those that both lists allow. An empty list allows all.
+// Restricts which regions may serve a site. A region must match both the region list and the country list; an
+// empty list matches every region.
 struct RegionConstraint {
   std::vector<std::string> regions;
   std::vector<geo::Country> countries;
@@ -29,16 +30,16 @@ struct RegionConstraint {
   auto operator<=>(const RegionConstraint&) const = default;
 };
 
-// The share of one area's clients that is sent to one region.
+// The fraction of one geographic area's clients that is sent to one region.
 struct SteeringShare {
   std::uint16_t region = 0;  // index into SteeringMap::regions()
   std::uint16_t parts = 0;   // size of the share, out of SteeringMap::kParts
   bool operator==(const SteeringShare&) const = default;
 };
 
-// The steering map: assigns regions to each combination of site class and area. Each client network hashes to
-// a fixed position within its area, so a map change moves as few clients as possible. Immutable and
-// thread-safe. Built by control::steering::next_steering_map().
+// Maps clients to regions, for each geographic area and site class (the sites with the same
+// RegionConstraint). Each client network hashes to a fixed position within its area, so a map change moves as
+// few clients as possible. Immutable and thread-safe. Built by control::steering::next_steering_map().
 class SteeringMap {
  public:
   static constexpr unsigned kParts = 100;
@@ -46,8 +47,8 @@ class SteeringMap {
 
   struct Region {
     std::string name;
-    // State carried between calls to next(). A region that was ill or dead gets no clients before `back_ms`,
-    // and then ramps up gradually.
+    // `is_out` is true while the region is excluded as ill or dead. After recovery the region gets no clients
+    // before the time `back_ms`, and then ramps up gradually.
     bool is_excluded = false;
     std::int64_t back_ms = 0;
     bool operator==(const Region&) const = default;
@@ -55,7 +56,8 @@ class SteeringMap {
 
   // Creates an empty map with no regions and no classes.
   SteeringMap() = default;
-  // `cells` is indexed by class, then by area. The shares of each cell add up to kParts.
+  // Creates a map from `cells`, which holds the regions' traffic shares for each site class and area, indexed
+  // by class and then by area. The shares of each cell add up to kParts.
   SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
               const std::vector<std::vector<SteeringShare>>& cells, std::int64_t stepped_ms);
 
@@ -65,11 +67,12 @@ class SteeringMap {
   std::optional<std::uint16_t> find_region_index(std::string_view name) const;
   // Returns the region constraint of each site class. The first always exists and allows all regions.
   const std::vector<RegionConstraint>& site_classes() const { return site_classes_; }
-  // Returns nullopt if no site had this region constraint when the map was built.
+  // Returns the ID of the site class with this region constraint, or nullopt if no site had the constraint
+  // when the map was built.
   std::optional<ClassId> find_site_class(RegionConstraint constraint) const;
 
-  // Returns the shares for a class and area; never empty. A region may appear more than once, because the
-  // order determines which clients it gets.
+  // Returns how an area's clients are split among regions for a site class; never empty. A region may appear
+  // more than once, because the position of a share determines which clients it gets.
   std::span<const SteeringShare> region_shares(ClassId site_class, geo::AreaId area) const;
   // Returns the index of the region that serves a client. `network` comes from network_hash().
   std::uint16_t region_for_client(ClassId site_class, geo::AreaId area, std::uint64_t network) const;

@@ -110,7 +110,7 @@ class MapReader {
     if (shares.empty()) return wrong_map(path + " has the shares \"" + by.substr(0, kMaxNameBytes) + "\"");
     for (std::string_view rest = areas; !rest.empty();) {
       const auto area = geo::find_area(wire::consume_until(" ", rest));
-      if (!area) continue;  // skip areas that only another release knows
+      if (!area) continue;  // skip unknown areas, which another release may have written
       if (!cells[*area].empty()) return wrong_map(path + " names an area twice");
       cells[*area] = shares;
     }

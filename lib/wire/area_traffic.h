@@ -26,7 +26,7 @@ inline constexpr std::size_t kMaxAreasBytes = 128 * 1024;
 // Serializes the counts like "DE 6400 23 460000, FR 640 0 0". The format is compact because every report
 // includes it.
 std::string serialize_area_traffic(std::span<const AreaTraffic> areas);
-// Returns nullopt if the text is malformed.
+// Parses the output of serialize_area_traffic(). Returns nullopt if the text is malformed.
 std::optional<std::vector<AreaTraffic>> parse_area_traffic(std::string_view text);
 
 }  // namespace meridian::wire

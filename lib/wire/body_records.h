@@ -38,7 +38,7 @@ enum class BodyRecordError : std::uint8_t {
   kDataAfterEnd,
   kFinalRecordMissing,
 };
-// Returns a phrase for a log line.
+// Returns a description of `error` for log messages.
 std::string_view describe(BodyRecordError error);
 
 // Decodes and verifies the records of one body, without copying the payloads. A payload is released only
@@ -50,9 +50,10 @@ class BodyRecordDecoder {
 
   // Consumes input that may be split anywhere, and appends released payloads to `verified`.
   [[nodiscard]] BodyRecordError add(const SharedBytes& input, std::deque<SharedBytes>& verified);
-  // Call this at the end of the input.
+  // Ends the input and appends any withheld payload to `verified`. Returns an error if the final record is
+  // missing.
   [[nodiscard]] BodyRecordError finish(std::deque<SharedBytes>& verified);
-  // The number of body bytes whose digest has matched.
+  // Returns the number of body bytes whose digest has matched.
   std::uint64_t verified_bytes() const { return verified_bytes_; }
 
  private:

@@ -9,7 +9,8 @@ namespace {
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-// A pseudonym is a token; a host may also be an IPv6 address in brackets, and have a port.
+// Returns true if `text` is a valid cdn-id: a token, or a host (possibly a bracketed IPv6 address) with an
+// optional port.
 bool is_cdn_id(std::string_view text) {
   if (is_token(text)) return true;
   constexpr std::string_view kInAddress = "0123456789abcdefABCDEF:.%[]-_~!$&'()*+,;=";

@@ -9,7 +9,7 @@ namespace meridian::wire {
 // One member of CDN-Loop (RFC 8586 section 2): `cdn-id *( OWS ";" OWS parameter )`.
 struct CdnLoopMember {
   std::string_view id;          // a host with or without port, or a pseudonym
-  std::string_view parameters;  // validated parameters, in the form that ParameterReader accepts
+  std::string_view parameters;  // the member's parameters, already validated; parse them with ParameterReader
 };
 
 // Iterates over the members of a CDN-Loop header field (multiple field lines joined by ", "). Parses

@@ -18,12 +18,13 @@ struct EdgeCondition {
 
   bool is_draining = false;
   std::vector<std::uint64_t>
-      failing_sites;  // tokens (config::site_host_hash) of sites with many 5xx responses
+      failing_sites;  // hashes (config::site_host_hash) of sites with many 5xx responses
   bool operator==(const EdgeCondition&) const = default;
 };
 
 std::string serialize(const EdgeCondition& condition);
-// Skips unknown words, which a later release may send, and sites beyond the limit.
+// Parses a Meridian-Condition header value. Skips unknown words, which a later release may send, and sites
+// beyond kMaxSites.
 EdgeCondition parse_edge_condition(std::string_view text);
 
 }  // namespace meridian::wire

@@ -19,8 +19,10 @@ struct EdgeRecordView {
   unsigned weight = 1;
   bool is_draining = false;
   bool has_joined = false;  // the edge has joined and has not been revoked since
-  bool is_removed = false;  // if true, the other fields except the name are unset
-  // Events only: the edge has just joined with a token, so it is new or has lost its disk.
+  bool is_removed = false;  // true if the edge was removed; then only `name` is set
+
+  // True if the edge has just joined with a token, so it is new or has lost its disk. Set only in events, not
+  // in snapshots.
   bool has_just_joined = false;
   // Snapshots only: the Unix time at which the edge started or stopped owning keys in its region. 0 means
   // unknown, and probably long ago.

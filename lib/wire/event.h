@@ -33,7 +33,7 @@ struct Event {
   std::uint64_t prev = 0;  // deltas only: `seq` of the preceding event
   std::uint64_t chain = 0;
   std::int64_t time_ms = 0;  // Unix time at which the entry was logged, or the heartbeat was sent
-  bool is_current = true;    // heartbeats only: false if the sender cannot reach its store
+  bool is_current = true;    // heartbeats only: false if the sending control node cannot reach its log store
   std::string kind;          // deltas only: the entry kind, such as "purge"
   std::string body;          // JSON payload of a delta, or JSON state of a snapshot
   bool operator==(const Event&) const = default;
@@ -49,8 +49,9 @@ inline constexpr std::size_t kMaxKindBytes = 32;
 std::string serialize(const Event& event);
 [[nodiscard]] Result<Event> parse_event(std::string_view line);
 
-// Returns the chain checksum after one more delta. `payload` is the text as serialized. The time
-// distinguishes a purge from an identical purge that replaced it after the log lost the first.
+// Returns the running checksum of the event history after one more delta. `payload` is the text as
+// serialized. `time_ms` is hashed too, so that a purge lost from the log differs from an identical purge
+// issued later.
 std::uint64_t next_chain_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
                                   std::string_view kind, std::string_view payload);
 

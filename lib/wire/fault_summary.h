@@ -12,7 +12,7 @@
 // Summaries of address faults for metrics and log messages.
 namespace meridian::wire {
 
-// Returns the number of addresses for each value of the label `fault`: dead, failing, draining and site.
+// Counts the faulty addresses of each kind (dead, failing, draining and site), for the metric label `fault`.
 std::array<std::pair<std::string_view, std::size_t>, 4> count_faults_by_kind(
     const std::vector<AddressFault>& faults);
 

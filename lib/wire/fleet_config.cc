@@ -96,7 +96,7 @@ bool FleetConfig::apply(const ConfigLogEntry& entry) {
   std::optional<FleetConfigVersion> config_version = assemble_chunks(entry);
   if (!config_version) return false;
   version_ = entry.version;
-  // Drop other partly received configurations, which would now be rejected.
+  // Drop the chunks of all other partly received configurations, since those can no longer be accepted.
   pending_.clear();
   if (is_rollback) {
     stable_version_ = std::move(config_version);

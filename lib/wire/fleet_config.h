@@ -22,7 +22,7 @@
 namespace meridian::wire {
 
 inline constexpr std::size_t kMaxFleetConfigBytes = 3 * 1024 * 1024;
-// JSON-encoded size, so that a chunk fits into one log entry.
+// Maximum JSON-encoded size of one configuration chunk, so that the chunk fits into one log entry.
 inline constexpr std::size_t kMaxConfigChunkBytes = 96 * 1024;
 inline constexpr std::size_t kMaxMessageBytes = 1024;
 inline constexpr std::size_t kDigestBytes = 64;  // length of a configuration's SHA-256 digest in hex
@@ -35,15 +35,17 @@ struct ConfigPart {
 };
 
 struct ConfigLogEntry {
-  std::uint64_t version = 0;  // the previous version plus one
+  std::uint64_t version = 0;  // version number of this configuration: the previous version plus one
   std::string digest;
   std::uint64_t parts = 0;  // number of config-part entries that precede this entry
   std::string text;         // the last chunk of the configuration
   std::string message;      // the operator's message, or the reason for a rollback
+
   // If non-zero, this entry is a rollback to that older version. A rollback takes effect on all edges at once
   // and ends a running roll-out.
   std::uint64_t restores = 0;
-  RolloutPlan plan;  // a rollback has a single stage with all edges
+  RolloutPlan plan;  // the roll-out stages; a rollback has a single stage with all edges
+
   // The error rate before the roll-out began, if known. The error budget is measured against it.
   std::optional<std::uint64_t> baseline_ppm;
   bool operator==(const ConfigLogEntry&) const = default;
@@ -56,13 +58,16 @@ struct RolloutLogEntry {
   std::uint64_t version = 0;
   RolloutStep step = RolloutStep::kStage;
   std::uint64_t stage = 0;  // kStage only: the stage that begins
-  std::string halt_reason;  // kHalt only: the reason
-  // kStage only: prior error rate of the edges that this stage adds.
+  std::string halt_reason;  // kHalt only: why the roll-out was halted
+
+  // kStage only: the error rate, before the roll-out, of the edges that this stage adds, in parts per
+  // million.
   std::optional<std::uint64_t> baseline_ppm;
   bool operator==(const RolloutLogEntry&) const = default;
 };
 
-// Overlong messages and reasons are truncated, so that the result can always be parsed.
+// Serializes a log entry as JSON. Overlong messages and halt reasons are truncated, so that the result can
+// always be parsed.
 std::string serialize(const ConfigPart& part);
 std::string serialize(const ConfigLogEntry& entry);
 std::string serialize(const RolloutLogEntry& entry);

@@ -15,14 +15,16 @@
 namespace meridian::wire {
 
 struct HotObject {
-  // The request path for the list. Edges without this feature respond with 404.
+  // The URL path at which an edge serves its list of hot objects. Edges without this feature respond with
+  // 404.
   static constexpr std::string_view kPath = "/.meridian/hot-objects";
   static constexpr std::size_t kMaxUrlBytes = 16 * 1024;
   static constexpr std::size_t kMaxFields = 32;
-  // The size limit of the whole list.
+  // Maximum size of the response that lists an edge's hot objects.
   static constexpr std::size_t kMaxListBytes = std::size_t{2} << 20U;
 
   std::string url = {};  // the URL as requested from the origin
+
   // The request header fields that select this variant, with lower-case names.
   std::vector<std::pair<std::string, std::string>> fields = {};
   std::uint64_t bytes = 0;  // size in memory

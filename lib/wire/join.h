@@ -15,8 +15,8 @@ namespace meridian::wire {
 // control plane's certificate is from another CA.
 struct JoinTokenText {
   std::string edge;
-  std::string secret;       // 48 hex digits
-  std::string fingerprint;  // 64 hex digits, or empty
+  std::string secret;       // the token's secret, as 48 hex digits
+  std::string fingerprint;  // fingerprint of the cluster CA, as 64 hex digits; may be empty
   bool operator==(const JoinTokenText&) const = default;
 };
 std::string serialize(const JoinTokenText& token);
@@ -45,9 +45,9 @@ struct JoinResponse {
 std::string serialize(const JoinResponse& response);
 [[nodiscard]] Result<JoinResponse> parse_join_response(std::string_view body);
 
-// Returns the name in a joined edge's certificate, "NAME.edge.meridian.invalid", which other edges verify.
-// The suffix keeps an edge named like a control node's host from passing for that node, since no host exists
-// under .invalid (RFC 6761 section 6.4).
+// Returns the DNS name in a joined edge's certificate, "NAME.edge.meridian.invalid", which other edges
+// verify. No real host exists under .invalid (RFC 6761 section 6.4), so an edge cannot impersonate a control
+// node through its choice of name.
 std::string edge_certificate_name(std::string_view edge);
 // A name that is in every edge's certificate, for clients such as Prometheus that connect to many edges but
 // can verify only one name. It is never an individual edge's name.

@@ -33,7 +33,7 @@ class Json {
   Kind kind() const { return kind_; }
   bool is(Kind kind) const { return kind_ == kind; }
   bool as_bool() const { return flag_; }
-  // The content of a string, or the digits of a number as written.
+  // Returns the content of a string, or the digits of a number as written.
   const std::string& text() const { return text_; }
   // Returns the value if it is an unsigned integer of at most `max_value`, without fraction or exponent;
   // otherwise nullopt.
@@ -64,7 +64,7 @@ std::string_view name_of(Json::Kind kind);
 // Appends a string with its quotes; invalid UTF-8 becomes U+FFFD.
 void append_json_string(std::string_view text, std::string& to);
 
-// Whether a text is valid UTF-8: no overlong forms, no surrogates (RFC 3629).
+// Returns true if `text` is valid UTF-8: no overlong encodings, no surrogates (RFC 3629).
 bool is_utf8(std::string_view text);
 
 // A streaming JSON writer that appends to a string and inserts commas and colons. The caller must balance

@@ -8,7 +8,8 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::size_t kMaxHostNameBytes = 245;  // leaves space for a file name extension
+// Maximum host name length; leaves 10 bytes of a file name for the extension.
+constexpr std::size_t kMaxHostNameBytes = 245;
 constexpr std::size_t kMaxPausedCas = 8;
 
 bool is_certified_label(std::string_view label) {

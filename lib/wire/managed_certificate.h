@@ -15,10 +15,11 @@ namespace meridian::wire {
 struct ManagedCertificate {
   std::string name;  // a host name, or a wildcard such as "*.example.test"
   bool is_on_demand = false;
-  bool prefers_tls = false;   // prefer TLS-ALPN-01, because the edge has no plain HTTP listener
+  // True to prefer the TLS-ALPN-01 challenge, because the edge has no plain HTTP listener.
+  bool prefers_tls = false;
   std::int64_t since_ms = 0;  // when the certificate was first requested
 
-  std::string chain;  // PEM; empty if no certificate has been issued yet
+  std::string chain;  // certificate chain in PEM; empty if no certificate has been issued yet
   std::string key;    // private key in PEM; encrypted in the log
   std::string ca_url;
   std::int64_t not_before_ms = 0;
@@ -28,7 +29,7 @@ struct ManagedCertificate {
 
   // The ACME order in progress, persisted so that the next process can resume it.
   struct Order {
-    std::string url;  // empty if no order is in progress
+    std::string url;  // URL of the ACME order; empty if no order is in progress
     std::string ca_url;
     std::string key;        // private key for the certificate being ordered
     std::string challenge;  // key authorization that edges present for TLS-ALPN-01; may be empty
@@ -39,6 +40,7 @@ struct ManagedCertificate {
   std::uint64_t failures = 0;  // failed attempts since the last issuance
   std::int64_t retry_ms = 0;   // earliest time of the next attempt
   std::string error;           // error of the last attempt
+
   // The CAs that responded with Retry-After, and when each may be contacted again.
   std::map<std::string, std::int64_t> paused_cas;
 
@@ -55,7 +57,8 @@ bool is_publicly_certifiable(std::string_view name);
 
 // Writes the certificate into an open JSON object. The private keys go into the member "keys".
 void write_members(const ManagedCertificate& certificate, JsonWriter& to);
-// Edges set `allows_unknown`, because a later release may send them additional members.
+// Parses a certificate record from JSON. Edges set `allows_unknown`, because a later release may send them
+// additional members.
 [[nodiscard]] Result<ManagedCertificate> parse_managed_certificate(const Json& json, bool allows_unknown);
 
 // Returns "missing", "ending" (less than a sixth of the lifetime is left), "failing" (valid, but renewal

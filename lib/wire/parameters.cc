@@ -20,7 +20,8 @@ void skip_space(std::string_view& text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
 }
 
-// The characters that a quoted string may contain, escaped or not: no control characters except tab.
+// Returns true if an HTTP quoted string may contain `c`: any character except control characters other than
+// tab.
 bool is_quotable(char c) {
   const auto byte = static_cast<unsigned char>(c);
   return byte == '\t' || (byte >= 0x20 && byte != 0x7F);

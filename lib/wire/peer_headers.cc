@@ -16,8 +16,8 @@ constexpr std::uint64_t kMaxUint32 = std::numeric_limits<std::uint32_t>::max();
 constexpr std::string_view kBodyDigest = "xxh3";
 constexpr std::string_view kUnknownLength = "unknown";
 
-// Calls `take` for each parameter. Returns false if the value is malformed, a name repeats, or `take` returns
-// false.
+// Calls `on_parameter` for each parameter. Returns false if the value is malformed, a name repeats, or
+// `on_parameter` returns false.
 template <class Take>
 bool for_each_parameter(std::string_view value, const Take& on_parameter) {
   if (value.size() > kMaxPeerHeaderBytes) return false;
@@ -168,8 +168,8 @@ std::optional<PeerResponseHeader> parse_peer_response_header(std::string_view va
     }
     return true;
   });
-  // Require `digest` and `length` together, so that one corrupted name cannot make records pass for a plain
-  // body.
+  // Require the `digest` and `length` parameters together. Otherwise one corrupted parameter name could make
+  // a record-framed body look like a plain body.
   if (fill.has_digest != has_length) return std::nullopt;
   if (!is_valid || !has_seq || !has_age || !has_lifetime || !has_key) return std::nullopt;
   return fill;

@@ -14,8 +14,8 @@ constexpr std::array<std::string_view, 2> kModes = {"hard", "soft"};
 
 bool is_visible(char c) { return c > 0x20 && c < 0x7F; }
 
-// Checks the normal form of a URL as far as that is possible without knowing HTTP: a scheme, a host in lower
-// case, a path, and no characters that end the path or need another encoding.
+// Returns an error message if `url` is not normalized, or "" otherwise. Requires an http or https scheme, a
+// lower-case host and a path; rejects fragments and characters that need percent-encoding.
 std::string_view url_validation_error(std::string_view url) {
   constexpr std::string_view kUrl = "must begin with http:// or https://, a host in lower case, and /";
   const std::size_t scheme = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : 0;

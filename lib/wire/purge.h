@@ -9,9 +9,8 @@
 #include "lib/base/result.h"
 #include "lib/wire/json.h"
 
-// Purges, as operators request them, as the log stores them, and as edges receive them. Pure functions. A
-// purge is identified only by its sequence number, that of its log entry. All its targets take effect at the
-// same time.
+// Types and JSON serialization for purges, shared by the API, the control plane's log and the edges. A purge
+// is identified only by the sequence number of its log entry. All its targets take effect at the same time.
 namespace meridian::wire {
 
 class JsonObjectReader;
@@ -19,6 +18,7 @@ class JsonObjectReader;
 enum class PurgeScope : std::uint8_t { kUrl, kPrefix, kTag, kSite, kAll };
 enum class PurgeMode : std::uint8_t {
   kHard,  // matching objects are removed
+
   // Matching objects become stale. They may be served during revalidation if the site's policy allows it.
   kSoft,
 };
@@ -29,11 +29,11 @@ std::string_view name_of(PurgeMode mode);
 // The first three may also have "site", which restricts them to that site's objects.
 struct PurgeTarget {
   PurgeScope scope = PurgeScope::kUrl;
-  // The meaning depends on `scope`:
-  //   kUrl: "http(s)://host[:port]/path[?query]", normalized as by http::make_cache_key(). Matches all
-  //   variants of
-  //     exactly this URL. If a site drops or sorts query parameters, the edge does the same before comparing.
-  //   kPrefix: the same form, cut anywhere after the host's "/". Matches every key with this prefix.
+  // The URL, prefix, tag or site to purge, depending on `scope`:
+  //   kUrl: "http(s)://host[:port]/path[?query]", normalized as by http::make_cache_key().
+  //     Matches all variants of exactly this URL. If a site drops or sorts query parameters,
+  //     the edge does the same before comparing.
+  //   kPrefix: such a URL, cut anywhere after the host's "/". Matches every key with this prefix.
   //   kTag: a Surrogate-Key or Cache-Tag value, case-sensitive.
   //   kSite: the site's name.
   //   kAll: empty.
@@ -56,7 +56,8 @@ inline constexpr std::size_t kMaxPurgeTagBytes = 1024;
 inline constexpr std::size_t kMaxSiteBytes = 255;
 // Largest size of one purge as JSON. An edge writes the whole purge to its journal before it acknowledges it.
 inline constexpr std::size_t kMaxPurgeBytes = 48 * 1024;
-// Largest number of targets in one request. The request becomes as many purges as its size requires.
+// Maximum number of targets in one purge request. A large request is split into several purges of at most
+// kMaxPurgeBytes.
 inline constexpr std::size_t kMaxPurgeTargets = 10'000;
 
 // Returns {"mode": "hard", "targets": [...]}, with "challenge" if it is set.
@@ -78,11 +79,12 @@ bool is_valid_purge_tag(std::string_view tag);
 
 // The properties of a cached object that purges are matched against.
 struct PurgeableObject {
-  std::string_view key;  // "scheme://host[:port]/path[?query]"
+  std::string_view key;  // the cache key: "scheme://host[:port]/path[?query]"
   std::string_view site;
   std::span<const std::string_view> tags;
 };
-// Whether a target matches an object. The index that an edge uses for lookups must give the same results.
+// Returns true if the purge target matches the cached object. The edge's purge index must give the same
+// results.
 bool matches(const PurgeTarget& target, const PurgeableObject& subject);
 bool matches(const Purge& purge, const PurgeableObject& subject);
 

@@ -36,9 +36,11 @@ bool is_purge_summary(std::int64_t time_ms, std::string_view payload) {
 }
 
 std::vector<PurgeRetention::Item> PurgeRetention::summarize_old_purges(const std::vector<Item>& items) const {
-  // A purge's depth is the weight of its site's purges from it to the newest. Discarding by depth leaves
-  // every site the same share. A purge of several sites has the smallest of their depths.
-  std::vector<std::pair<std::size_t, std::size_t>> depths;  // pairs of depth and index
+  // Rank each purge by its depth: the total weight of that purge and all newer purges of the same site.
+  // Discarding the deepest purges first leaves every site the same share. A purge of several sites gets the
+  // smallest of their depths.
+  // Pairs of a purge's depth and its index in `items`.
+  std::vector<std::pair<std::size_t, std::size_t>> depths;
   std::map<std::string_view, std::size_t> site_weights;
   for (std::size_t i = items.size(); i-- > 0;) {
     std::size_t depth = SIZE_MAX;

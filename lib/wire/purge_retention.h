@@ -24,14 +24,14 @@ struct RetainedPurge {
 // Returns the sites that a purge is restricted to, sorted. Empty if a target can match objects of any site.
 std::vector<std::string> purge_target_sites(const Purge& purge);
 
-// Returns true if a retained purge is a summary: a stand-in for the discarded purges of its sites up to its
-// seq. Older objects of these sites must be revalidated. A summary is encoded as a hard purge of the sites
-// with a reserved timestamp, so earlier releases read it safely.
+// Returns true if a retained purge is a summary. A summary replaces discarded purges of some sites, and
+// forces revalidation of all older objects of those sites. It is encoded as a hard purge of the sites with a
+// reserved timestamp, so earlier releases read it safely.
 bool is_purge_summary(std::int64_t time_ms, std::string_view payload);
 
-// Bounds a list of purges by count and size. Discarding the oldest purge affects every site, so once
-// site-restricted purges fill a quarter of the list, the oldest purges of the heaviest sites are replaced by
-// summaries instead. Deterministic, so all nodes get the same result.
+// Limits the list of retained purges by count and total size. Discarding the oldest purge affects every site.
+// So once single-site purges fill a quarter of the list, the oldest purges of the sites that use the most
+// space are replaced by per-site summaries instead. Deterministic, so all nodes get the same result.
 class PurgeRetention {
  public:
   using Item = std::shared_ptr<const RetainedPurge>;
@@ -39,7 +39,8 @@ class PurgeRetention {
   PurgeRetention(std::size_t max_purges, std::size_t max_bytes)
       : max_purges_(max_purges), max_bytes_(max_bytes) {}
 
-  // Appends to `list`, a deque-like container of Item that only this object changes.
+  // Appends `purge` to `list` and enforces the limits. `list` is a deque-like container of Item that only
+  // this object may modify.
   template <class List>
   void append(List& list, RetainedPurge purge) {
     push(list, std::make_shared<const RetainedPurge>(std::move(purge)));
@@ -56,11 +57,13 @@ class PurgeRetention {
 
  private:
   bool is_over_limit(std::size_t count) const { return count > max_purges_ || bytes_ > max_bytes_; }
-  // The larger of a purge's shares of the two limits, in bytes.
+  // Returns the space that a purge is charged for, in bytes: its payload size, but at least max_bytes_ /
+  // max_purges_.
   std::size_t charged_bytes(const RetainedPurge& purge) const {
     return std::max(purge.payload.size(), max_bytes_ / max_purges_);
   }
-  // Returns `items` with purges worth an eighth of the size limit replaced by summaries.
+  // Returns a copy of `items` in which old site-restricted purges, totalling an eighth of the size limit, are
+  // replaced by summaries.
   std::vector<Item> summarize_old_purges(const std::vector<Item>& items) const;
 
   template <class List>
@@ -87,8 +90,8 @@ class PurgeRetention {
     list = List();
     bytes_ = site_weight_ = 0;
     for (Item& item : summarize_old_purges(items)) push(list, std::move(item));
-    // Summaries save nothing if every site has few purges. Free space anyway, or every append would summarize
-    // again.
+    // Discard the oldest purges if summarizing freed too little, as happens when every site has few purges.
+    // Otherwise every append would summarize again.
     while (site_weight_ > target_weight) discard_oldest(list);
   }
 

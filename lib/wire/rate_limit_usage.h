@@ -40,13 +40,13 @@ struct RateLimitUsageMessage {
   static constexpr std::size_t kMaxCounts = 2048;
   static constexpr std::size_t kMaxBytes = 256 * 1024;
 
-  std::uint64_t id = 0;  // unchanged on retransmission
+  std::uint64_t id = 0;  // message ID; unchanged on retransmission
   std::vector<RateLimitUsage> counts;
   bool operator==(const RateLimitUsageMessage&) const = default;
 };
 
 std::string serialize(const RateLimitUsageMessage& message);
-// Returns nullopt if the text is malformed, truncated or exceeds a limit.
+// Parses a rate limit usage message. Returns nullopt if the text is malformed, truncated or exceeds a limit.
 std::optional<RateLimitUsageMessage> parse_rate_limit_usage(std::string_view text);
 
 }  // namespace meridian::wire

@@ -85,8 +85,8 @@ bool RendezvousHash::Score::is_better_than(const Score& other) const {
   return mine != theirs ? mine < theirs : seed < other.seed;
 }
 
-// Rehashes so that the ramp-up order is independent of the score; otherwise a member would get its
-// best-scoring keys first.
+// Returns the time at which a new member starts to own a key. Rehashes so that the ramp-up order is
+// independent of the score; otherwise the member would get its best-scoring keys first.
 std::int64_t RendezvousHash::key_takeover_time_ms(const Member& member, std::uint64_t mixed_hash) const {
   constexpr std::int64_t kParts = 1000;
   constexpr std::int64_t kAtOnce = 100;
@@ -116,7 +116,7 @@ RendezvousHash::Index RendezvousHash::owner(std::uint64_t hash, std::int64_t now
 std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uint64_t hash,
                                                                         std::span<Index> choices,
                                                                         std::int64_t now_ms) const {
-  // Keep the best scores sorted by insertion, which is cheaper than a heap for so few.
+  // Keep the best scores in an array by insertion sort, which is cheaper than a heap for at most 16 entries.
   constexpr std::size_t kMax = 16;
   std::array<Score, kMax> best;
   const std::size_t wanted = std::min({choices.size(), members_.size(), kMax});

@@ -10,7 +10,8 @@ namespace meridian::wire {
 
 struct RendezvousMember {
   std::string name;
-  unsigned weight = 1;  // 1 to 1000
+  unsigned weight = 1;  // relative share of the keys, from 1 to 1000
+
   // The Unix times at which the member started and stopped owning keys. 0 means long ago for `since_ms`, and
   // never for `until_ms`.
   std::int64_t since_ms = 0;
@@ -41,8 +42,8 @@ class RendezvousHash {
   std::size_t size() const { return members_.size(); }
   const std::string& name(Index member) const { return names_[member]; }
 
-  // Hashes a key for the lookups below. The hash differs from that of the cache tiers, so that one edge's
-  // keys spread evenly within its tiers.
+  // Hashes a cache key for owner lookups. Uses a different seed than the cache tiers, so that the keys owned
+  // by one edge still spread evenly within its tiers.
   static std::uint64_t hash_key(std::string_view key);
 
   // Returns the key's owner at `now_ms`. There must be at least one member.
@@ -57,9 +58,9 @@ class RendezvousHash {
   std::span<const Index> previous_owners(std::uint64_t hash, Index member, std::int64_t now_ms,
                                          std::span<Index> choices) const;
 
-  // The largest number of requests that a member may have running when all members together have `total`: its
-  // share of `total` + 1, times `bound` (consistent hashing with bounded loads: Mirrokni, Thorup and
-  // Zadimoghaddam, SODA 2018). At least one.
+  // Returns the maximum number of in-flight requests for `member`: its weighted share of `total` + 1
+  // requests, times `bound`, and at least 1. See "Consistent hashing with bounded loads" (Mirrokni, Thorup
+  // and Zadimoghaddam, SODA 2018).
   std::uint64_t load_limit(Index member, std::uint64_t total, double bound) const;
   // Returns the first of `choices` that is below its load limit, or the first choice if none is. `running`
   // holds each member's in-flight requests.
@@ -82,7 +83,7 @@ class RendezvousHash {
     std::uint64_t seed;
     std::uint32_t weight;
     Index member;
-    bool is_before_ramp_in;  // the member's ramp-up has not yet reached this key
+    bool is_before_ramp_in;  // true if the member is still ramping up and does not take this key yet
     bool is_better_than(const Score& other) const;
   };
   Score compute_score(Index member, std::uint64_t hash, std::int64_t now_ms) const;

@@ -35,7 +35,7 @@ void write_sites(const std::vector<SiteTraffic>& sites, JsonWriter& writer) {
   writer.end_array();
 }
 
-// Returns the index of the first of the newest `most` items, which are at the end.
+// Returns the index at which the last `max_count` items begin, or 0 if there are fewer.
 template <class Item>
 std::size_t first_kept(const std::vector<Item>& items, std::size_t max_count) {
   return items.size() - std::min(items.size(), max_count);

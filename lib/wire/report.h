@@ -63,13 +63,14 @@ inline constexpr std::string_view kLogFormatField = "Meridian-Log-Format";
 // communicate directly, so edges relay this information.
 struct OutdatedControlNode {
   std::string url;
-  std::uint64_t log_format = 0;  // 0 if the node has never accepted a report from this edge
+  // The node's log format version; 0 if the node has never accepted a report from this edge.
+  std::uint64_t log_format = 0;
   bool operator==(const OutdatedControlNode&) const = default;
 };
 
 struct EdgeStatusReport {
   std::string edge;             // the edge's name; must match the certificate that the edge sends
-  std::string region;           // may be empty
+  std::string region;           // the edge's region; may be empty
   std::string version;          // software version
   std::int64_t started_ms = 0;  // process start as Unix time, by the edge's clock
   bool after_crash = false;     // the previous process crashed
@@ -78,7 +79,8 @@ struct EdgeStatusReport {
   std::uint64_t applied_seq = 0;
   std::uint64_t epoch = 0;  // highest leader epoch that the edge has seen
   std::uint64_t chain = 0;
-  std::uint64_t era = 0;  // era of the log that `applied_seq` refers to; 0 if unknown
+  std::uint64_t era = 0;  // generation of the control plane's log that `applied_seq` refers to; 0 if unknown
+
   // The version and hash of the active fleet configuration; 0 and "" if the edge uses only its local file.
   std::uint64_t config_version = 0;
   std::string config_hash;
@@ -88,17 +90,22 @@ struct EdgeStatusReport {
   std::uint64_t hits = 0;                   // requests answered from the cache
   std::uint64_t errors = 0;                 // responses with status 500 or above
   std::vector<PurgeMatchCount> purge_hits;  // match counts of the newest purges
-  // Widened purges, repeated in every report until a node responds with 2xx.
+
+  // Purges that the edge applied to a wider scope than requested. Repeated in every report until a control
+  // node responds with 2xx.
   std::vector<WidenedPurge> widened;
-  std::optional<HealthView> health_view;  // set if the fleet configuration has `health`
-  std::vector<AreaTraffic> areas;         // included in some reports, while the control plane steers clients
+  // The edge's health observations; set if the fleet configuration has `health`.
+  std::optional<HealthView> health_view;
+  // Traffic per geographic area; included in some reports while the control plane steers clients.
+  std::vector<AreaTraffic> areas;
   // Where the edge serves /metrics: scheme, host and port. The host may be 0.0.0.0 or [::], which means any
   // address of the edge.
   std::string metrics;
   // Traffic of the sites that had requests since they were last reported to this node. Included only in some
   // reports.
   std::vector<SiteTraffic> sites;
-  // The edge's other control node with the oldest log format, if any is outdated.
+  // Among the other control nodes that this edge reports to, the node with the oldest log format; nullopt if
+  // none is outdated.
   std::optional<OutdatedControlNode> older_node;
   bool operator==(const EdgeStatusReport&) const = default;
 };
@@ -110,7 +117,8 @@ inline constexpr std::size_t kMaxReasonBytes = 1024;
 inline constexpr std::size_t kMaxMetricsBytes = 300;
 inline constexpr std::size_t kMaxNodeUrlBytes = 300;
 
-// Shortens values that exceed the limits above, so that the result can always be parsed.
+// Serializes the report as JSON. Truncates values that exceed their size limits, so that the result can
+// always be parsed.
 std::string serialize(const EdgeStatusReport& report);
 // Parses a report. Ignores unknown members, and rejects known members with invalid values.
 [[nodiscard]] Result<EdgeStatusReport> parse_edge_status_report(std::string_view text);

@@ -16,7 +16,7 @@ namespace meridian::wire {
 using Label = std::pair<std::string, std::string>;
 
 inline constexpr std::size_t kMaxStages = 32;
-// Limit on the regions of a stage, and separately on its labels.
+// Maximum number of regions in a roll-out stage, and also the maximum number of its labels.
 inline constexpr std::size_t kMaxStageTerms = 64;
 inline constexpr std::size_t kMaxStageTextBytes = 128;
 inline constexpr std::int64_t kMaxStageWaitMs = 7 * 24 * 3600 * 1000LL;
@@ -41,7 +41,7 @@ struct RolloutPlan {
   // The allowed increase in the rate of 5xx responses, in parts per million, relative to the period before
   // the roll-out or to edges that do not run the version.
   std::uint64_t error_budget_ppm = 10'000;
-  std::uint64_t min_requests = 100;        // the error rate is not evaluated on fewer requests
+  std::uint64_t min_requests = 100;        // minimum number of requests before the error rate is evaluated
   std::int64_t apply_timeout_ms = 60'000;  // if a stage takes longer than this, the roll-out halts
   bool operator==(const RolloutPlan&) const = default;
 };

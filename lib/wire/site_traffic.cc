@@ -8,7 +8,8 @@
 namespace meridian::wire {
 namespace {
 
-// Calls `take` with each pair of corresponding counters in `counts` and `other`, in serialization order.
+// Calls `visit_pair` with each pair of corresponding counters in `counts` and `other`, in serialization
+// order.
 template <class Counts, class Other, class Take>
 void visit_numbers(Counts& counts, Other& other, const Take& visit_pair) {
   for (const auto number : {&SiteCounts::requests, &SiteCounts::hits, &SiteCounts::client_errors,

@@ -17,6 +17,7 @@ using FirstByteHistogram = std::array<std::uint64_t, kFirstByteBoundsMs.size() +
 struct SiteCounts {
   std::uint64_t requests = 0;
   std::uint64_t hits = 0;  // requests served from the cache
+
   // Responses with status 400 or above, by the party at fault.
   std::uint64_t client_errors = 0;
   std::uint64_t edge_errors = 0;
@@ -32,7 +33,7 @@ struct SiteCounts {
   SiteCounts scaled_to_interval(std::int64_t part_ms, std::int64_t whole_ms) const;
 };
 
-// One site's part of a report: the counts since the last report to a node.
+// One site's traffic in an edge's status report, counted since the last report to the same control node.
 struct SiteTraffic {
   std::string site;
   std::uint64_t span_ms = 0;  // length of the counted interval, which ends now

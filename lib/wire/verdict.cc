@@ -111,7 +111,7 @@ bool is_same_observation(const HealthObservation& a, const HealthObservation& b)
   return a.faults && b.faults ? are_same_faults(*a.faults, *b.faults) : a.faults == b.faults;
 }
 
-// Consecutive faults that differ only in the address share one object.
+// Writes the "faults" array. Consecutive faults that differ only in the address share one JSON object.
 void write_address_faults_json(const std::vector<AddressFault>& faults, JsonWriter& to) {
   to.key("faults").begin_array();
   const std::size_t count = std::min(faults.size(), kMaxFaults);

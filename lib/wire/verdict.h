@@ -31,7 +31,7 @@ std::string_view name_of(AddressFaultState state);
 // One address of a region that should get no clients, although the region is not dead.
 struct AddressFault {
   std::string address;  // an IP address without brackets, or a host name
-  std::string site;     // empty if the fault concerns all sites
+  std::string site;     // the affected site; empty if the fault affects all sites
   AddressFaultState state = AddressFaultState::kDead;
   std::string why = {};
   bool operator==(const AddressFault&) const = default;
@@ -42,6 +42,7 @@ struct HealthObservation {
   std::string region;
   RegionHealthState state = RegionHealthState::kUp;
   std::string why;  // the last failure; empty while the region is up
+
   // Per-address faults, or nullopt if the observer runs an older release that does not report them.
   std::optional<std::vector<AddressFault>> faults = {};
   std::vector<std::string> abstains = {};  // addresses for which the observer has no result
@@ -52,7 +53,9 @@ struct HealthObservation {
 struct HealthView {
   std::uint64_t next_report_within_ms = 0;  // the edge's next report is due within this time
   std::uint64_t nodes = 0;                  // number of control nodes that accepted the edge's last report
-  // False until an origin responds again; nullopt if none was contacted recently.
+
+  // Whether the edge can reach an origin: false after failures until an origin responds again; nullopt if no
+  // origin was contacted recently.
   std::optional<bool> reaches_origin;
   std::vector<HealthObservation> regions;
   bool operator==(const HealthView&) const = default;
@@ -82,11 +85,14 @@ struct Verdict {
   // How often the region failed again soon after it had recovered.
   std::uint64_t relapses = 0;
   std::vector<RegionHealthVote> votes;  // the votes on which the verdict is based
-  // Sorted by site and address; empty while the region is dead. Older releases ignore this member.
+
+  // The region's faulty addresses, sorted by site and address; empty while the region is dead. Older releases
+  // ignore this member.
   std::vector<AddressFault> faults = {};
   bool operator==(const Verdict&) const = default;
 
-  // Whether the region is up and all regions reach it. Single addresses may still have faults.
+  // Returns true if the region is up and all other regions can reach it. Single addresses may still have
+  // faults.
   bool is_healthy() const { return state == RegionHealthState::kUp && unreachable_from.empty(); }
   // Returns true if this verdict differs from the previous one only in its faults. The region's state then
   // still dates from the previous verdict.
@@ -98,14 +104,14 @@ struct Verdict {
 
 inline constexpr std::size_t kMaxObservations = 64;
 inline constexpr std::size_t kMaxVotes = 16;
-inline constexpr std::size_t kMaxFaults = 320;  // per region
+inline constexpr std::size_t kMaxFaults = 320;  // maximum number of address faults per region
 inline constexpr std::size_t kMaxEvidenceBytes = 300;
 
-// These compare for equality, ignoring the `why` texts.
+// are_same_faults() and is_same_observation() compare for equality, ignoring the human-readable `why` texts.
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b);
 bool is_same_observation(const HealthObservation& a, const HealthObservation& b);
 
-// These write JSON, truncating overlong strings and lists. The parsers ignore unknown members.
+// Writes the value as a JSON object, truncating overlong strings and lists so that it can always be parsed.
 void write(const HealthView& view, JsonWriter& to);
 void write(const RegionHealthVote& vote, JsonWriter& to);
 // Writes the member "faults" into an open JSON object.

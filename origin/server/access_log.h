@@ -13,7 +13,7 @@ struct AccessLogRecord {
   std::string_view method;
   std::string_view target;
   std::string_view version;
-  int status = 0;  // 0 if no response was sent
+  int status = 0;  // HTTP status code; 0 if no response was sent
   std::uint64_t bytes_sent = 0;
   std::string_view referer;
   std::string_view user_agent;

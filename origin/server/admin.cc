@@ -64,7 +64,7 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
       reply();
   }
   void on_request_body(std::string_view bytes, bool last, const http::FieldList&) override {
-    // The connection itself rejects bodies larger than kMaxBodyBytes.
+    // No size check is needed here: the connection rejects bodies larger than kMaxBodyBytes.
     body_.append(bytes);
     if (last)
       reply();
@@ -117,7 +117,7 @@ AdminApi::AdminApi(EventLoop& loop, ListenSocket socket, Dependencies parts)
       metrics_(loop, parts.registry),
       connections_(loop, kMaxConnections),
       listener_(loop, socket_, nullptr, [this](std::unique_ptr<Stream> stream) {
-        // At the connection limit, add() closes the new connection.
+        // Ignore the result: at the connection limit, add() closes the new connection.
         (void)connections_.add(std::move(stream), admin_limits(), *this);
       }) {}
 

@@ -107,7 +107,7 @@ void BodyPump::wait_for_rate_limit() {
 }
 
 BodyPump::Step BodyPump::inject_abort_fault() {
-  // An injected hang usually ends early, through stop(), when the client disconnects.
+  // Hang for kMaxHangMs. The hang usually ends earlier, when the client disconnects and stop() is called.
   if (plan_.abort_mode == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
     timer_.arm(kMaxHangMs);
     return Step::kWait;

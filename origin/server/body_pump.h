@@ -45,7 +45,7 @@ class BodyPump {
   std::int64_t started_ms_;
   bool running_ = false;
   bool read_pending_ = false;
-  bool ended_ = false;  // the body has no more pieces
+  bool ended_ = false;  // true once the body producer has no more data
   bool stopped_ = false;
   bool hung_ = false;
   Timer timer_;

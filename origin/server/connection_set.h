@@ -15,8 +15,8 @@ class ConnectionSet {
 
   // Adds a new connection. Returns false and closes the stream if the limit is reached.
   bool add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits, http::ConnectionHost& host);
-  // Call from on_connection_closed(). Defers destruction to the end of the event loop iteration, when no
-  // method of the connection is on the stack.
+  // Removes a closed connection; call from on_connection_closed(). Defers destruction to the end of the event
+  // loop iteration, when no method of the connection is on the stack.
   void remove(http::ServerConnection& connection);
   // Starts a graceful shutdown of all connections.
   void drain();

@@ -68,7 +68,7 @@ class FileContent final : public SeekableContent {
  private:
   EventLoop& loop_;
   ThreadPool& pool_;
-  // Shared with the pending read on the I/O pool, which may outlive this object.
+  // The open file. Shared with any pending read on the I/O pool, which may outlive this object.
   std::shared_ptr<const OpenFile> file_;
   SharedBytes head_;
   std::uint64_t size_;

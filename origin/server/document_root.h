@@ -28,7 +28,7 @@ std::string make_file_etag(const FileVersionStamp& stamp, std::string_view codin
 struct OpenFile {
   OwnedFd fd;
   FileVersionStamp stamp;
-  bool directory = false;  // if true, `fd` can only be used for listing
+  bool directory = false;  // true for a directory; `fd` can then only be used for listing
 };
 
 struct DirectoryListingEntry {

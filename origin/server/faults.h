@@ -37,13 +37,14 @@ struct ActiveFault {
 
   // Counts a hit. Returns false if the rule's `count` is exhausted.
   bool try_count_hit();
-  // Returns true if the fault applies now, and false while a flapping fault is in its `up` period.
+  // Returns true if the fault applies at `now_ms`. Returns false while an intermittent fault is in its
+  // healthy (`up`) period.
   bool is_in_effect(std::int64_t now_ms) const;
 };
 using FaultSet = std::vector<std::shared_ptr<ActiveFault>>;
 
-// An injected hang ends with a reset after this time, unless the client disconnects first. (A client that
-// half-closed cannot be distinguished from a client that is waiting.)
+// Maximum duration of an injected hang, after which the connection is reset. The limit is needed because a
+// client that half-closed looks the same as a client that is still waiting.
 inline constexpr std::int64_t kMaxHangMs = 600'000;
 
 // The combined effect of all injected faults that match one request.
@@ -51,8 +52,8 @@ struct InjectedFaultPlan {
   std::int64_t head_delay_ms = 0;
   std::int64_t body_delay_ms = 0;
   std::uint64_t body_delay_at = 0;
-  std::uint64_t rate_bytes_per_s = 0;  // 0 means no limit
-  int status = 0;                      // 0 keeps the resource's own status
+  std::uint64_t rate_bytes_per_s = 0;  // throttled rate of the body; 0 means no limit
+  int status = 0;                      // injected status code; 0 keeps the resource's own status
   config::FaultAbortMode abort_mode = config::FaultAbortMode::kNone;
   bool aborts_in_body = false;
   std::uint64_t abort_at_bytes = 0;
@@ -62,8 +63,8 @@ struct InjectedFaultPlan {
   bool has_kind(stats::OriginFault kind) const { return (kinds >> static_cast<unsigned>(kind) & 1U) != 0; }
 };
 
-// Combines all faults that match a request. Delays add up, the lowest rate wins, and the first status and the
-// first `cut` win.
+// Combines all injected faults that match a request. Delays add up, the lowest rate wins, and the first
+// status code and the first abort mode (`cut`) win.
 InjectedFaultPlan combine_matching_faults(const FaultSet& faults, std::string_view method,
                                           std::string_view path, std::int64_t now_ms, FaultRandom& rng);
 

@@ -46,8 +46,8 @@ class Query {
     parameters_.erase(found);
     return value;
   }
-  // Consumes a numeric parameter, or returns `fallback` if it is absent. An invalid value is reported by
-  // problem().
+  // Consumes a numeric parameter, or returns `fallback` if it is absent. An invalid value is recorded as an
+  // error; see problem().
   std::uint64_t consume_number(std::string_view name, std::uint64_t fallback, std::uint64_t limit) {
     const std::optional<std::string> text = consume(name);
     if (!text) return fallback;

@@ -72,7 +72,8 @@ Result<void> OriginServer::create_workers() {
   FaultRandom seeds(config_.seed != 0 ? config_.seed : std::random_device()());
   address_ = config_.listen;
   for (unsigned i = 0; i < config_.workers; ++i) {
-    // The kernel may choose the first socket's port; the other workers share that port.
+    // If the configured port is 0, the kernel chooses one for the first worker's socket. The other workers
+    // bind that same port.
     const auto port = i == 0 ? ListenSocket::PortSharing::kExclusive : ListenSocket::PortSharing::kShared;
     Result<ListenSocket> socket = ListenSocket::open(address_, ListenSocket::kBacklog, port);
     if (!socket) return Failure(socket.error());

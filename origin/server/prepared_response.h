@@ -20,7 +20,7 @@ struct Representation {
   std::string etag;           // empty if there is no ETag
   std::string last_modified;  // an HTTP-date; empty if unknown
   std::string content_type;
-  HeaderBlock headers;  // all other headers: Cache-Control, Vary, SeekableContent-Encoding, ...
+  HeaderBlock headers;  // all other headers: Cache-Control, Vary, Content-Encoding, ...
   std::unique_ptr<SeekableContent> content;
 };
 
@@ -28,8 +28,8 @@ struct Representation {
 struct PreparedResponse {
   int status = 200;
   HeaderBlock headers;
-  std::optional<std::uint64_t> length;   // nullopt means chunked encoding
-  std::unique_ptr<BodyProducer> body;    // nullptr if there is no body
+  std::optional<std::uint64_t> length;   // Content-Length of the body; nullopt means chunked encoding
+  std::unique_ptr<BodyProducer> body;    // source of the body; nullptr if there is no body
   std::vector<std::string> early_hints;  // one header block per 103 response to send first
   std::string trailer_block;
   std::int64_t delay_ms = 0;  // delay before sending the response head

@@ -36,7 +36,7 @@ int serve(const config::OriginServerConfig& config) {
 }  // namespace
 
 int run(int argc, char** argv) {
-  // A reload signal that arrives while the configuration is read must not end the process.
+  // Block SIGHUP first, so that a reload signal during configuration loading does not kill the process.
   SignalWatch::block_signals({SIGHUP});
   const auto line = parse_command_line(argc, argv);
   configure_process_logger("meridian-origin", line.log);

@@ -31,7 +31,7 @@ struct FileLookupRequest {
 struct FoundFile {
   PrefetchedFile ready;
   std::string name;          // file name without the coding's extension; determines the media type
-  std::string_view coding;   // empty for the uncompressed file
+  std::string_view coding;   // content coding of the selected file; empty for the uncompressed file
   bool has_codings = false;  // a precompressed sibling exists, so the response varies on Accept-Encoding
 };
 struct DirectoryWithoutSlash {};  // a directory requested without a trailing slash

@@ -5,7 +5,8 @@
 namespace meridian::origin {
 namespace {
 
-constexpr std::size_t kLongestSegment = 255;  // NAME_MAX of all common file systems
+// Maximum length of a path segment: NAME_MAX of all common file systems.
+constexpr std::size_t kLongestSegment = 255;
 
 bool is_unreserved_in_segment(char c) {
   const bool alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');

@@ -13,7 +13,7 @@ struct TargetPath {
   std::string relative;          // decoded path without leading or trailing '/'; "" is the root
   bool wants_directory = false;  // the path ended in '/' (or in a dot segment)
   bool hidden = false;           // a segment begins with '.', other than a leading ".well-known" (RFC 8615)
-  std::string_view query;        // as received, without '?'
+  std::string_view query;        // the query string as received, without '?'
 };
 
 enum class PathError : unsigned char {

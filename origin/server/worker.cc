@@ -33,7 +33,7 @@ void Worker::run() {
   listener_ = std::make_unique<Listener>(
       *loop_, socket_, nullptr, [this](std::unique_ptr<Stream> stream) { accept(std::move(stream)); });
   loop_->run();
-  // The remaining objects belong to this thread and are destroyed on it.
+  // Destroy the listener, the connections and the timer here, because they belong to this thread.
   listener_.reset();
   connections_.clear();
   deadline_.reset();

@@ -12,14 +12,14 @@ namespace meridian::upstream {
 
 // The timing and outcome of one attempt of an upstream fetch.
 struct AttemptRecord {
-  std::string_view target;    // the target's URL
-  std::string_view tier;      // the tier fetched from; see Request
+  std::string_view target;    // URL of the upstream server
+  std::string_view tier;      // cache tier that the attempt fetches from, such as "origin"; see Request
   unsigned repeats = 0;       // number of earlier attempts of the same fetch
   std::int64_t began_us = 0;  // start time on the event loop's clock
   std::int64_t ended_us = 0;
   PhaseDurations phases = {};
-  int status = 0;                       // 0 if no response arrived
-  std::optional<ErrorCode> error = {};  // nullopt if the attempt succeeded or was cancelled
+  int status = 0;                       // HTTP status code; 0 if no response arrived
+  std::optional<ErrorCode> error = {};  // why the attempt failed; nullopt if it succeeded or was cancelled
 };
 
 // Observes upstream attempts for request tracing. Shared by the fetches of one request and used on their

@@ -7,13 +7,13 @@
 
 namespace meridian::upstream {
 
-// Chooses the origin connection class for one fetch. An HTTP/2 client connection may run as many fetches on
-// the main connections as a browser opens HTTP/1.1 connections; further fetches use the reserved connections.
-// Used on one event loop.
+// Keeps one client connection from using all connections to an origin. Its first six concurrent fetches (as
+// many as a browser's HTTP/1.1 connections) use the main queue class; further fetches use the capped side
+// class. One object per fetch, used on one event loop.
 class ClientFetchQuota {
  public:
-  // Fetches on the main connections, by Request::client_connection. Must outlive the objects that refer to
-  // it.
+  // The number of running main-class fetches per client connection (Request::client_connection). Must outlive
+  // the objects that refer to it.
   using Counts = std::unordered_map<std::uint64_t, unsigned>;
   static constexpr unsigned kMaxInMainClass = 6;
 

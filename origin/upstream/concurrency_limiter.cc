@@ -2,8 +2,8 @@
 
 namespace meridian::upstream {
 
-// `waiter` is accessed only on the waiter's event loop; `queued` and `at` are guarded by the
-// ConcurrencyLimiter mutex.
+// One waiter in the slot queue. `waiter` is accessed only on the waiter's event loop; `queued` and `at` are
+// guarded by the ConcurrencyLimiter mutex.
 struct SlotQueueTicket::QueueEntry {
   QueueEntry(ConcurrencyLimiter& slots_in, EventLoop& loop_in, SlotWaiter& waiter_in,
              QueueClass queue_class_in)
@@ -66,7 +66,7 @@ SlotQueueTicket ConcurrencyLimiter::enqueue_waiter(EventLoop& loop, SlotWaiter& 
   auto entry = std::make_shared<QueueEntry>(*this, loop, waiter, queue_class);
   entry->at = queue.insert(queue.end(), entry);
   waiting_.fetch_add(1, std::memory_order_seq_cst);
-  // Check again, because a slot may have been freed before `waiting_` was incremented.
+  // Check for free slots again, because a slot may have been freed before `waiting_` was incremented.
   grant_free_slots();
   return SlotQueueTicket(std::move(entry));
 }

@@ -15,8 +15,9 @@ namespace meridian::upstream {
 
 class ConcurrencyLimiter;
 
-// Queue class of a request. Each class has its own queue, and free slots alternate between them. kSide is for
-// clients with many concurrent requests, and is limited to three quarters of the slots.
+// The queue in which a request waits for a concurrency slot. Free slots alternate between the two queues.
+// kSide holds the excess requests of clients with many concurrent requests, and may use at most three
+// quarters of the slots.
 enum class QueueClass : std::uint8_t { kMain, kSide };
 
 // RAII permit to run one request at a target. Destroying it releases the slot.
@@ -84,7 +85,8 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   ConcurrencyLimiter(const ConcurrencyLimiter&) = delete;
   ConcurrencyLimiter& operator=(const ConcurrencyLimiter&) = delete;
 
-  // Returns an empty slot if all are taken, or others are already waiting.
+  // Acquires a concurrency slot without waiting. Returns an empty slot if the limit is reached or other
+  // requests are already waiting.
   ConcurrencySlot try_acquire(QueueClass queue_class = QueueClass::kMain) EXCLUDES(mutex_);
   // Queues a waiter. Returns an empty ticket if the queue is full. Never calls on_slot_granted()
   // synchronously.

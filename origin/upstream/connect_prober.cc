@@ -5,7 +5,7 @@
 namespace meridian::upstream {
 namespace {
 
-// An outage that has lasted this long is probed less often.
+// Outage duration after which the group is probed less often.
 constexpr std::int64_t kLongFaultMs = 60'000;
 constexpr std::int64_t kLongFaultRetryMs = 5000;
 

@@ -20,7 +20,7 @@ class ConnectProber {
   ConnectProber(const ConnectProber&) = delete;
   ConnectProber& operator=(const ConnectProber&) = delete;
 
-  // Does nothing if a worker is already probing this group.
+  // Starts probing the group's targets. Does nothing if another worker is already probing this group.
   void start();
 
  private:

@@ -136,8 +136,8 @@ void Http1OriginConnection::on_readable() {
     if (idle_owner_ != nullptr) idle_owner_->on_connection_unusable(*this);
     return;
   }
-  // The socket may become readable before on_resumed() runs. Buffered bytes precede anything that a read
-  // reports, including the end of the stream.
+  // Parse the buffered bytes first, in case the socket became readable before on_resumed() ran. They precede
+  // anything that a read reports, including the end of the stream.
   if (parse_buffered_bytes() == Flow::kStop) return;
   for (int i = 0; i < kMaxReadsPerEvent && !paused_; ++i) {
     ensure_read_buffer();
@@ -191,7 +191,8 @@ void Http1OriginConnection::ensure_read_buffer() {
     return;
   }
   if (read_buffer_.free_bytes() >= ReadBufferPool::kMinFreeBytes) return;
-  // Only incomplete framing is ever left unparsed here, so the copy is small.
+  // Copy the unparsed bytes to a new buffer. The copy is small, because only incomplete framing is left
+  // unparsed here.
   ReadBuffer larger{Block::allocate(std::max(ReadBufferPool::kBlockBytes, 2 * unread.size())), unread.size()};
   std::memcpy(larger.block->data(), unread.data(), unread.size());
   read_buffer_ = std::move(larger);
@@ -209,8 +210,8 @@ void Http1OriginConnection::replace_buffered_head(std::string_view head, std::si
   begin_ = 0;
 }
 
-// Returns an empty read buffer to the pool, except in the middle of a body, so that a large body occupies its
-// own blocks.
+// Returns an empty read buffer to the pool. Keeps the buffer in the middle of a body, so that a large body
+// does not share blocks with other responses.
 void Http1OriginConnection::release_empty_buffer() {
   if (!read_buffer_.block || !unparsed_bytes().empty()) return;
   if (phase_ != Phase::kIdle && phase_ != Phase::kHead) return;
@@ -308,7 +309,8 @@ Http1OriginConnection::Flow Http1OriginConnection::handle_final_head() {
                 "sent a response whose length is ambiguous: " + std::string(framed.reason));
   }
   using Kind = http::MessageFraming::Kind;
-  // A 204 that declares a body may send it later, where it would be parsed as the next response.
+  // Do not reuse the connection after a 204 that declares a body: the body may still arrive and would be
+  // parsed as the next response.
   const bool has_stray_body =
       head_.status == 204 && (framing.length > 0 || head_.fields.has(http::FieldId::kTransferEncoding));
   keep_alive_ = framing.keep_alive && framing.kind != Kind::kUntilClose && !has_stray_body;

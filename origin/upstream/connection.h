@@ -55,7 +55,8 @@ class Http1OriginConnection final : public ExchangeTransport,
 
  private:
   enum class Phase : std::uint8_t { kIdle, kHead, kLength, kUntilClose, kChunked };
-  // After kStop, `this` may be destroyed and must not be used.
+  // Whether parsing may continue after a callback. After kStop, the connection may have been destroyed and
+  // must not be used.
   enum class Flow : std::uint8_t { kContinue, kStop };
 
   void on_readable() override;

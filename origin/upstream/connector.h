@@ -27,12 +27,12 @@ class Connector {
   Connector(const Connector&) = delete;
   Connector& operator=(const Connector&) = delete;
 
-  // Returns false until the name has been resolved to an allowed address.
+  // Returns true once the host name has resolved to an allowed address and a connect has started.
   bool has_tried_address() const { return has_tried_address_; }
 
  private:
   void on_resolved(Result<std::vector<SocketAddress>> addresses);
-  // Removes the addresses that are not allowed.
+  // Removes the resolved addresses that the outbound address rules forbid.
   void remove_forbidden_addresses();
   void open();
   void finish(Result<std::unique_ptr<Stream>> result);

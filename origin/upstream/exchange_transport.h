@@ -64,7 +64,8 @@ class ExchangeTransport {
     ExchangeTimeouts timeouts;
     // Maximum number of 1xx responses before the final response. More indicate an attack or a bug.
     unsigned interim_responses = 32;
-    // The next two fields apply to HTTP/2 only; see Request.
+    // HTTP/2 only: `takes_trailers` is true if the client accepts trailers; `call` is set for a gRPC call.
+    // See Request.
     bool accepts_trailers = false;
     std::optional<GrpcCall> call = {};
   };

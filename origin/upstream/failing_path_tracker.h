@@ -40,7 +40,7 @@ class FailingUrlPathTracker {
   }
 
  private:
-  // After failures at different URL paths, all failures count against the target for this long.
+  // Period after failures at two different URL paths during which every failure counts against the target.
   static constexpr std::int64_t kMixedMs = 10'000;
   const unsigned limit_;
   const std::int64_t span_ms_;

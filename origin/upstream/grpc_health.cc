@@ -24,8 +24,8 @@ std::string grpc_health_request_body(std::string_view service) {
   return body + message;
 }
 
-// SERVING is protobuf field 1 with value 1. The response is uncompressed because the request offers no
-// compression.
+// Checks for protobuf field 1 with value 1 (SERVING). The response is uncompressed because the request offers
+// no compression.
 bool is_grpc_status_serving(std::string_view body) {
   return body.size() > kMessagePrefixBytes && body[0] == '\0' &&
          body.substr(kMessagePrefixBytes).starts_with("\x08\x01");

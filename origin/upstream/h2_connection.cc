@@ -13,13 +13,13 @@ namespace {
 constexpr std::size_t kConnectionWindowBytes = std::size_t{1} << 30U;
 // Maximum request body bytes buffered for the socket.
 constexpr std::size_t kUnsentBodyBytes = 64 * 1024;
-// With more unsent bytes than this, the origin is not reading and gets no new streams.
+// Number of unsent bytes at which the origin is assumed not to be reading, and gets no new streams.
 constexpr std::size_t kCloggedBytes = 4 * kUnsentBodyBytes;
 // Close the connection at this many unsent bytes: the origin triggers reply frames but does not read them.
 constexpr std::size_t kMaxUnsentBytes = std::size_t{8} << 20U;
 // Maximum reads per connection in one event loop iteration.
 constexpr int kMaxH2ReadsPerEvent = 8;
-// Stream windows grow up to the bandwidth-delay product at 1 Gbit/s.
+// Assumed bandwidth (1 Gbit/s) for the bandwidth-delay product, which caps the growth of stream windows.
 constexpr std::int64_t kBytesPerUs = 125;
 
 Error broke_protocol(std::string_view how) {
@@ -98,7 +98,8 @@ void H2Connection::detach_stream(H2Stream& stream, bool is_unanswered) {
   if (find_stream(stream.id()) != nullptr) {
     stream_entries_[stream.id()]->stream = nullptr;
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
-    // Probe only after a period of silence, because servers rate-limit their replies to probes.
+    // Check that the origin is alive, but only after a period of silence, because servers rate-limit their
+    // replies to probes.
     if (is_unanswered && loop().now_ms() - last_read_ms_ >= options().connect_timeout_ms)
       send_liveness_probe();
   }
@@ -244,7 +245,7 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
   const bool is_reset = frame.hd.type == NGHTTP2_RST_STREAM;
   const bool is_last = (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) &&
                        (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-  // The stream is closed in both directions, so no RST_STREAM is needed.
+  // Detach the stream if it is closed in both directions, so that no RST_STREAM is sent for it.
   if (is_reset ||
       (is_last && nghttp2_session_get_stream_local_close(session_.get(), frame.hd.stream_id) == 1))
     stream_entries_[frame.hd.stream_id]->stream = nullptr;
@@ -252,13 +253,14 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_DATA && is_last) stream->on_data_end();
   if (!is_reset) return;
   const std::uint32_t code = frame.rst_stream.error_code;
-  // Node.js resets every new stream with this code while a large response waits for a slow client.
+  // Open no more streams after ENHANCE_YOUR_CALM. Node.js resets every new stream with this code while a
+  // large response waits for a slow client.
   is_overloaded_ = is_overloaded_ || code == NGHTTP2_ENHANCE_YOUR_CALM;
   stream->fail(closed_because(std::string("reset the stream with ") + nghttp2_http2_strerror(code)),
                processing_for_reset_code(code));
 }
 
-// A stream that is still attached here was above the last stream ID of a GOAWAY, or was reset by nghttp2.
+// Fails the stream if it is still attached: it was above the last stream ID of a GOAWAY, or nghttp2 reset it.
 void H2Connection::on_stream_closed(std::int32_t id, std::uint32_t error_code) {
   H2Stream* const stream = find_stream(id);
   stream_entries_.erase(id);

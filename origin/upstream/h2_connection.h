@@ -51,7 +51,8 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
     const UpstreamGroupOptions& options;
     SharedTargetState& target;
   };
-  // `ready_within_ms` is the remainder of the connect timeout.
+  // Starts HTTP/2 on `stream`. `ready_within_ms` is the time left of the connect timeout for the SETTINGS
+  // exchange.
   H2Connection(const Context& setting, std::unique_ptr<Stream> stream, std::int64_t ready_within_ms,
                H2ConnectionOwner& owner);
   H2Connection(const H2Connection&) = delete;
@@ -118,7 +119,7 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   const http::h2::ReceiveWindow window_;
   std::optional<std::int64_t> probed_us_;      // send time of the unacknowledged SETTINGS frame
   std::optional<std::int64_t> round_trip_us_;  // minimum RTT so far
-  std::optional<Error> fault_;                 // protocol error by the origin
+  std::optional<Error> fault_;                 // set if the origin violated the protocol
   std::optional<std::uint32_t> goaway_;        // error code of the origin's GOAWAY
   std::int64_t last_read_ms_ = 0;              // time of the last read
   bool is_ready_ = false;

@@ -89,7 +89,8 @@ void H2Pool::on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t d
   open_connections_for_waiters();
 }
 
-// Fails as many waiters as the failed connection would have served.
+// Fails as many waiting requests as the failed connection would have served, and opens connections for the
+// rest.
 void H2Pool::fail_waiters(const Error& why) {
   for (std::size_t i = 0; i < expected_streams_ && !waiters_.empty(); ++i)
     waiters_.front()->deliver_result(Failure(why));

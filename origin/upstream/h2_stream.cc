@@ -153,7 +153,8 @@ void H2Stream::deliver_head(const H2ResponseBuffer::Head& from) {
   update_timeout();
   const bool is_bodiless = exchange_.is_head_request || head.status == 204 || head.status == 304;
   std::optional<std::uint64_t> length = declared_content_length(head);
-  // Forward a gRPC trailers-only response unchanged, without adding a length.
+  // Set the length of an empty body to 0, except for a gRPC trailers-only response, which must be forwarded
+  // unchanged.
   if (!length && from.is_last && !is_bodiless && !http::parse_grpc_status(head.fields)) length = 0;
   exchange_.callbacks->on_head(head, length, from.is_last || is_bodiless);
 }
@@ -208,7 +209,7 @@ void H2Stream::update_timeout() {
     deadline_.cancel();
 }
 
-// An idle gRPC call does not count as an origin failure.
+// Fails the stream on a timeout. An idle gRPC call is not counted as an origin failure.
 void H2Stream::on_deadline() {
   if (exchange_.call) {
     return fail({ErrorCode::kTimeout, ErrorSource::kEdge, false,

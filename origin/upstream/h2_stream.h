@@ -36,7 +36,7 @@ class H2Stream final : public ExchangeTransport {
   void resume() override;
 
   // --- Interface for H2Connection; these functions invoke no callbacks
-  std::int32_t id() const { return id_; }  // 0 before begin()
+  std::int32_t id() const { return id_; }  // the HTTP/2 stream ID; 0 before begin()
   void on_head_sent() { is_sent_ = true; }
   OutgoingRequest::BodyPiece next_body_piece(std::size_t max_bytes);
   const std::string& request_trailers() const { return exchange_.request->trailer_block(); }
@@ -57,7 +57,7 @@ class H2Stream final : public ExchangeTransport {
   void on_deadline();
 
   EventLoop& loop_;
-  H2Connection* connection_;  // nullptr once detached
+  H2Connection* connection_;  // the connection that carries this stream; nullptr once detached
   const std::int64_t call_idle_ms_;
   std::int32_t id_ = 0;
   Exchange exchange_;

@@ -32,7 +32,8 @@ void HealthCheck::set_min_interval(std::int64_t ms) {
   timer_.arm(static_cast<std::int64_t>(loop_.random().next_u64() % static_cast<std::uint64_t>(ms + 1)));
 }
 
-// Runs four times per check interval, or less often if the rate limit requires.
+// Sends a health check if one is due. The timer fires four times per check interval, or less often if the
+// rate limit requires.
 void HealthCheck::on_timer() {
   const std::int64_t interval_ms = health_->options().interval_ms;
   timer_.arm(std::max(interval_ms / 4, min_interval_ms_));
@@ -103,7 +104,7 @@ void HealthCheck::on_error(const Error& error) {
 }
 
 void HealthCheck::finish(std::string why) {
-  // A fetch may be destroyed from inside its own callback.
+  // Release the fetch when this function returns. Destroying a fetch inside its own callback is allowed.
   const std::unique_ptr<Fetch> ended = std::move(fetch_);
   if (health_->record_check_result(std::move(why), loop_.now_ms())) changed_(*health_);
 }

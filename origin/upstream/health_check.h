@@ -49,7 +49,7 @@ class HealthCheck final : private FetchHandler {
   const std::shared_ptr<ServerHealth> health_;
   const std::function<void(const ServerHealth&)> changed_;
   const std::unique_ptr<UpstreamGroup> group_;
-  std::int64_t min_interval_ms_ = -1;  // -1 until set_min_interval() is called
+  std::int64_t min_interval_ms_ = -1;  // minimum time between checks; -1 until set_min_interval() is called
   std::int64_t last_probe_ms_ = 0;
   std::unique_ptr<Fetch> fetch_;
   std::string body_;

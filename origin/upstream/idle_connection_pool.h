@@ -15,7 +15,7 @@ class IdleConnectionPool final : private IdleConnectionOwner {
   IdleConnectionPool(std::size_t max_idle, std::int64_t timeout_ms)
       : max_idle_(max_idle), timeout_ms_(timeout_ms) {}
 
-  // Returns nullptr if no connection is idle.
+  // Removes and returns the most recently used idle connection, or nullptr if there is none.
   std::unique_ptr<Http1OriginConnection> pop_idle_connection();
   // Pools the connection, or closes it if the pool is full or the peer's keep-alive timeout is too short.
   void put(std::unique_ptr<Http1OriginConnection> connection);

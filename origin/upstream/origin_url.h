@@ -15,7 +15,7 @@ struct OriginUrl {
   // is resolved through SRV records.
   std::string host;
   std::string name;        // TLS server name: the host without any SRV service labels
-  std::uint16_t port = 0;  // 0 means the ports of the SRV records
+  std::uint16_t port = 0;  // TCP port; 0 means that the SRV records supply the ports
   std::string authority;   // Host header value, without a default port or SRV service labels
   std::string base_path;   // prefix for every request path, without a trailing slash; may be empty
 

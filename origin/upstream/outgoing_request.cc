@@ -213,7 +213,7 @@ OutgoingRequest::BodyPiece OutgoingRequest::consume_body(std::size_t max_bytes) 
   dropped_ = dropped_ || (queue_sent_ > kQueueBytes && !is_finished_);
   if (dropped_) discard_sent_body_bytes();
   const auto rest = [this] { return std::string_view(queue_).substr(queue_sent_); };
-  // Only the last chunk has a size that begins with '0'.
+  // Detect the terminating chunk by its first character: only its size begins with '0'.
   const auto is_at_last_chunk = [&] { return chunk_left_ == 0 && rest().starts_with('0'); };
   if (chunked_ && chunk_left_ == 0 && !rest().empty() && !is_at_last_chunk()) {
     std::from_chars(rest().data(), rest().data() + rest().size(), chunk_left_, 16);

@@ -38,8 +38,8 @@ class OutgoingRequest {
 
   enum class Progress : std::uint8_t { kAllSent, kBlocked, kWaitsForBody, kFailed };
   Progress flush(Stream& stream);
-  // Support for batched writes: unsent_head() returns the unsent part of the head ("" if body bytes are
-  // queued), and record_write_result() records the write result.
+  // unsent_head() returns the unsent part of the request head for a batched write, or "" if body bytes are
+  // queued. record_write_result() records how much of it was written.
   std::string_view unsent_head() const;
   void record_write_result(const IoResult& result);
   Progress progress() const;

@@ -7,8 +7,8 @@
 namespace meridian::upstream {
 namespace {
 
-// An HTTP/1.1 client needs one pinned connection, but each concurrent stream of an HTTP/2 client
-// authenticates separately.
+// Maximum number of idle pinned connections. An HTTP/1.1 client needs only one, but each concurrent stream of
+// an HTTP/2 client authenticates separately.
 constexpr std::size_t kMaxPinnedIdle = 6;
 
 }  // namespace

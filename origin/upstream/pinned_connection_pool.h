@@ -17,15 +17,16 @@ class PinnedConnectionPool {
  public:
   enum class KeepPolicy : std::uint8_t {
     kAlways,
-    kDuringLogin,  // keep only after a 401, for a client connection that may carry several users
+    // Keep connections only while responses are 401, for a client connection that may carry several users.
+    kDuringLogin,
   };
   explicit PinnedConnectionPool(KeepPolicy keep) : keep_(keep) {}
 
   // Associates the pool with its upstream group. Each fetch calls this first, always with the same group.
   void bind(const std::shared_ptr<WorkerGroupState>& core);
-  // Returns the target of the last response, or nullopt if no connection to it was kept.
+  // Returns the index of the target that sent the last response, or nullopt if no connection to it was kept.
   std::optional<std::size_t> last_target_index() const;
-  // Returns nullptr if no HTTP/1.1 connection to the target is idle.
+  // Removes and returns an idle HTTP/1.1 connection to `target`, or nullptr if there is none.
   std::unique_ptr<Http1OriginConnection> pop_idle_connection(std::size_t target);
   H2Pool& h2_pool(std::size_t target);
   // Records a complete response. `connection` is the reusable HTTP/1.1 connection that carried it, or
@@ -33,7 +34,7 @@ class PinnedConnectionPool {
   void on_response_complete(std::size_t target, std::unique_ptr<Http1OriginConnection> connection);
   // Returns true if authentication has finished and the connections must not be reused.
   bool is_retired() const { return is_retired_; }
-  // Call this when a response head arrives.
+  // Records a response's status code. With kDuringLogin, any status other than 401 retires the pool.
   void record_status(int status) {
     is_retired_ = is_retired_ || (keep_ == KeepPolicy::kDuringLogin && status != 401);
   }
@@ -42,7 +43,7 @@ class PinnedConnectionPool {
   const KeepPolicy keep_;
   std::shared_ptr<WorkerGroupState> core_;  // outlives the connections, which use its buffers and options
   std::optional<IdleConnectionPool> idle_;  // idle HTTP/1.1 connections to `target_`
-  std::map<std::size_t, std::unique_ptr<H2Pool>> h2_pools_;  // keyed by target index
+  std::map<std::size_t, std::unique_ptr<H2Pool>> h2_pools_;  // HTTP/2 connection pools, keyed by target index
   std::size_t target_ = 0;
   bool is_retired_ = false;
 };

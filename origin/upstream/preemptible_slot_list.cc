@@ -2,8 +2,8 @@
 
 namespace meridian::upstream {
 
-// `holder` is accessed only on the holder's event loop; `listed` and `at` are guarded by the
-// PreemptibleSlotList mutex.
+// One preemptible slot. `holder` is accessed only on the holder's event loop; `listed` and `at` are guarded
+// by the PreemptibleSlotList mutex.
 struct PreemptibleSlot::Entry {
   Entry(PreemptibleSlotList& offers_in, EventLoop& loop_in, PreemptibleRequest& holder_in)
       : offers(offers_in), loop(loop_in), holder(&holder_in) {}

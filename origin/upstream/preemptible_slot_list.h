@@ -47,8 +47,8 @@ class PreemptibleSlot {
   std::shared_ptr<Entry> entry_;
 };
 
-// FIFO of one target's slots that slow clients hold and that waiting requests may preempt. Thread-safe;
-// outlives its offers.
+// A FIFO of one target's concurrency slots that are held for slow clients, and that waiting requests may
+// preempt. Thread-safe; must outlive its PreemptibleSlot handles.
 class PreemptibleSlotList {
  public:
   PreemptibleSlotList() = default;
@@ -56,7 +56,8 @@ class PreemptibleSlotList {
   PreemptibleSlotList& operator=(const PreemptibleSlotList&) = delete;
 
   PreemptibleSlot mark_preemptible(EventLoop& loop, PreemptibleRequest& holder) EXCLUDES(mutex_);
-  // Preempts the oldest offered slot, if any. The freed slot is granted through the target's Slots queue.
+  // Preempts the slot that was marked preemptible first, if any. The target's ConcurrencyLimiter then grants
+  // the freed slot to a waiting request.
   void preempt_oldest() EXCLUDES(mutex_);
 
  private:

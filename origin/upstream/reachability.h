@@ -7,11 +7,11 @@
 
 namespace meridian::upstream {
 
-// Whether this process can reach any target of a group, and whether relays (other processes that fetch on its
-// behalf) can. Only callers that have relays update it. Thread-safe, without locks.
+// Tracks whether this edge can reach any target of an upstream group directly, and whether relays (other
+// edges that fetch on its behalf) can. Only callers that have relays update it. Thread-safe and lock-free.
 class GroupReachability {
  public:
-  // The time between two attempts to use the direct path again.
+  // Interval between attempts to reach the origin directly while it is considered unreachable.
   static constexpr std::int64_t kRetryMs = 1000;
 
   NetworkPathFault fault() const { return fault_.load(std::memory_order_relaxed); }
@@ -27,17 +27,17 @@ class GroupReachability {
     fault_.compare_exchange_strong(expected, NetworkPathFault::kNone, std::memory_order_relaxed);
   }
 
-  // Returns true if a request should use the direct path. A connect probe detects recovery from
-  // kNoConnection, but only a trial request detects recovery from kNoResponse. A non-retryable request is
-  // lost if its trial fails, so it is used only after a long time without other trials.
+  // Returns true if a request should go directly to the origin instead of through a relay. After kNoResponse,
+  // only an occasional trial request can detect recovery. A non-retryable request is lost if its trial fails,
+  // so it serves as a trial only after a long time without other trials.
   bool should_bypass_relays(bool is_repeatable, std::int64_t now_ms) {
     const NetworkPathFault known = fault();
     if (known != NetworkPathFault::kNoResponse) return known == NetworkPathFault::kNone;
     return claim_once_per_interval(tried_ms_, is_repeatable ? kRetryMs : kUnsafeTrialMs, now_ms);
   }
 
-  // Returns true if the caller may probe. Only one worker probes at a time, and rarely while no fault is
-  // known.
+  // Returns true if the caller may start a connect probe, and must later call release_probe(). Only one
+  // worker probes at a time, and only rarely while no fault is known.
   bool try_claim_probe(std::int64_t now_ms) {
     if (is_probed_.load(std::memory_order_relaxed)) return false;
     if (fault() != NetworkPathFault::kNoConnection && !claim_once_per_interval(checked_ms_, kCheckMs, now_ms))
@@ -46,8 +46,8 @@ class GroupReachability {
   }
   void release_probe() { is_probed_.store(false, std::memory_order_relaxed); }
 
-  // Returns false for a while after the relays have also failed, which means that the targets are down for
-  // everybody.
+  // Returns true if requests may go through relays. Returns false for a while after the relays have also
+  // failed, which means that the origin is down for everybody.
   bool may_use_relays(std::int64_t now_ms) const {
     return now_ms - relays_failed_ms_.load(std::memory_order_relaxed) >= kRelayPauseMs;
   }
@@ -59,7 +59,8 @@ class GroupReachability {
   }
   void record_relay_success(std::int64_t now_ms) { relayed_ms_.store(now_ms, std::memory_order_relaxed); }
 
-  // These return true once for each period in which relays are used, so that the caller can log it.
+  // should_log_relay_start() and should_log_relay_end() each return true once per period of relay use, so
+  // that the caller logs it only once.
   bool should_log_relay_start(std::int64_t now_ms) {
     return !is_reported_.load(std::memory_order_relaxed) &&
            claim_once_per_interval(reported_ms_, kReportMs, now_ms) &&

@@ -6,9 +6,8 @@
 namespace meridian::upstream {
 namespace {
 
-// Maximum number of times the retry backoff doubles.
 constexpr unsigned kBackoffDoublings = 8;
-// Maximum immediate resends after GOAWAY. More suggest a problem rather than routine connection recycling.
+// Maximum immediate resends after GOAWAY; more indicate a fault, not connection recycling.
 constexpr unsigned kMaxMissed = 3;
 // The origin's timer for a gRPC deadline may fire this much earlier than ours.
 constexpr std::int64_t kDeadlineSlackMs = 5;
@@ -30,8 +29,7 @@ RunningFetch::RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request
       upgrade_(request.upgrade),
       accepts_trailers_(request.accepts_trailers),
       call_(request.call),
-      // Do not buffer a body of unknown length: it may be a live stream, and the target may respond before it
-      // ends.
+      // Do not buffer a body of unknown length: it may be a live stream that is answered early.
       is_buffering_body_(request.has_body && request.body_length &&
                          *request.body_length <= core_->options().max_buffered_body_bytes),
       timer_(core_->loop(), [this] { on_timer(); }),
@@ -54,8 +52,6 @@ RunningFetch::~RunningFetch() {
   core_->recycle_head_buffer(outgoing_.release_head_buffer());
 }
 
-// --- One attempt: choose a target, acquire a slot, connect, run the exchange
-
 void RunningFetch::begin_attempt() {
   info_.phases = {};
   info_.began_us = core_->loop().now_us();
@@ -76,7 +72,7 @@ void RunningFetch::begin_attempt() {
   acquire_slot();
 }
 
-// Prefers the target of a pinned connection, because connection-based authentication is valid only there.
+// Prefers the target of a pinned connection, since its authentication is valid only there.
 std::optional<TargetChoice> RunningFetch::select_target() {
   if (const std::optional<std::size_t> own =
           pinned_ && tried_.empty() ? pinned_->last_target_index() : std::nullopt) {
@@ -89,7 +85,7 @@ std::optional<TargetChoice> RunningFetch::select_target() {
   return core_->choose_target({hash_, path, last_unreachable_}, tried_);
 }
 
-// IIS rejects connection-based authentication over HTTP/2, so pinned requests use HTTP/1.1 where possible.
+// Pinned requests avoid HTTP/2, because IIS rejects connection authentication over it.
 bool RunningFetch::uses_http2() {
   if (!core_->options().http2 || upgrade_) return false;
   return !pinned_ || call_ || !target().url().tls;
@@ -137,8 +133,7 @@ void RunningFetch::reuse_or_connect(bool fresh_only) {
   run_exchange();
 }
 
-// Tries to reuse a pooled connection. The staleness check costs a system call, so it is skipped for requests
-// that can be resent immediately.
+// Reuses a pooled connection. Skips the staleness system call if the request can be resent.
 bool RunningFetch::try_reuse_connection() {
   const bool may_repeat = idempotent_ && outgoing_.is_finished() && outgoing_.is_replayable();
   if (uses_http2()) stream_ = h2_pool().try_open_stream(!may_repeat);
@@ -207,12 +202,11 @@ void RunningFetch::run_exchange() {
                              .call = call_});
   if (paused_) active_transport()->pause();
   start_slow_client_check();
-  // Body data queued before the connection existed may have been sent just now.
+  // Notify the sender, because queued body data may have been written just now.
   on_request_progress();
 }
 
-// Releases the attempt's resources and records its outcome. Closes the connection unless it was returned to a
-// pool.
+// Ends the attempt and records its outcome. Closes the connection unless it was pooled.
 void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   end_phase();
   timer_.cancel();
@@ -232,8 +226,6 @@ void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   shared.record_outcome(choice_.target, choice_.admission, outcome, path, core_->loop().now_ms());
 }
 
-// --- Response callbacks
-
 void RunningFetch::on_header_lines_dropped(std::size_t count) {
   target().counters().dropped_lines.fetch_add(count, std::memory_order_relaxed);
 }
@@ -244,7 +236,7 @@ void RunningFetch::on_informational(const http::ResponseHead& head) {
   handler_.on_informational(head);
 }
 
-// A response head completes a circuit breaker trial, because the body may be an endless stream.
+// Ends a circuit breaker trial at the response head, since the body may be endless.
 void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                            bool no_body) {
   end_phase();
@@ -287,8 +279,7 @@ void RunningFetch::on_protocol_switched(const http::ResponseHead& head, SharedBy
   handler_.on_upgraded(head, std::move(stream), std::move(early));
 }
 
-// Returns true if the request only raced with a connection close and can be resent without counting a target
-// failure.
+// Returns true if the request only raced with a connection close and may be resent at once.
 bool RunningFetch::should_resend_immediately(const ExchangeFailure& failure) {
   if (failure.response_begun || failure.error.code != ErrorCode::kClosed || !outgoing_.is_replayable())
     return false;
@@ -298,7 +289,7 @@ bool RunningFetch::should_resend_immediately(const ExchangeFailure& failure) {
 }
 
 void RunningFetch::on_failed(ExchangeFailure failure) {
-  // gRPC servers reset a call at its deadline.
+  // Treat a reset near the gRPC deadline as a timeout: servers reset calls at their deadline.
   if (failure.error.code == ErrorCode::kClosed && call_ &&
       call_->is_past_deadline(core_->loop().now_ms() + kDeadlineSlackMs))
     return fail_on_grpc_deadline();
@@ -309,21 +300,18 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
     connection_.reset();
     stream_.reset();
     outgoing_.rewind();
-    // Restart the timing, so that the closed connection is not counted.
+    // Restart the timing, to exclude the time spent on the closed connection.
     begin_phase(stats::OriginPhase::kWait);
     return reuse_or_connect(!is_untouched);
   }
-  // By default, do not retry after a timeout or malformed response: the target has done the work and would
-  // repeat it.
+  // By default, do not retry a timeout or bad response: the origin would repeat its work.
   const bool is_silent = !failure.response_begun && failure.error.code == ErrorCode::kClosed;
   const bool may_repeat = is_silent || core_->options().retry_on == UpstreamGroupOptions::RetryOn::kAny;
   const bool is_of_target = failure.error.source == ErrorSource::kOrigin;
   reporter_.record_error(failure.error.code);
-  // Add the target's URL only to target failures; other errors are shown to clients, who must not learn its
-  // address.
+  // Add the origin's URL only to origin failures, because clients can see the other errors.
   Error error = is_of_target ? add_target_url(std::move(failure.error)) : std::move(failure.error);
-  // Do not count failures of forced HTTP/1.1 requests (upgrades, connection authentication), because any
-  // client could use them to mark an HTTP/2-only target unhealthy.
+  // Ignore failures of forced HTTP/1.1: clients could mark HTTP/2-only origins unhealthy.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   if (head_delivered_ || !is_of_target) return finish_with_error(std::move(error));
@@ -338,16 +326,13 @@ void RunningFetch::on_request_progress() {
   handler_.on_request_writable();
 }
 
-// --- Retries and failures
-
 bool RunningFetch::may_retry() {
   if (retries_ >= core_->options().retries) return false;
   return (last_unreachable_ && core_->has_untried_target(tried_, choice_.target)) ||
          core_->shared().retry_budget().try_consume(core_->loop().now_ms());
 }
 
-// Returns true if the response is discarded in order to try another target. The last retry is reserved for a
-// backup.
+// Returns true if a 5xx is dropped to try another target. The last retry goes to a backup.
 bool RunningFetch::try_failover() {
   SharedGroup& shared = core_->shared();
   const std::int64_t now_ms = core_->loop().now_ms();
@@ -377,8 +362,7 @@ void RunningFetch::retry_or_fail(Error error, bool safe, NetworkPathFault fault)
 }
 
 void RunningFetch::abandon_unreachable_target() {
-  // Resend only safe methods. Idempotence is not enough, because the kernel may deliver the first copy much
-  // later, after newer writes.
+  // Resend only safe methods: the first copy may still arrive later, after newer writes.
   if (active_transport() != nullptr &&
       (!http::is_safe_method(method_) || !outgoing_.is_replayable() || pinned_))
     return;
@@ -398,8 +382,6 @@ void RunningFetch::schedule_retry() {
   timer_.arm(static_cast<std::int64_t>(core_->random().next() % static_cast<std::uint64_t>(max_ms + 1)));
 }
 
-// Handles the slow-client check, the rate limit delay, the retry backoff or the queue poll, depending on the
-// state.
 void RunningFetch::on_timer() {
   if (active_transport() != nullptr) {
     const bool waits =
@@ -417,7 +399,7 @@ void RunningFetch::on_timer() {
       {ErrorCode::kRefused, ErrorSource::kEdge, false, "the request waited too long for a free connection"}));
 }
 
-// Attributes a missed gRPC deadline to the client, so that short deadlines cannot mark a target unhealthy.
+// Blames a missed gRPC deadline on the client, so it cannot mark a target unhealthy.
 void RunningFetch::fail_on_grpc_deadline() {
   reporter_.record_error(ErrorCode::kTimeout);
   finish_with_error(
@@ -459,8 +441,7 @@ Error RunningFetch::add_target_url(Error error) {
   return error;
 }
 
-// Starts a throughput measurement while the client is uploading or not reading. gRPC uploads are exempt,
-// because they may be sparse.
+// Starts to measure the throughput of an uploading (not gRPC) or non-reading client.
 void RunningFetch::start_slow_client_check() {
   const bool may_wait = paused_ || (!call_ && !outgoing_.is_finished());
   if (active_transport() == nullptr || !may_wait || timer_.armed() || core_->options().slow_client_bytes == 0)
@@ -477,8 +458,6 @@ void RunningFetch::on_slot_preempted() {
       add_target_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
                       "the client was slow, and other requests waited for its connection to the origin"}));
 }
-
-// --- Fetch interface
 
 void RunningFetch::send_body(std::string_view bytes) {
   if (is_finished_ || failure_) return;

@@ -60,7 +60,7 @@ class RunningFetch final : public Fetch,
   const FetchInfo& info() const override { return info_; }
 
  private:
-  // Implements ExchangeCallbacks.
+  // ExchangeCallbacks overrides, called by the transport as the response arrives.
   void on_header_lines_dropped(std::size_t count) override;
   void on_informational(const http::ResponseHead& head) override;
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
@@ -139,7 +139,7 @@ class RunningFetch final : public Fetch,
   bool sender_blocked_ = false;
   bool is_finished_ = false;
   unsigned retries_ = 0;
-  unsigned missed_ = 0;  // connections that closed before the origin processed the request
+  unsigned missed_ = 0;  // number of connections that closed before the origin processed the request
   int status_ = 0;
   std::vector<std::size_t> tried_;
   ConcurrencySlot slot_;

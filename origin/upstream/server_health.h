@@ -52,6 +52,7 @@ class ServerHealth {
   std::atomic<std::int64_t> recovered_at_ms_{kNever};
   std::atomic<bool> early_check_requested_{false};
   unsigned contrary_results_ = 0;  // consecutive checks that contradict the state; probing event loop only
+
   // Guards the status fields below, which operators see. Held while they are written or copied.
   mutable Mutex mutex_;
   std::string why_ GUARDED_BY(mutex_);  // reason for the last failed check

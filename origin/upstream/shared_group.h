@@ -56,8 +56,8 @@ class SharedTargetState {
     ejected_until_ms_.store(ms, std::memory_order_release);
     recovered_at_ms_.store(ms, std::memory_order_relaxed);
   }
-  // Records a response. A response to a breaker trial or last-resort request means that the target has
-  // recovered.
+  // Records a response from the target. If the circuit breaker admitted the request as a trial or last
+  // resort, the target has recovered and slow start begins.
   void record_success(CircuitBreaker::Admission admission, std::int64_t now_ms) {
     breaker_.record_success(admission);
     if (admission != CircuitBreaker::Admission::kNormal)
@@ -138,14 +138,15 @@ class SharedGroup {
   const SharedTargetState& target(std::size_t index) const { return *targets_[index]; }
   RetryBudget& retry_budget() { return retry_budget_; }
   GroupReachability& reachability() { return reachability_; }
-  const std::shared_ptr<TlsClientContext>& tls() const { return tls_; }  // nullptr if no target uses https
+  // The TLS context; nullptr if no target uses https.
+  const std::shared_ptr<TlsClientContext>& tls() const { return tls_; }
   // Returns a TLS context that offers only HTTP/1.1.
   const std::shared_ptr<TlsClientContext>& http1_tls() const { return http1_tls_ ? http1_tls_ : tls_; }
   bool has_backups() const { return has_backups_; }
   // Returns true if no backup has been tried yet and some backup is not down, ejected, or behind an open
   // breaker.
   bool has_usable_backup(const std::vector<std::size_t>& tried, std::int64_t now_ms) const;
-  // Appends the indices of all primary targets.
+  // Appends the indices of all non-backup targets to `to`.
   void append_primary_indices(std::vector<std::size_t>& to) const;
   // Classifies a complete response by its status.
   AttemptOutcome classify_response(std::size_t target, int status) const {
@@ -157,8 +158,9 @@ class SharedGroup {
   // Returns true if probes find every server down. Target selection then ignores the probe results.
   bool are_all_targets_down() const;
 
-  // Returns true if WorkerGroupState::choose_target() and record_outcome() need the URL path hash
-  // (OutgoingRequest::path_hash()): there are several targets, and a failure may be specific to one path.
+  // Returns true if the caller must compute the URL path hash (OutgoingRequest::path_hash()) for target
+  // selection or record_outcome(). The hash is needed if there are several targets and a failure may be
+  // specific to one URL path.
   bool needs_path_hash(AttemptOutcome outcome) const {
     return size() > 1 && (outcome == AttemptOutcome::kFailed || outcome == AttemptOutcome::kUnavailable ||
                           has_failing_path_.load(std::memory_order_relaxed) ||
@@ -180,9 +182,11 @@ class SharedGroup {
   RetryBudget retry_budget_;
   GroupReachability reachability_;
   std::shared_ptr<TlsClientContext> tls_;
-  std::shared_ptr<TlsClientContext> http1_tls_;  // nullptr if `tls_` already offers only HTTP/1.1
+  // HTTP/1.1-only TLS context; nullptr if `tls_` already offers only HTTP/1.1.
+  std::shared_ptr<TlsClientContext> http1_tls_;
   bool has_backups_ = false;
   std::atomic<bool> has_failing_path_{false};  // set once a failure has been attributed to a URL path
+
   // Held during an ejection decision, because concurrent decisions could eject too many targets.
   Mutex ejection_mutex_;
 };

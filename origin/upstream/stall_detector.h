@@ -12,8 +12,8 @@ namespace meridian::upstream {
 // target. Does nothing in a group with one target. Used on one event loop.
 class StallDetector {
  public:
-  // `on_unreachable` is called repeatedly while the target is unreachable, until stop(). `core` outlives the
-  // watch.
+  // `on_unreachable` is called repeatedly while the target is unreachable, until stop(). `core` must outlive
+  // the detector.
   StallDetector(WorkerGroupState& core, std::function<void()> on_unreachable);
 
   void start(std::size_t target);

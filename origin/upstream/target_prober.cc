@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::int64_t kTargetProbePauseMs = 1000;
 
-// Matches on the error text, because ErrorCode::kIo also covers local failures such as running out of file
-// descriptors.
+// Returns true if a connect error means that packets do not reach the target. Matches on the error text,
+// because ErrorCode::kIo also covers local failures such as running out of file descriptors.
 bool is_packet_loss(const Error& error) {
   return error.code == ErrorCode::kTimeout || error.context.ends_with(std::strerror(EHOSTUNREACH)) ||
          error.context.ends_with(std::strerror(ENETUNREACH));
@@ -41,8 +41,9 @@ void TargetProber::connect() {
       [this](const Result<std::unique_ptr<Stream>>& stream) { on_connect_result(stream); });
 }
 
-// A refused connection proves that packets arrive. Resolver and local failures are inconclusive, as is a lost
-// SYN while the target responds on other connections.
+// Updates the target's reachability from a probe result. A refused connection proves that packets arrive.
+// Resolver and local failures are inconclusive, as is a lost SYN while the target responds on other
+// connections.
 void TargetProber::on_connect_result(const Result<std::unique_ptr<Stream>>& stream) {
   const bool has_tried = connector_->has_tried_address();
   connector_.reset();

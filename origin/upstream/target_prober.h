@@ -19,7 +19,8 @@ class TargetProber {
   TargetProber(const TargetProber&) = delete;
   TargetProber& operator=(const TargetProber&) = delete;
 
-  // Does nothing if the target has just answered, or a worker is already probing it.
+  // Starts probing the target. Does nothing if the target has just responded, or another worker is already
+  // probing it.
   void start();
 
  private:

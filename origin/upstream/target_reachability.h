@@ -11,7 +11,7 @@ class TargetReachability {
  public:
   bool is_unreachable() const { return is_unreachable_.load(std::memory_order_relaxed); }
   void set_unreachable() { is_unreachable_.store(true, std::memory_order_relaxed); }
-  // Returns true if the target was unreachable.
+  // Marks the target as reachable. Returns true if it was unreachable before.
   bool set_reachable(std::int64_t now_ms) {
     if (last_response_ms() < now_ms) last_response_ms_.store(now_ms, std::memory_order_relaxed);
     return is_unreachable() && is_unreachable_.exchange(false, std::memory_order_relaxed);

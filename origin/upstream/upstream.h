@@ -27,8 +27,10 @@ namespace meridian::upstream {
 struct UpstreamTargetOptions {
   std::string url;  // http://host[:port] or https://..., with an optional base path
   unsigned weight = 1;
-  bool backup = false;  // used only when the other targets are unavailable or return 502, 503 or 504
-  // Limits on the load from all processes together; see set_budget_share(). 0 means no limit.
+  // True for a backup, which is used only when the other targets are unavailable or return 502, 503 or 504.
+  bool backup = false;
+  // The origin's budget: maximum requests per second and maximum connections from all edges together; see
+  // set_budget_share(). 0 means no limit.
   unsigned requests_per_s = 0;
   unsigned connections = 0;
   http::HeadLimits limits = {};
@@ -45,6 +47,7 @@ struct HealthCheckOptions {
   unsigned fall = 3;   // consecutive failures that mark a server down
   unsigned rise = 2;   // consecutive successes that mark a server up
   unsigned rate = 10;  // maximum checks per second from all edges together
+
   // If set, checks this service with the gRPC health protocol, and ignores `path`, `status` and `text`.
   std::optional<std::string> grpc_service = {};
   bool operator==(const HealthCheckOptions&) const = default;
@@ -59,6 +62,7 @@ struct UpstreamGroupOptions {
   std::int64_t between_bytes_timeout_ms = 30'000;
   std::int64_t total_timeout_ms = 0;  // 0 means no timeout
   unsigned retries = 2;               // maximum retries per request
+
   // The failures to retry. kConnection: connect failures, and closes before any response byte. kAny: also
   // timeouts and broken responses, when the target may already have processed the request.
   enum class RetryOn : std::uint8_t { kConnection, kAny } retry_on = RetryOn::kConnection;
@@ -79,6 +83,7 @@ struct UpstreamGroupOptions {
   unsigned breaker_failures = 5;        // consecutive failures that open the circuit breaker
   std::int64_t breaker_span_ms = 1000;  // minimum time that the consecutive failures must span
   std::int64_t breaker_open_ms = 5000;  // time until the breaker half-opens for one trial request
+
   // If true, a request is sent to some target even when all breakers are open. If false, it fails
   // immediately, for callers that have another source.
   bool last_resort = true;
@@ -91,25 +96,29 @@ struct UpstreamGroupOptions {
   std::uint64_t tls_files = 0;  // fingerprint of the files in `tls`; changes when a certificate is renewed
   std::shared_ptr<TlsClientContext> tls_context = {};  // if set, used instead of a context built from `tls`
   std::string tls_server_name = {};                    // SNI name; empty means the URL's host
+
   // The allowed addresses, checked after name resolution for each connection. nullptr allows all.
   std::shared_ptr<const OutboundAddressRules> allowed_addresses = {};
   SocketAddress source = {};        // local address to connect from; if unset, the kernel chooses
   unsigned interim_responses = 32;  // maximum 1xx responses before the final response
+
   // Enables HTTP/2: negotiated by ALPN over TLS, and by prior knowledge without TLS. Requests with `upgrade`
   // always use HTTP/1.1. A custom `tls_context` must offer "h2" itself.
   bool http2 = false;
   unsigned streams = 100;                                // maximum concurrent HTTP/2 streams per connection
   std::uint64_t window_bytes = std::uint64_t{2} << 20U;  // maximum HTTP/2 receive window per stream
   std::int64_t grpc_idle_timeout_ms = 3'600'000;         // idle timeout of a gRPC call; 0 means no timeout
-  // Effective only if the group is created with a ServerHealthRegistry.
+
+  // Options for active health checks. They take effect only if the group is created with a
+  // ServerHealthRegistry.
   std::optional<HealthCheckOptions> health_check = {};
 };
 
 // The state of an upstream group that all workers share: active request counts, circuit breakers, ejection
 // and retry budget. Thread-safe.
 class SharedGroup;
-// `health_registry` supplies the server health state for groups with `health_check`. nullptr disables health
-// checks.
+// make_shared_group() creates the state of an upstream group that all workers share. `health_registry`
+// supplies the server health state for groups with `health_check`; nullptr disables health checks.
 class ServerHealthRegistry;
 [[nodiscard]] Result<std::shared_ptr<SharedGroup>> make_shared_group(
     const UpstreamGroupOptions& options, ServerHealthRegistry* health_registry = nullptr);
@@ -135,9 +144,11 @@ struct Request {
   std::string_view block;
   std::string_view authority;  // Host header to send; empty means the target's host
   bool has_body = false;
-  std::optional<std::uint64_t> body_length;  // nullopt with `has_body` means chunked encoding
-  bool upgrade = false;                      // send Connection: upgrade and accept a 101
-  std::uint64_t hash = 0;                    // key for consistent hashing
+  // Length of the request body; nullopt with `has_body` means chunked encoding.
+  std::optional<std::uint64_t> body_length;
+  bool upgrade = false;    // send Connection: upgrade and accept a 101
+  std::uint64_t hash = 0;  // key for consistent hashing
+
   // Traces the attempts and supplies the traceparent of each. nullptr disables tracing.
   std::shared_ptr<AttemptTracer> tracer = {};
   std::string_view tier = "origin";  // the tier name reported to `watcher`; must have static lifetime
@@ -151,10 +162,14 @@ struct Request {
 
 // Durations of the phases of an upstream attempt, in microseconds. 0 means that the phase did not occur.
 struct PhaseDurations {
-  std::int64_t wait_us = 0;        // waiting for a concurrency slot and the rate limit
-  std::int64_t connect_us = 0;     // DNS and TCP; the whole duration if the connect failed
-  std::int64_t tls_us = 0;         // TLS handshake
-  std::int64_t first_byte_us = 0;  // from the complete request being available to the first response byte
+  std::int64_t wait_us = 0;  // time spent waiting for a concurrency slot and the rate limit
+
+  // Time for DNS resolution and the TCP connect; the whole duration if the connect failed.
+  std::int64_t connect_us = 0;
+  std::int64_t tls_us = 0;  // duration of the TLS handshake
+
+  // Time from the complete request being available to the first response byte.
+  std::int64_t first_byte_us = 0;
 };
 // One worker's histograms of phase durations, indexed by stats::OriginPhase.
 using PhaseHistograms = std::array<stats::HistogramCells<stats::buckets::kPhaseDuration>,
@@ -174,11 +189,14 @@ struct FetchInfo {
   bool reused = false;
   bool trial = false;    // the request was a half-open circuit breaker's trial
   bool is_sent = false;  // the request was handed to a connection
-  // Valid from on_error() on. Differs from kNone only if no target responded and the request may be retried.
+
+  // The kind of network failure, valid once on_error() is called. kNone unless no target responded and the
+  // request may be retried.
   NetworkPathFault fault = NetworkPathFault::kNone;
-  bool has_untried_target = false;  // with `fault`: the retries ran out before all targets were tried
-  std::int64_t began_us = 0;        // start of the last attempt, on the event loop's clock
-  PhaseDurations phases;            // phase durations of the last attempt
+  // True if `fault` is set and the retries ran out before all targets were tried.
+  bool has_untried_target = false;
+  std::int64_t began_us = 0;  // start of the last attempt, on the event loop's clock
+  PhaseDurations phases;      // phase durations of the last attempt
 };
 
 // Receives the events of a fetch on the event loop that started it, never from inside start(). on_done(),
@@ -266,6 +284,7 @@ struct TargetStateSnapshot : TargetCountersSnapshot {
   double share = 1;               // fraction of normal traffic during slow start; see `slow_start_ms`
   double max_requests_per_s = 0;  // request rate limit of this process; 0 means no limit
   std::shared_ptr<const TargetCounters> counters = {};  // the live counters behind this snapshot
+
   // Health check state. kUnchecked means that no check is configured, and kUnknown that the first check has
   // not finished.
   enum class Health : std::uint8_t { kUnchecked, kUnknown, kUp, kDown } health = Health::kUnchecked;
@@ -275,6 +294,7 @@ struct TargetStateSnapshot : TargetCountersSnapshot {
 };
 std::string_view name_of(
     TargetStateSnapshot::Health health);  // returns "unchecked", "unknown", "up" or "down"
+
 // Returns the state of each target. `now_ms` is monotonic time on the workers' clock.
 std::vector<TargetStateSnapshot> snapshot_targets(const SharedGroup& shared,
                                                   std::int64_t now_ms = system_clock().mono_ms());

@@ -68,8 +68,8 @@ void WorkerGroupState::collect_best_candidates(const std::vector<std::size_t>& t
   add_candidates(Rank::kPrimary, Health::kFull, tried, path);
   if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kHealthy, tried, path);
   if (candidates_.empty()) add_candidates(Rank::kPrimary, Health::kHealthy, tried, path);
-  // Ejection is only an estimate from error rates. If all targets are ejected, that must not be the reason to
-  // refuse the request.
+  // Fall back to ejected targets. Ejection is only an estimate from error rates, so it must not by itself
+  // make a request fail.
   if (candidates_.empty()) add_candidates(Rank::kPrimary, Health::kBreakerOnly, tried);
   if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kBreakerOnly, tried);
 }
@@ -105,8 +105,8 @@ std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput
     collect_best_candidates(tried, input.path);
   }
   if (candidates_.empty() && input.last_unreachable && options().last_resort) {
-    // A target with an open breaker may have recovered, whereas the previous target is known to be
-    // unreachable.
+    // Try a target with an open circuit breaker: it may have recovered, whereas the previous target is known
+    // to be unreachable.
     collect_last_resort_targets(tried);
     if (!candidates_.empty())
       return TargetChoice{candidates_[pick_candidate(input.hash)].index,
@@ -118,16 +118,17 @@ std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput
     const std::size_t index = candidates_[at].index;
     const CircuitBreaker::Admission pass = shared_->target(index).breaker().try_admit(loop_.now_ms());
     if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{index, pass};
-    // Another worker claimed the breaker's half-open trial in the meantime.
+    // Drop this candidate: another worker has just claimed its circuit breaker's half-open trial.
     candidates_.erase(candidates_.begin() + static_cast<std::ptrdiff_t>(at));
   }
   if (!options().last_resort) return std::nullopt;
-  // A single failing URL can open a breaker for all URLs, so breakers may divert requests but never exclude
-  // the last target.
+  // As a last resort, ignore the circuit breakers. A single failing URL can open a breaker for all URLs, so
+  // breakers must never exclude the last target.
   collect_last_resort_targets(tried);
   if (candidates_.empty()) collect_last_resort_targets({});
   if (candidates_.empty()) {
-    // The last healthy server went down during this selection.
+    // Include targets that fail health checks, because the last healthy server went down during this
+    // selection.
     skips_down_targets_ = false;
     collect_last_resort_targets({});
   }

@@ -24,8 +24,8 @@ struct TargetChoice {
   CircuitBreaker::Admission admission = CircuitBreaker::Admission::kNormal;
 };
 
-// One worker's state for an upstream group: idle connections and reusable buffers. Shared by the Group and
-// each running fetch, so that fetches can outlive a replaced group. Used on one event loop.
+// One worker's state for an upstream group: idle connections and reusable buffers. Shared by the
+// UpstreamGroup and each running fetch, so that fetches can outlive a replaced group. Used on one event loop.
 class WorkerGroupState {
  public:
   WorkerGroupState(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared);
@@ -64,7 +64,8 @@ class WorkerGroupState {
   // Pools a connection whose response is complete. Closes it instead if the pool is full or file descriptors
   // run short.
   void return_to_pool(std::size_t target, std::unique_ptr<Http1OriginConnection> connection);
-  // Returns false if the group is closed or file descriptors run short.
+  // Returns true if the connection may be kept for reuse. Returns false if the group is closed or file
+  // descriptors run short.
   bool may_pool_connection(Http1OriginConnection& connection) const;
   // Creates an HTTP/2 pool for the target. Requires a group with `http2`.
   std::unique_ptr<H2Pool> make_h2_pool(std::size_t target);
@@ -73,7 +74,7 @@ class WorkerGroupState {
   void close();
 
   void set_phase_histograms(std::shared_ptr<PhaseHistograms> cells) { phase_histograms_ = std::move(cells); }
-  // Nullptr if phase timings are not recorded.
+  // Returns the histograms of attempt phase durations, or nullptr if these are not recorded.
   PhaseHistograms* phase_histograms() const { return phase_histograms_.get(); }
 
   std::string acquire_head_buffer();
@@ -81,7 +82,7 @@ class WorkerGroupState {
 
  private:
   enum class Rank : std::uint8_t { kPrimary, kBackup };
-  // Health required of a candidate. kFull means healthy and not skipped by slow start.
+  // The minimum health that a target needs to be selected. kFull means healthy and not skipped by slow start.
   enum class Health : std::uint8_t { kFull, kHealthy, kBreakerOnly, kAny };
   void add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
                       std::uint64_t path = 0);
@@ -97,9 +98,12 @@ class WorkerGroupState {
   const std::shared_ptr<SharedGroup> shared_;
   ReadBufferPool blocks_;
   ClientFetchQuota::Counts client_fetch_counts_;
-  std::vector<std::unique_ptr<IdleConnectionPool>> pools_;  // indexed by target
-  std::vector<std::unique_ptr<H2Pool>> h2_pools_;           // indexed by target; empty without `http2`
-  std::vector<std::unique_ptr<TargetProber>> probers_;      // indexed by target; created on first use
+  std::vector<std::unique_ptr<IdleConnectionPool>> pools_;  // idle HTTP/1.1 connections, indexed by target
+
+  // HTTP/2 connection pools, indexed by target; empty without `http2`.
+  std::vector<std::unique_ptr<H2Pool>> h2_pools_;
+  // Reachability probers, indexed by target; created on first use.
+  std::vector<std::unique_ptr<TargetProber>> probers_;
   std::unique_ptr<BalancePolicy> balance_;
   Random random_;
   std::vector<BalanceCandidate> candidates_;  // scratch space for choose_target()

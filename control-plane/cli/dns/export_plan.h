@@ -18,7 +18,7 @@ struct ExportSettings {
   std::string site;  // the only site to export; empty means all sites
   bool uses_https = true;
   std::uint16_t port = 443;
-  bool shares_checks = false;  // one health check per region instead of one per site and region
+  bool shares_checks = false;  // true for one health check per region, instead of one per site and region
 };
 
 struct GeoSteeredDnsName {
@@ -42,17 +42,18 @@ struct DnsExportPlan {
   ExportSettings settings;
   std::uint32_t ttl_s = 0;
   std::map<std::string, RegionAddresses> regions;
-  std::vector<SiteDnsPlan> sites;  // never empty
+  std::vector<SiteDnsPlan> sites;  // the sites to export; never empty
   std::vector<std::string> warnings;
 
-  // Return true if any, or all, of the site's regions have addresses of this kind.
+  // Selects one kind of region address: IPv4, IPv6 or host name. any_region_has() and all_regions_have() test
+  // whether a site's regions have addresses of that kind.
   using AddressKind = std::vector<std::string> RegionAddresses::*;
   bool any_region_has_addresses(const SiteDnsPlan& site, AddressKind kind) const;
   bool all_regions_have_addresses(const SiteDnsPlan& site, AddressKind kind) const;
 };
 
-// Builds the provider-independent record plan. `healthy` is the fleet's snapshot without verdicts and drains,
-// which the provider detects through its own health checks.
+// Builds the provider-independent plan of DNS records. `healthy` is the fleet's snapshot with all regions up
+// and none draining; the provider detects outages through its own health checks.
 [[nodiscard]] Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
                                                           control::steering::SteeringSnapshot healthy,
                                                           const ExportSettings& settings);
@@ -60,7 +61,7 @@ struct DnsExportPlan {
 struct WeightedAddress {
   std::string region;
   std::string value;    // an IP address or a host name
-  unsigned weight = 1;  // 1 to 100
+  unsigned weight = 1;  // relative weight in the DNS record, from 1 to 100
 };
 // Divides each region's weight among its addresses of the given kinds. Duplicate addresses are dropped.
 std::vector<WeightedAddress> weighted_pool_addresses(const DnsExportPlan& plan, const RegionPool& pool,

@@ -19,7 +19,7 @@ constexpr std::size_t kNearestFallbacks = 2;
 // location fails the whole change.
 constexpr std::uint64_t kMinPeople = 50;
 
-// Countries that GeoIP vendors place in different continents, with the continents in question.
+// Countries whose continent differs between GeoIP vendors, each with its possible continents.
 constexpr std::pair<std::string_view, std::string_view> kDisputedContinents[] = {
     {"AM", "AS EU"}, {"AZ", "AS EU"}, {"CY", "AS EU"}, {"GE", "AS EU"},
     {"KZ", "AS EU"}, {"RU", "AS EU"}, {"TL", "AS OC"}, {"TR", "AS EU"}};
@@ -88,7 +88,8 @@ class ChainVotes {
 
 struct RankedRule {
   GeoRule rule;
-  bool moves_clients = true;  // false if only the fallbacks differ from the surrounding rule
+  // True if the rule's first-choice regions differ from those of the enclosing location.
+  bool moves_clients = true;
   std::uint64_t people = UINT64_MAX;
 };
 
@@ -145,7 +146,8 @@ std::vector<GeoRule> build_geo_rules(const SteeringModel& world, const steering:
     if (!areas[i].country.is_unknown())
       countries[areas[i].country].add(chains.back(), areas[i].users_thousands);
   }
-  // Each country has one vote, which minimizes the number of rules.
+  // Choose each continent's failover chain by giving each country one vote, which minimizes the number of
+  // rules.
   std::map<std::string, ChainVotes> continents;
   for (const auto& [country, votes] : countries)
     continents[std::string(country.continent())].add(votes.winner(), 1);

@@ -13,7 +13,7 @@ namespace meridian::cli::dns_export {
 
 struct RegionShare {
   std::string region;
-  unsigned weight = 1;  // 1 to 100
+  unsigned weight = 1;  // the region's relative share of the clients, from 1 to 100
   auto operator<=>(const RegionShare&) const = default;
 };
 // Regions that share clients by weight, as long as at least one of them is healthy.

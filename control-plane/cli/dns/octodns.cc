@@ -8,7 +8,8 @@
 namespace meridian::cli::dns_export {
 namespace {
 
-// YamlProvider rejects keys that are not in natural order, in which runs of digits compare as numbers.
+// Orders strings naturally, comparing runs of digits as numbers. octoDNS's YamlProvider rejects keys in any
+// other order.
 struct NaturalOrder {
   static std::string padded(std::string_view text) {
     constexpr std::size_t kLongestLabel = 63;
@@ -87,8 +88,9 @@ class DynamicRecord {
     return name;
   }
 
-  // octoDNS requires narrow locations before broad ones, and allows only one rule with `geos` per pool. So
-  // locations of equal breadth share a rule, and a chain reused at another breadth gets a copy of its pool.
+  // Returns the YAML for the geolocation rules. octoDNS requires narrow locations before broad ones, and
+  // allows only one rule with `geos` per pool. So locations of equal breadth share a rule, and a chain reused
+  // at another breadth gets a copy of its pool.
   std::string write_rules(const std::vector<GeoRule>& rules) {
     std::string text;
     std::set<std::string> used;

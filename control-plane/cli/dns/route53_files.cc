@@ -12,7 +12,7 @@ namespace {
 // Splits changes into batches within the limits of ChangeResourceRecordSets, where an UPSERT counts twice.
 class ChangeBatches {
  public:
-  // The changes of one call stay in one batch, which Route 53 applies atomically.
+  // Adds deletions and upserts, all to the same batch, which Route 53 applies atomically.
   void add(const std::vector<RecordSet>& deleted, const std::vector<RecordSet>& upserted) {
     std::string text;
     std::size_t values = 0, characters = 0;
@@ -147,7 +147,8 @@ std::map<std::string, std::string> generate_route53_files(const Route53Records& 
     if (!record.health_check.empty()) old_checks.insert(record.health_check);
     if (!wanted.contains(identity_of(set))) (is_steered ? replaced[set.name] : stale).push_back(set);
   }
-  // Delete each alias before its target, whose name begins with a lower digit.
+  // Sort by name in descending order, so that each alias is deleted before its target, whose name begins with
+  // a lower digit.
   std::stable_sort(stale.begin(), stale.end(),
                    [](const RecordSet& a, const RecordSet& b) { return a.name > b.name; });
 

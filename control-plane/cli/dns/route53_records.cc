@@ -127,8 +127,8 @@ class RecordTree {
     return name;
   }
 
-  // For an IP target, omit the domain name: Route 53 then sends the IP address as Host, which tells the edge
-  // which address is checked.
+  // Adds a health check for `target` and returns its key. An IP target gets no domain name: Route 53 then
+  // sends the IP address as Host, so the edge knows which address is checked.
   std::string add_health_check(const WeightedAddress& target) {
     const ExportSettings& settings = parts_.plan.settings;
     const bool is_ip = SocketAddress::from_ip(target.value, 0).has_value();
@@ -139,7 +139,8 @@ class RecordTree {
     json.key("Port").number(settings.port).key("ResourcePath").string(parts_.site.check_path);
     if (settings.uses_https) json.key("EnableSNI").boolean(!is_ip);
     json.key("RequestInterval").number(10).key("FailureThreshold").number(2).end_object();
-    // The same CallerReference returns the existing check, so an export can be applied any number of times.
+    // Derive CallerReference from the check's settings. Route 53 returns the existing check for a repeated
+    // reference, so applying an export is idempotent.
     std::string key =
         make_hashed_dns_label(target.region, config + settings.zone + parts_.settings.reference);
     to_.health_checks[key] =

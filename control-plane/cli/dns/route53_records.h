@@ -8,7 +8,7 @@
 #include "control-plane/cli/dns/export_plan.h"
 #include "lib/base/result.h"
 
-// The record sets and health checks of a plan, in the JSON of Route 53's API. Each name becomes a tree:
+// Settings for exporting a plan as Route 53 record sets and health checks. Each DNS name becomes a tree:
 // geolocation aliases lead to chains of failover aliases, whose leaves are weighted records with health
 // checks.
 namespace meridian::cli::dns_export {
@@ -21,9 +21,11 @@ struct Route53Settings {
 struct RecordSet {
   std::string name;
   std::string type;
-  std::string identifier;  // empty for a simple record
+  std::string identifier;  // Route 53's SetIdentifier; empty for a simple record
   std::string json;        // the ResourceRecordSet as JSON
-  // How much this record set counts toward a change batch's limits. An alias counts as one value.
+
+  // Number of values in this record set, which counts toward a change batch's limit. An alias counts as one
+  // value.
   std::size_t values = 1;
   std::size_t characters = 0;
 };

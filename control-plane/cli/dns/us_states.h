@@ -7,7 +7,7 @@
 namespace meridian::cli::dns_export {
 
 struct UsState {
-  std::string_view code;    // ISO 3166-2 code without "US-"
+  std::string_view code;    // the state's ISO 3166-2 code, without the "US-" prefix
   geo::Coordinates centre;  // approximate centre of population
 };
 

@@ -17,7 +17,8 @@ namespace {
 struct OwnCertificate {
   std::string key;  // configuration key, such as "listen[0].tls"
   std::string certificate_file, key_file;
-  bool is_one_of_many = false;  // true if the program can start without this certificate
+  // True if the listener has other certificates, so the program can start without this one.
+  bool is_one_of_many = false;
 };
 struct TrustedCaFile {
   std::string key;
@@ -171,7 +172,7 @@ void check_hosts(const config::EdgeConfig& edge, Findings& to) {
       "`systemctl reload meridian-edge`.";
   const bool has_plain = std::any_of(edge.listen.begin(), edge.listen.end(),
                                      [](const config::ListenConfig& listen) { return !listen.tls; });
-  // Only warn if there is a plain listener: these hosts may be meant for HTTP only.
+  // If there is a plain HTTP listener, report a warning instead of an error: these hosts may not need HTTPS.
   if (has_plain)
     return to.add_warning(what, "Browsers refuse https for these hosts. Plain http works.", next);
   to.add_error(what, "Browsers refuse these hosts.", next);

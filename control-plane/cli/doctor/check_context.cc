@@ -9,8 +9,8 @@
 namespace meridian::doctor {
 namespace {
 
-// Tries the edge, control and DNS loaders, because a file does not name its program. If all fail, keeps the
-// shortest error list.
+// Loads the file as an edge, control node or name server configuration, whichever parses. If none does,
+// reports the shortest error list.
 void read_file(CheckContext& subject) {
   std::vector<Error> errors;
   const auto try_load = [&](auto read, auto& to) {

@@ -28,12 +28,15 @@ struct ConfiguredServer {
 // The input of the doctor's checks: one configuration file, and facts about its process, machine and servers.
 struct CheckContext {
   std::string file = {};
-  std::string load_errors = {};  // load errors; if empty, one of the configurations below is set
+  // Errors from loading `file`; if empty, one of `edge`, `control` and `dns` is set.
+  std::string load_errors = {};
   std::optional<config::EdgeConfig> edge = {};
   std::optional<config::ControlConfig> control = {};
   std::optional<config::DnsConfig> dns = {};
-  std::optional<RunningProgram> running_program = {};  // the running process that uses this file
-  ProcessLimits limits = {};                           // limits of that process, or else of this process
+  // The running process that uses this configuration file, if any.
+  std::optional<RunningProgram> running_program = {};
+  // Resource limits of `program`, or of the doctor's own process if no program runs.
+  ProcessLimits limits = {};
   KernelInfo kernel = {};
   std::vector<ConfiguredServer> servers = {};
   std::optional<wire::Json> status = {};  // the running edge's response to GET /readyz
@@ -50,7 +53,7 @@ struct CheckContext {
 // file is unreadable.
 std::string read_cluster_ca_pem(const config::EdgeConfig& config);
 
-// Return the distinct servers named in a configuration, not yet probed.
+// Each overload returns the distinct servers named in a configuration. The servers are not probed yet.
 std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& config);
 std::vector<ConfiguredServer> configured_servers(const config::ControlConfig& config);
 std::vector<ConfiguredServer> configured_servers(const config::DnsConfig& config);

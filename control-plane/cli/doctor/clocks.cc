@@ -5,7 +5,7 @@
 namespace meridian::doctor {
 namespace {
 
-// Returns a lower bound on how far `a` is ahead of `b`; 0 if it may not be ahead.
+// Returns the minimum time by which clock `a` is ahead of clock `b`, or 0 if `a` is not certainly ahead.
 std::int64_t min_ahead_ms(const ClockReading& a, const ClockReading& b) {
   return std::max<std::int64_t>(a.offset.min_ms - b.offset.max_ms, 0);
 }

@@ -13,7 +13,7 @@ namespace meridian::doctor {
 inline constexpr std::int64_t kMaxClockSkewMs = 5000;
 
 struct ClockReading {
-  std::string name = {};  // the machine that the clock belongs to
+  std::string name = {};  // name of the machine whose clock was read
   ProbeResponse::ClockOffset offset = {};
 };
 

@@ -15,8 +15,8 @@ std::vector<const wire::Json*> section_items(const wire::Json& status, std::stri
 
 struct StatusProblemRule {
   std::string_view part;    // section of the status JSON, such as "geo"
-  std::string_view member;  // member that holds the error; missing or empty if there is none
-  std::string_view name;    // member that names the affected item; "" if there is only one item
+  std::string_view member;  // JSON member that holds the error message, if there is an error
+  std::string_view name;    // JSON member that names the affected item; "" if the section has only one item
   std::string_view kind;    // noun for messages, such as "the database file"
   std::string_view means;
   std::string_view next;

@@ -20,7 +20,8 @@ void report_pending_restart(const wire::Json& status, Findings& to);
 // Reports problems that only the edge can see: in its cache tiers, geolocation databases, route announcements
 // and journal.
 void report_edge_problems(const wire::Json& status, Findings& to);
-// Reports the problems that a local check would also find: certificates, name resolution and origins.
+// Reports the certificate, name resolution and origin problems in an edge's status. Running the doctor on the
+// edge's machine finds these too.
 void report_machine_problems(const wire::Json& status, Findings& to);
 
 }  // namespace meridian::doctor

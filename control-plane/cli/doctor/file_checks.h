@@ -9,15 +9,13 @@
 
 namespace meridian::doctor {
 
-// A named check of a configuration file or its machine. An inconclusive check reports no finding.
+// A named check of a configuration file or its machine. A check that cannot run reports no error or warning.
 struct FileCheck {
   std::string_view name;
   void (*run)(const CheckContext&, Findings&);
 };
 // Returns all checks of a configuration file and its machine, in report order.
 std::span<const FileCheck> file_checks();
-
-// --- individual checks
 
 void check_open_file_limit(const CheckContext& subject, Findings& to);
 void check_max_map_count(const CheckContext& subject, Findings& to);
@@ -41,8 +39,6 @@ void check_clock_skew(const CheckContext& subject, Findings& to);
 
 void check_pending_restart(const CheckContext& subject, Findings& to);
 void check_edge_status(const CheckContext& subject, Findings& to);
-
-// --- helpers shared by the checks
 
 // Returns how messages refer to the edge: "the running edge" or "an edge that is started from here".
 std::string_view edge_description(const CheckContext& subject);

@@ -9,17 +9,17 @@ namespace meridian::doctor {
 
 enum class Severity : std::uint8_t {
   kError,    // an error that the operator must fix
-  kWarning,  // works now, but may fail later
-  kUnknown,  // could not be checked
+  kWarning,  // something that works now, but may fail later
+  kUnknown,  // the check could not be run
 };
 
 struct Finding {
   Severity level = Severity::kError;
   std::string check = {};  // name of the check that produced this finding
-  std::string where = {};  // a configuration file, or a part of the fleet
+  std::string where = {};  // location of the problem: a configuration file, or a part of the fleet
   std::string what = {};
-  std::string consequence = {};  // consequence of the problem
-  std::string remedy = {};       // recommended fix
+  std::string consequence = {};
+  std::string remedy = {};
 };
 
 // Collects the findings of the doctor's checks.

@@ -38,10 +38,10 @@ struct FleetEdgeStatus {
 // The status that the control nodes and the edges report.
 struct FleetStatus {
   std::vector<ControlNodeStatus> nodes = {};
-  std::string api_error = {};  // API error message; if set, the members below are empty
+  std::string api_error = {};  // error from the control plane API; if set, `edges` and `overview` are empty
   std::vector<FleetEdgeStatus> edges = {};
   bool has_all_reports =
-      false;  // false if the node has just started, and may wrongly list edges as unreachable
+      false;  // false if the control node has just started, so it may wrongly list edges as unreachable
   wire::Json overview = {};
 };
 

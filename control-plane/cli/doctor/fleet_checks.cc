@@ -149,8 +149,9 @@ void check_clocks(const FleetStatus& fleet, Findings& to) {
   report_clock_skew(clocks, to);
 }
 
-// Checks the expiry of the certificates that the nodes export as metrics. Uses the threshold of the alert
-// MeridianClusterCertificateEnds; for the CA, the longest default lifetime of the certificates that it signs.
+// Reports certificates that expire soon, from the control nodes' metrics. The threshold is that of the alert
+// MeridianClusterCertificateEnds. For the CA, it is the longest default lifetime of the certificates that the
+// CA signs.
 void check_certificates(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, double> left_s;
   for (const ControlNodeStatus& node : fleet.nodes) {

@@ -11,14 +11,16 @@ namespace meridian::doctor {
 
 // The resource limits of a process. UINT64_MAX means unlimited.
 struct ProcessLimits {
-  std::uint64_t open_files = UINT64_MAX;    // hard limit on open files
-  std::uint64_t locked_bytes = UINT64_MAX;  // unlimited if the process has CAP_IPC_LOCK
+  std::uint64_t open_files = UINT64_MAX;  // hard limit on open files
+
+  // Limit on locked memory; unlimited if the process has CAP_IPC_LOCK.
+  std::uint64_t locked_bytes = UINT64_MAX;
   std::uint64_t memory_bytes = UINT64_MAX;  // the machine's memory, or the cgroup limit if that is lower
 };
 // Reads a process's resource limits. `process` is a PID or "self".
 ProcessLimits read_process_limits(std::string_view process);
 
-// Whether both paths lead to the same file.
+// Returns true if both paths refer to the same file.
 bool is_same_file(const std::string& a, const std::string& b);
 
 struct RunningProgram {
@@ -26,8 +28,9 @@ struct RunningProgram {
   std::string name = {};     // executable name, such as "meridian-edge"
   std::string file = {};  // configuration file; "" if there is none or it is inaccessible (see `why_no_file`)
   std::string why_no_file = {};
-  // Only root can read these for another user's process.
+  // Reading `mappings` and `is_replaced` of another user's process requires root.
   std::optional<std::uint64_t> mappings = {};  // number of memory mappings
+
   // True if the executable was replaced on disk after the process started.
   std::optional<bool> is_replaced = {};
 };
@@ -37,6 +40,7 @@ std::vector<RunningProgram> running_programs();
 struct KernelInfo {
   std::uint64_t max_map_count = UINT64_MAX;  // vm.max_map_count
   std::string release = {};                  // kernel release, such as "6.1.0-13-amd64"
+
   // True if io_uring rings count against the locked memory limit, as they do up to Linux 5.11. The edge does
   // not use io_uring before 5.6.
   bool io_uring_locks_memory = false;

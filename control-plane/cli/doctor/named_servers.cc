@@ -18,7 +18,8 @@ std::string text_of_file(const std::string& path) {
   return text ? *text : std::string();
 }
 
-// Returns nullptr if the TLS files are invalid; the certificate checks report that.
+// Creates a TLS client context. Returns nullptr if the TLS files are invalid; the certificate checks report
+// that.
 std::shared_ptr<TlsClientContext> context(const TlsClientOptions& options) {
   auto made = TlsClientContext::create(options);
   return made ? *std::move(made) : nullptr;
@@ -127,7 +128,8 @@ void add_urls(ServerRole server_role, const std::vector<std::string>& urls, cons
   }
 }
 
-// Only tests the TCP connection, because peers require a client certificate.
+// Adds a connect-only probe for each peer edge. No request is sent, because peers require a client
+// certificate.
 void add_peers(const std::vector<config::PeerConfig>& edges, const std::string& self,
                std::vector<ConfiguredServer>& to) {
   for (const config::PeerConfig& edge : edges) {

@@ -13,7 +13,7 @@ namespace meridian::doctor {
 
 struct ServerProbe {
   http::ServerEndpoint server;
-  std::string target = {};  // request target of a GET; "" only tests connecting
+  std::string target = {};  // request target of the probe's GET request; "" means only open a connection
 };
 
 struct ProbeResponse {

@@ -18,7 +18,7 @@ void check_pending_restart(const CheckContext& subject, Findings& to) {
   if (!subject.edge) return;
   if (!subject.status)
     return to.add_inconclusive("cannot ask the edge which changes need a restart: " + subject.status_error);
-  // The format is "1a2b+7": the local file's version, then the fleet configuration's version.
+  // The configuration version looks like "1a2b+7": the local file's version, then the fleet configuration's.
   const std::string version = json_member_text(*subject.status, "config");
   if (version.substr(0, version.find('+')) != subject.edge->version)
     to.add_warning("the file was changed after the running edge had read it",

@@ -24,7 +24,8 @@ std::string server_error(const ConfiguredServer& server) {
   return "the server answers " + std::to_string(server.response.status) + (said.empty() ? "" : ": " + said);
 }
 
-// Reports the unusable servers of one kind. An origin is a fallback only for the sites that use it.
+// Reports the unusable servers with one role: as a warning if a fallback server works, else as an error. An
+// origin is a fallback only for the sites that use it.
 void report_unusable(const CheckContext& subject, ServerRole server_role, const ServerMessages& words,
                      Findings& to) {
   std::set<std::string> served = {};  // sites with a working origin; contains "" if a non-origin server works

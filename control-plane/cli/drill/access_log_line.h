@@ -13,10 +13,10 @@ namespace meridian::drill {
 // A line of an edge's JSON access log that a drill can replay.
 struct LoggedRequest {
   std::string method;    // "GET" or "HEAD"
-  std::string host;      // lower case, without a port
-  std::string site;      // may be empty
-  std::string path;      // includes the query string
-  SocketAddress client;  // invalid if the log hides client addresses
+  std::string host;      // request host in lower case, without a port
+  std::string site;      // site name; empty if the log line has none
+  std::string path;      // request path, including the query string
+  SocketAddress client;  // client address; invalid if the log hides client addresses
   int status = 0;
   std::uint64_t bytes = 0;
   std::uint64_t weight = 1;  // number of requests that this sampled line represents

@@ -17,9 +17,9 @@ struct BudgetCheck {
   bool is_unproven = false;
 };
 
-// Compares a drill's impact on clients with the budget. Each client gets the most specific limit: for
-// bystanders (clients outside the faulty region), for its kind, or for all. During a drill, the error rate's
-// denominator is at least the number of requests sent in `min_us`.
+// Compares a drill's impact on clients with its budget. The most specific limit applies to each client: the
+// limit for bystanders (clients outside the faulty region), then for the client's kind, then for all clients.
+// While the drill runs, error rates are computed over at least the number of requests sent in `min_us`.
 std::vector<BudgetCheck> check_budget(const config::FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
                                       std::int64_t min_us = 0);
 

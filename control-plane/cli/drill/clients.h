@@ -8,12 +8,13 @@
 
 namespace meridian::drill {
 
-// See Client::cache_phase. The phases include both extremes and the median.
+// The simulated offsets of a client's DNS cache refresh within the TTL: both extremes and the quartiles. See
+// Client::cache_phase.
 inline constexpr std::array kCachePhases = {0.0, 0.25, 0.5, 0.75, 1.0};
 
-// Returns the simulated clients of a drill, ordered by place, kind and resolver. Each place has
-// new-connection clients for every resolver, and the other kinds for one resolver. Each exists per address
-// family and, if the name servers are known, per cache phase.
+// Returns the simulated clients of a drill, ordered by location, kind and resolver. Each location has
+// new-connection clients for every resolver, and the other client kinds for one resolver. Each client is
+// repeated per address family and, if the name servers are known, per entry of kCachePhases.
 std::vector<SimulatedClient> make_drill_clients(const DrillTopology& topology);
 
 }  // namespace meridian::drill

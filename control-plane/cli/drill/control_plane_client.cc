@@ -29,7 +29,8 @@ std::string verdict_text(const wire::Json& verdict) {
   return text;
 }
 
-// A steering map spans several log entries, and takes effect with the last.
+// Returns true if this log entry is the last part of a steering map. A map spans several entries, and takes
+// effect with the last.
 bool is_last_part(const wire::Json& map) {
   const wire::Json* const part = map.find("part");
   const wire::Json* const parts = map.find("parts");

@@ -18,13 +18,13 @@ namespace meridian::drill {
 // are relative to `began_ms`, on the clock of the node that wrote each entry.
 std::vector<TimelineEvent> timeline_events_from_log(const std::vector<wire::Json>& entries,
                                                     std::int64_t began_ms);
-// Corrects the events for clock skew, by aligning the start of the drain of `region` with the local time at
-// which it was requested.
+// Corrects the event times for the control node's clock skew. Shifts all events so that the drain of `region`
+// starts at `ordered_us`, the local time at which the drain was requested.
 void correct_clock_skew(std::vector<TimelineEvent>& events, const std::string& region,
                         std::int64_t ordered_us);
 
-// An asynchronous client for the control plane, which makes blocking calls on its own thread inside one of
-// the fleet's networks. Used on the drill's event loop.
+// An asynchronous client for the control plane API, used on the drill's event loop. It makes the blocking
+// calls on a worker thread, in the network namespace given to the constructor.
 class ControlPlaneClient {
  public:
   // `began_ms` is the start of the drill in Unix time.
@@ -46,7 +46,7 @@ class ControlPlaneClient {
   // State used only on the worker thread.
   struct ThreadState {
     ApiRequestFn call_api;
-    std::string start_seq;  // newest log entry when the drill began
+    std::string start_seq;  // sequence number of the newest control plane log entry when the drill began
     std::int64_t began_ms = 0;
   };
   static Result<std::vector<TimelineEvent>> fetch_new_log_events(const ThreadState& thread_state);

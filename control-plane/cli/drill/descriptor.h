@@ -4,8 +4,8 @@
 
 namespace meridian::drill {
 
-// Owns a file descriptor and closes it on destruction. As a member, declare it before the watch on that
-// descriptor.
+// Owns a file descriptor and closes it on destruction. In a class, declare it before the FdWatch on that
+// descriptor, so that it is closed after the watch ends.
 class OwnedDescriptor {
  public:
   explicit OwnedDescriptor(int fd) : fd_(fd) {}

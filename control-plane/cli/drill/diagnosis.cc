@@ -11,7 +11,7 @@ namespace {
 
 std::string per_second(double load) { return format_count(static_cast<std::uint64_t>(std::ceil(load))); }
 
-// Applies the rules of diagnose() to one drill.
+// Finds the causes of one drill's failures from its evidence. Implements diagnose().
 class CauseFinder {
  public:
   CauseFinder(const LabDeployment& setup, const FaultEvidence& seen)
@@ -112,7 +112,7 @@ class CauseFinder {
             "health.rise", "A higher `health.rise` keeps a region out that fails only part of the time."};
   }
 
-  // Explains errors that ended while the fault lasted.
+  // Returns the cause of a slow failover, in which the errors stopped before the fault ended.
   FailureCause delay() const {
     const std::string end =
         "The last request failed after " + format_duration_us(evidence_.last_failure_us) + ".";
@@ -141,7 +141,8 @@ class CauseFinder {
         "A lower `steering.ttl` moves clients sooner. `serve_from.next` gives browsers a second address."};
   }
 
-  // Explains errors that lasted as long as the fault, by the first step of the failover that is missing.
+  // Returns the cause of errors that lasted as long as the fault: the first failover step that did not
+  // happen.
   FailureCause no_failover() const {
     if (!setup_.has_health && affects_local_clients(evidence_.fault) && !evidence_.fails_elsewhere) {
       return {"no health checks", "The configuration has no `health` block, so nobody probed " + name_ + ".",

@@ -20,22 +20,28 @@ struct FaultEvidence {
   Fault fault = Fault::kKill;
   std::string region;
   std::int64_t fault_us = 0;  // how long the fault lasted
-  std::int64_t limit_us = 0;  // time allowed for recovery; see recovery_limit_ms()
-  bool had_clients = true;    // the region served a client before the fault
 
-  double affected_share = 0;               // fraction of all users who saw failures
-  std::int64_t last_failure_us = 0;        // time of the last failed request; 0 if none failed
-  bool has_recovered = true;               // requests stopped failing while the fault lasted
-  std::int64_t stale_last_failure_us = 0;  // like `hurt_us`, for clients that ignore the TTL
-  // The next two members describe the last seconds in which requests failed.
+  // How long clients may see errors before recovery counts as late; see recovery_limit_ms().
+  std::int64_t limit_us = 0;
+  bool had_clients = true;  // true if the region served at least one client before the fault
+
+  double affected_share = 0;         // fraction of all users who saw failures
+  std::int64_t last_failure_us = 0;  // time of the last failed request; 0 if none failed
+  bool has_recovered = true;         // true if requests stopped failing before the fault ended
+
+  // Time of the last failed request among clients that ignore the DNS TTL.
+  std::int64_t stale_last_failure_us = 0;
+  // `last_end` and `fails_elsewhere` describe only the last few seconds in which requests failed.
   RequestOutcome last_outcome = RequestOutcome::kGood;  // the most frequent kind of failure
-  bool fails_elsewhere = false;                         // most failed requests went to other regions
+  bool fails_elsewhere = false;  // true if most failed requests went to regions without the fault
 
   // Time of the first health verdict on the region or one of its addresses.
   std::optional<std::int64_t> verdict_us;
   std::optional<std::int64_t> map_us;     // time of the first new steering map
   std::optional<std::int64_t> answer_us;  // time of the first DNS answer without the region
-  std::size_t false_recoveries = 0;       // later verdicts that declared the region healthy during the fault
+
+  // Number of verdicts that declared the region healthy again while the fault lasted.
+  std::size_t false_recoveries = 0;
   // The region's health state and votes near the end of the fault; nullopt if the control plane did not
   // respond.
   std::optional<wire::Verdict> verdict;
@@ -43,10 +49,12 @@ struct FaultEvidence {
 
 struct FailureCause {
   std::string label;    // short label for tables, such as "single origin region"
-  std::string why;      // explanation, in full sentences
+  std::string why;      // explanation of the failure, in full sentences
   std::string setting;  // configuration key to change, such as "origins"; "" if none helps
   std::string fix;      // recommended fix, in full sentences
-  // True if the configuration cannot survive this fault, even if caches hid that from the drill's clients.
+
+  // True if the configuration cannot survive this fault, even if cached responses hid the failure from the
+  // drill's clients.
   bool is_flaw = false;
   bool operator==(const FailureCause&) const = default;
 };
@@ -58,7 +66,9 @@ struct Diagnosis {
 
 Diagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence);
 
-// Detect configuration flaws that lab traffic cannot reveal. Each returns nullopt if there is no flaw.
+// find_capacity_flaw() reports whether the other regions lack the capacity to replace `region`.
+// find_observer_flaw() reports a fleet with only two health observers. Lab traffic reveals neither flaw. Both
+// return nullopt if there is no flaw.
 std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const std::string& region);
 std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup);
 
@@ -67,7 +77,8 @@ std::vector<std::string> format_failure_causes(const Diagnosis& diagnosis);
 
 void write(const FailureCause& cause, wire::JsonWriter& to);
 void write(const Diagnosis& diagnosis, wire::JsonWriter& to);
-// Parses the causes and impact figures that write() produced. Returns nullopt for any other JSON.
+// Parses a Diagnosis from the JSON that write() produced; only the causes and impact figures are restored.
+// Returns nullopt for any other JSON.
 std::optional<Diagnosis> parse_diagnosis(const wire::Json& json);
 
 }  // namespace meridian::drill

@@ -15,8 +15,8 @@ namespace meridian::drill {
 // server while another still answers. Used only on its event loop's thread.
 class DnsAnswerPoller {
  public:
-  // Poll interval. Does not divide a second, so that the server rotation does not synchronize with the
-  // requests.
+  // Poll interval. It is not a divisor of one second, so that the rotation of DNS servers does not
+  // synchronize with the clients' requests.
   static constexpr std::int64_t kPollIntervalMs = 130;
 
   using Channels = std::vector<std::unique_ptr<DnsChannel>>;

@@ -6,7 +6,8 @@
 namespace meridian::drill {
 namespace {
 
-// Allowance for the leader, which checks for expired drains once per second.
+// Extra time until an expired drain is removed; the control plane's leader checks for expiry only once per
+// second.
 constexpr std::int64_t kLeaderMs = 2000;
 
 }  // namespace

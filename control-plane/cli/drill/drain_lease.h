@@ -10,9 +10,9 @@
 
 namespace meridian::drill {
 
-// Keeps a region drained with a short lease that is renewed until the drill ends, so that the drain expires
-// if this program dies or loses the control plane. Runs on the drill's event loop. The ControlPlaneClient
-// must outlive it.
+// Keeps a region drained until the drill ends, by renewing a short lease. The drain therefore expires if this
+// program dies or cannot reach the control plane. Runs on the drill's event loop. The ControlPlaneClient must
+// outlive this object.
 class DrainLease {
  public:
   static constexpr std::int64_t kTermMs = 60'000;
@@ -41,8 +41,8 @@ class DrainLease {
   const std::string region_;
   ControlPlaneClient& fleet_;
   const std::function<void(const std::string&)> on_refusal_;
-  // Copy of `seq_` for the ControlPlaneClient's thread, so that ending the drain sees the result of a start
-  // that was still in flight.
+  // Copy of `seq_` that is used on the ControlPlaneClient's thread. It lets end() remove a drain whose start
+  // request was still in flight.
   const std::shared_ptr<std::uint64_t> held_ = std::make_shared<std::uint64_t>(0);
   std::uint64_t seq_ = 0;
   std::int64_t until_ms_ = 0;   // planned end of the drain, on the loop's clock

@@ -41,10 +41,12 @@ std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<DrillReg
   const auto region = std::find_if(statuses.begin(), statuses.end(),
                                    [&](const DrillRegionStatus& each) { return each.name == region_; });
   const std::uint64_t seq = region == statuses.end() ? 0 : region->drain_seq;
-  // Responses arrive in request order, so a newer entry cannot belong to this drill.
+  // A drain with a higher sequence number than our lease was started by someone else, because API responses
+  // arrive in request order.
   if (seq > lease_.seq())
     return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";
-  // Tolerate one poll without the drain: this node may lag behind the node that accepted it.
+  // Tolerate one poll that shows no drain: the polled control node may lag behind the node that accepted the
+  // drain.
   const bool is_gone = seq == 0 && lease_.seq() != 0;
   without_drain_ = is_gone ? without_drain_ + 1 : 0;
   return without_drain_ > 1 ? "somebody has ended the drain of " + region_ : "";

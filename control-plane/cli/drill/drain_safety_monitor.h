@@ -21,7 +21,8 @@ class DrainSafetyMonitor {
 
   struct Handlers {
     std::function<void(const std::vector<DrillRegionStatus>&)> on_statuses;
-    std::function<void(const std::string& why)> on_danger;  // may be called repeatedly
+    // Called with the reason to stop the drain; may be called repeatedly.
+    std::function<void(const std::string& why)> on_danger;
   };
   DrainSafetyMonitor(EventLoop& loop, std::string region, ControlPlaneClient& fleet, const DrainLease& lease,
                      Handlers handlers);

@@ -17,7 +17,8 @@ std::int64_t percentile(const std::vector<std::int64_t>& sorted, double share) {
   return sorted[std::clamp<std::size_t>(rank, 1, sorted.size()) - 1];
 }
 
-// `answers` is the number of distinct responses, excluding copies shared between clients.
+// Computes the latency percentiles for which there are enough samples. `answers` is the number of distinct
+// responses, excluding copies shared between clients.
 LatencyPercentiles latency_percentiles(std::vector<std::int64_t> latencies_us, std::size_t answers) {
   LatencyPercentiles latency;
   latency.response_count = answers;
@@ -82,7 +83,7 @@ struct Outages {
   std::int64_t total_us = 0;
   double failed_share = 0;  // fraction of the requests during the outages that failed
 };
-// `samples` must belong to one client and be ordered by time.
+// Sums up one client's outages. `samples` must be ordered by time.
 Outages sum_outages(const DrillRecord& record, const std::vector<RequestSample>& samples) {
   const std::int64_t max_gap_us = std::max(2 * kSecondUs, 8 * record.interval_us);
   std::int64_t total_us = 0;
@@ -90,7 +91,7 @@ Outages sum_outages(const DrillRecord& record, const std::vector<RequestSample>&
   const RequestSample* last = nullptr;
   for (const RequestSample& sample : samples) {
     if (sample.succeeded() || record.sample_phase(sample) == DrillPhase::kBefore) continue;
-    // A request in flight when the fault began counts only from that moment.
+    // For a request that was in flight when the fault began, count only the time after the fault.
     const std::int64_t early_us = std::max<std::int64_t>(record.fault_us - sample.planned_us, 0);
     const std::int64_t own_us = std::max<std::int64_t>(record.interval_us - early_us, 1);
     const bool continues = last != nullptr && sample.planned_us - last->planned_us <= max_gap_us;
@@ -232,7 +233,8 @@ ImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t cli
   return figures;
 }
 
-// Evaluates the hit ratio in one-second steps, ignoring steps with too few responses.
+// Returns the time from the fault until the hit ratio was back near `share_before`, or nullopt if it never
+// was. Works in one-second steps, ignoring steps with too few responses.
 std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_before) const {
   constexpr double kAsGoodAs = 0.05;
   constexpr std::size_t kMinAnswers = 10;

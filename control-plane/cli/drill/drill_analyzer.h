@@ -22,9 +22,9 @@ struct LatencyPercentiles {
   std::optional<std::int64_t> p99_us;
 };
 
-// How many users had failed requests after the fault began, and for how long. A place's share of users is
-// split evenly among its clients. A client's outage lasts from the first to the last failure of a series,
-// even with successes in between, as when one of several edges is dead.
+// How many users had failed requests after the fault began, and for how long. A location's share of users is
+// split evenly among its clients. A client's outage lasts from the first to the last failure of a series.
+// Successes in between, as when only one of several edges is dead, do not end the outage.
 struct UserImpact {
   // Fraction of all users affected, from 0 to 1. Each client is weighted by the fraction of its requests that
   // failed during its outages.
@@ -37,16 +37,18 @@ struct UserImpact {
 struct ImpactStats {
   std::size_t clients = 0;
   UserImpact harm;
-  std::uint64_t sent = 0;      // requests actually sent, without shared copies; the statistical sample size
-  std::uint64_t requests = 0;  // requests since the fault began
+  // Number of requests actually sent; a request shared by several clients counts once.
+  std::uint64_t sent = 0;
+  std::uint64_t requests = 0;  // number of requests since the fault began, counted once per client
   std::array<std::uint64_t, kRequestOutcomes.size()> outcome_counts{};  // request counts by outcome
+
   // The longest time that any client went without a successful response after the fault began: from a failed
   // request to the next success. The resolution is the request interval.
   std::int64_t blackout_us = 0;
   std::size_t longest = 0;  // index of the client with the longest blackout
   std::array<LatencyPercentiles, kPhases> latency;
-  // Clients that moved to a region that had not served them before the fault. A move was needless if the
-  // faulty region had not served the client.
+  // `moved` counts the clients that moved to a region that had not served them before the fault.
+  // `moved_without_need` counts those among them that the faulty region had not served.
   std::size_t moved = 0;
   std::size_t moved_without_need = 0;
 
@@ -61,7 +63,7 @@ struct ImpactStats {
 // A client's move to another region after the fault began.
 struct ClientRegionChange {
   std::size_t client = 0;
-  std::uint16_t from = 0, to = 0;  // indexes into FaultInjector::regions
+  std::uint16_t from = 0, to = 0;  // previous and new region, as indexes into DrillTopology::regions
   std::int64_t at_us = 0;          // time of the first response from the new region
   bool was_needed = false;         // true if the client's previous region had the fault
 };
@@ -69,7 +71,9 @@ struct ClientRegionChange {
 // Cache hit ratio and origin load in each phase of a drill.
 struct CacheEffectiveness {
   std::array<std::optional<double>, kPhases> hit_share;  // hit ratio of successful responses, per phase
-  std::array<std::optional<double>, kPhases> origin_requests_per_s;  // total for all origins, per phase
+
+  // Total request rate of all origins, per drill phase.
+  std::array<std::optional<double>, kPhases> origin_requests_per_s;
   // Time from the fault until the hit ratio recovered for good. 0 if it never fell; nullopt if it did not
   // recover or is unknown.
   std::optional<std::int64_t> warm_after_us;

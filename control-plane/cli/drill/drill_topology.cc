@@ -14,7 +14,8 @@ constexpr std::size_t kMaxRegions = 256;
 constexpr std::size_t kMaxPlaces = 1000;
 constexpr std::size_t kMaxMembers = 4096;
 constexpr std::uint16_t kDnsPort = 53;
-// Default minimum TTL of a "late" resolver, if world.json sets none.
+// Default minimum TTL in seconds of a "late" resolver (one that caches beyond the TTL), if world.json sets
+// none.
 constexpr std::uint64_t kLateResolverS = 300;
 
 using wire::JsonObjectReader;
@@ -28,7 +29,7 @@ std::string name_in(JsonObjectReader& fields) {
   return name;
 }
 
-// Returns an invalid address if the member is absent.
+// Reads a JSON member that holds an IP address and port. Returns an invalid address if the member is absent.
 SocketAddress optional_address(JsonObjectReader& fields, std::string_view name) {
   if (!fields.has(name)) return {};
   const Result<SocketAddress> address = SocketAddress::parse(fields.read_string(name, 1, kMaxBytes));

@@ -26,8 +26,8 @@ struct Region {
   std::string name;
   std::string network;  // path of the network namespace file; empty means this process's namespace
   std::vector<Edge> edges;
-  // Production fleets only, in requests/s: the region's capacity (0 means unknown), and its expected load
-  // while the drilled region is drained.
+  // `capacity` is the region's capacity (0 if unknown). `expected` is its expected load while the drilled
+  // region is drained. Both are in requests/s, and set only for production fleets.
   double capacity = 0;
   double expected = 0;
 };
@@ -41,8 +41,9 @@ struct Origin {
 
 // A DNS resolver used by the clients at one location.
 struct ClientResolver {
-  std::string kind;             // resolver type: "subnet", "plain" or "late"
-  std::string address;          // such as "198.18.20.2:53"; empty means the resolver in resolv.conf
+  // Resolver type: "subnet" (sends the client's subnet), "plain", or "late" (caches beyond the TTL).
+  std::string kind;
+  std::string address;  // resolver address, such as "198.18.20.2:53"; empty means the resolver in resolv.conf
   std::int64_t min_ttl_ms = 0;  // the resolver caches answers for at least this long
 };
 

@@ -17,7 +17,8 @@ bool follows_dns(const SimulatedClient& client, const RequestSample& sample) {
   return client.kind == ClientKind::kNewConnection || sample.outcome != RequestOutcome::kServerError;
 }
 
-// Sorts by time and drops isolated late failures, which a busy machine causes even without a fault.
+// Sorts the failed requests by time and drops isolated late failures, which a busy machine causes even
+// without a fault.
 void drop_isolated_failures(FailedSamples& failed, std::int64_t fault_us) {
   std::sort(failed.begin(), failed.end(),
             [](const RequestSample* a, const RequestSample* b) { return a->planned_us < b->planned_us; });

@@ -7,8 +7,8 @@
 
 namespace meridian::drill {
 
-// Extracts the evidence from the samples and timeline of a drill whose fault has begun. The caller must set
-// `limit_us`, `hurt_share` and `verdict`.
+// Extracts the evidence for a diagnosis from a drill's samples and timeline. The fault must have begun. The
+// caller must fill in `limit_us`, `hurt_share` and `verdict` of the result.
 FaultEvidence collect_evidence(const DrillTopology& world, const DrillRecord& record,
                                const std::vector<TimelineEvent>& events);
 

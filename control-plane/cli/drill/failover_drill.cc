@@ -36,7 +36,8 @@ void FailoverDrill::add_timeline_event(std::string_view what, std::string text, 
 
 Result<void> FailoverDrill::start_threads() {
   const DrillTopology& world = *options_.load.topology;
-  // Only labs are polled directly; for a real fleet, the control plane relays the edges' reports.
+  // Poll the regions' metrics directly only in a lab. For a real fleet, the control plane relays the edges'
+  // reports.
   for (std::size_t i = 0; options_.is_lab && i < world.regions.size(); ++i) {
     RegionMetricsPoller::Handlers handlers;
     handlers.count = [this](OriginRequestCount count) {
@@ -190,7 +191,7 @@ void FailoverDrill::end_fault() {
   options_.fault_injector->end([this](const Result<void>& ended) {
     is_healing_ = false;
     if (ended) {
-      // Omit this event for a drain, whose clients return only gradually.
+      // Do not log a "free of the fault" event after a drain, because its clients return only gradually.
       if (options_.fault != Fault::kDrain) add_timeline_event("heal", region_ + " is free of the fault");
     } else {
       notes_.push_back("Ending the fault failed: " + ended.error().context);
@@ -240,7 +241,8 @@ void FailoverDrill::on_progress_tick() {
 // Stops the drill if it exceeds its budget. Rate-limited, because the check slows down as samples accumulate
 // and the same loop must renew the drain.
 void FailoverDrill::enforce_budget() {
-  constexpr std::int64_t kPause = 20;  // pause between checks, as a multiple of a check's duration
+  // Pause between budget checks, as a multiple of the time that one check takes.
+  constexpr std::int64_t kPause = 20;
   // Minimum window for the error rate, so that one early failure does not exceed the budget.
   constexpr std::int64_t kMinUs = 60 * kSecondUs;
   const std::int64_t began_us = record_.end_us = now_us();

@@ -16,9 +16,9 @@
 
 namespace meridian::drill {
 
-// Runs one failover drill: traffic before, during and after a fault. SIGINT or SIGTERM ends the fault and
-// then the drill, keeping the record so far; a second signal ends it at once. Runs on one event loop, whose
-// thread must block these signals before starting other threads.
+// Runs one failover drill, which sends traffic before, during and after a fault. SIGINT or SIGTERM ends the
+// fault and then the drill, keeping the measurements so far. A second signal ends the drill at once. Runs on
+// one event loop, whose thread must block these signals before starting other threads.
 class FailoverDrill {
  public:
   struct Options {
@@ -30,6 +30,7 @@ class FailoverDrill {
     ControlPlaneClient* fleet;  // control plane client; nullptr if there is no control plane
     bool is_lab = true;
     bool needs_clients = true;  // if true, skip the fault when the region serves none of the clients
+
     // If set, the drill stops as soon as the impact on users exceeds this budget.
     std::optional<config::FailureDrillBudget> guarded_budget = std::nullopt;
   };
@@ -74,7 +75,7 @@ class FailoverDrill {
   std::optional<BudgetCheck> exceeded_limit_;
   Result<void> result_;
   std::int64_t next_check_us_ = 0;  // time of the next budget check
-  bool has_failed_probe_ = false;   // the first failed probe is already in the timeline
+  bool has_failed_probe_ = false;   // true once the first failed health probe has been added to the timeline
   bool has_announcement_ = false;
   bool is_finishing_ = false;
   bool is_healing_ = false;

@@ -34,7 +34,8 @@ inline constexpr std::array kFaults = {
     Fault::kErrors,     Fault::kExpiredCertificate, Fault::kOrigin503,        Fault::kDnsRestart,
     Fault::kControlKill};
 
-// Inline, because meridian-docs links the command line parser without the drill.
+// Returns the fault's command-line name. Defined inline, because meridian-docs links the command line parser
+// but not the drill code.
 inline std::string_view name_of(Fault fault) {
   constexpr std::array<std::string_view, kFaults.size()> kNames = {
       "kill",        "partition",           "brownout",           "drain",
@@ -44,7 +45,7 @@ inline std::string_view name_of(Fault fault) {
       "control-kill"};
   return kNames[static_cast<std::size_t>(fault)];
 }
-// past-tense phrase to follow the region's name, such as "was killed".
+// Returns a past-tense description of the fault that can follow a region's name, such as "was killed".
 std::string_view describe(Fault fault);
 std::optional<Fault> parse_fault(std::string_view name);
 

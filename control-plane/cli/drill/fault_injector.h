@@ -10,9 +10,9 @@
 
 namespace meridian::drill {
 
-// Injects a fault into a region and removes it. No fault outlives the drill: the lab removes a connection's
-// faults when it closes, and a drain expires. Runs on the drill's event loop. The LabConnection and
-// ControlPlaneClient must outlive it.
+// Injects a fault into a region and removes it. No fault outlives the drill: the lab removes faults when the
+// LabConnection closes, and a drain expires. Runs on the drill's event loop. The LabConnection and
+// ControlPlaneClient must outlive this object.
 class FaultInjector {
  public:
   // Duration of each unreachable and each reachable period of a flapping region.
@@ -21,7 +21,9 @@ class FaultInjector {
   using Done = std::function<void(Result<void>)>;
   struct Handlers {
     std::function<void(const std::string& why)> on_refusal;  // called if the fault cannot be continued
-    // Called for each later step of the fault, for the timeline.
+
+    // Called with a timeline text whenever the fault changes after its start, such as when a flapping region
+    // becomes reachable.
     std::function<void(const std::string& text)> on_step;
   };
   // A drain uses only `fleet`; all other faults use only `lab`.

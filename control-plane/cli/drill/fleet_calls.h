@@ -32,16 +32,18 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
 // Fetches all edges of the fleet, with their latest reports.
 [[nodiscard]] Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api);
 
-// The control plane's view of a region: health, drain and traffic.
+// A region's status as reported by the control plane: health, drain and traffic.
 struct DrillRegionStatus {
   std::string name;
-  std::string state;             // "up", "ill", "dead" or "unknown"
+  std::string state;             // health state: "up", "ill", "dead" or "unknown"
   std::string unreachable_from;  // a region that cannot reach this one while others can; "" if none
-  std::uint64_t drain_seq = 0;   // log entry of the region's drain; 0 if it is not draining
-  std::string drained_by;        // author of the drain
-  double requests_per_s = 0;     // reported by the region's edges, averaged over ten seconds
-  double errors_per_s = 0;       // 5xx responses per second
-  double hits_per_s = 0;         // cache hits per second
+
+  // Sequence number of the log entry that drains the region; 0 if it is not draining.
+  std::uint64_t drain_seq = 0;
+  std::string drained_by;     // user who started the drain
+  double requests_per_s = 0;  // request rate reported by the region's edges, averaged over ten seconds
+  double errors_per_s = 0;    // 5xx responses per second
+  double hits_per_s = 0;      // cache hits per second
 };
 [[nodiscard]] Result<std::vector<DrillRegionStatus>> fetch_region_statuses(const ApiRequestFn& call_api);
 
@@ -52,8 +54,8 @@ std::string why_drain_is_unsafe(const std::vector<DrillRegionStatus>& statuses, 
 // Starts or extends a region's drain, to last `for_ms` from now. Returns the log entry's number.
 [[nodiscard]] Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api,
                                                           const std::string& region, std::int64_t for_ms);
-// end_drain() ends a drain made by start_or_extend_drain(), but leaves a later drain by someone else in
-// place. `seq` is the drain's latest log entry, or kAnySeq if unknown.
+// kAnySeq stands for an unknown log sequence number. end_drain() ends a drain made by
+// start_or_extend_drain(), whose latest log entry is `seq`. It leaves a later drain by someone else in place.
 inline constexpr std::uint64_t kAnySeq = UINT64_MAX;
 [[nodiscard]] Result<void> end_drain(const ApiRequestFn& call_api, const std::string& region,
                                      std::uint64_t seq);

@@ -11,7 +11,7 @@
 namespace meridian::drill {
 namespace {
 
-// Returns a non-retryable error that means that nothing was changed.
+// Returns a non-retryable error for a lab command that had no effect.
 Failure lab_refused(const std::string& why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, why); }
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace {
 
 namespace planning = control::steering;
 
-// Returns the requests/s of each region, in the order of the snapshot.
+// Returns the planned load of each region in requests/s, in the order of `now.regions`.
 std::vector<double> planned_loads(const planning::SteeringMap& map, const planning::SteeringSnapshot& now) {
   const planning::SteeringModel world(now);
   const planning::TrafficAssignment plan(world, map, std::vector<unsigned>(now.regions.size(), 100));
@@ -28,7 +28,8 @@ std::vector<double> planned_loads(const planning::SteeringMap& map, const planni
 }
 
 double excess_without(std::size_t dead, const planning::SteeringMap& map, planning::SteeringSnapshot now) {
-  // Steering divides areas into whole parts, which may overfill a region slightly.
+  // Tolerate 1 % of overload: steering assigns each geographic area's traffic in whole parts, so rounding may
+  // overfill a region.
   constexpr double kRounding = 1.01;
   now.regions[dead].health = wire::RegionHealthState::kDead;
   const planning::SteeringMap after =

@@ -21,8 +21,9 @@ struct LabDeployment {
     bool has_control = false;
     bool has_name_server = false;
     std::vector<SocketAddress> anycast = {};  // addresses that the region's first edge announces by BGP
-    // Planned requests/s: the region's own load, and the load that would exceed the other regions' capacity
-    // if it were dead.
+
+    // `load` is the region's planned load. `excess` is the load by which the other regions would exceed their
+    // capacity if this region were dead. Both are in requests/s.
     double load = 0;
     double excess = 0;
   };
@@ -39,14 +40,15 @@ struct LabDeployment {
   std::string shield;  // name of the shield region; "" if there is none
   std::size_t sites = 1;
   std::int64_t ttl_ms = 30'000;
-  // The longest time from a partition to its verdict; see docs/concepts/health.md.
+  // The longest time from the start of a network partition to the health verdict about it; see
+  // docs/concepts/health.md.
   std::int64_t detection_ms = 8100;
   bool has_health = true;
   bool has_origin_checks = false;
-  bool has_capacities = false;     // some region has a `capacity`
+  bool has_capacities = false;     // true if at least one region has a `capacity` configured
   std::vector<std::string> notes;  // notes on where the lab differs from the user's configuration
 
-  // Returns nullptr if there is no such region.
+  // Returns the region with this name, or nullptr if there is none.
   const Region* find_region(std::string_view name) const;
   double total_load() const;  // total planned requests/s of all regions
 };

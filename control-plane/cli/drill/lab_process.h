@@ -15,8 +15,8 @@ namespace meridian::drill {
 // them.
 [[nodiscard]] Result<void> check_geo_files(const LabOptions& options);
 
-// A lab for one drill: meridian-lab as a child process, with a temporary folder. The lab exits when its
-// standard input closes, so it ends when this object is destroyed or this program is killed.
+// Runs meridian-lab as a child process with a temporary folder, for one drill. The lab exits when its
+// standard input closes, which happens when this object is destroyed or this program is killed.
 class LabProcess {
  public:
   // Starts the lab and blocks until all its regions respond. An error includes the lab's own message.

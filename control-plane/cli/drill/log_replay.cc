@@ -26,10 +26,12 @@ Result<geo::Locator> load_geo_locator(const DrillTopology& world) {
 }
 
 struct LogCounts {
-  std::uint64_t good = 0, bad = 0;  // valid and malformed lines
+  std::uint64_t good = 0, bad = 0;  // numbers of valid and of malformed log lines
   std::uint64_t skipped = 0;        // valid lines that cannot be replayed
   std::uint64_t unlocated = 0;      // valid lines with an unknown client location
-  std::string first_error;          // for example "access.json:17: not a JSON object"
+
+  // Description of the first malformed line, such as "access.json:17: not a JSON object".
+  std::string first_error;
 };
 
 Result<LogCounts> count_log(const std::string& file, const DrillTopology& world, TrafficReplayBuilder& mix) {

@@ -14,7 +14,7 @@ namespace meridian::drill {
 // sockets opened afterwards.
 [[nodiscard]] Result<void> enter_network_namespace(const std::string& file);
 
-// A thread with an event loop in a network namespace. Owned by another thread.
+// A thread that runs an event loop inside a network namespace. This object is owned by a different thread.
 class NetnsThread {
  public:
   // Base class for the object that runs on the thread's event loop. Constructed and destroyed on that thread.

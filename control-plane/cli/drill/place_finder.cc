@@ -31,7 +31,7 @@ std::vector<std::size_t> ClientLocationMatcher::search(const Location& client) c
   const std::optional<geo::Coordinates> at = coordinates_or_centre(client.first, client.second);
   if (!at) return {};
   std::vector<std::size_t> in_country;
-  // Tuples of (is in another country, distance, index); the smallest wins.
+  // Candidate locations as (is in another country, distance, index); the smallest tuple is the best match.
   std::vector<std::tuple<bool, double, std::size_t>> ranked;
   for (std::size_t i = 0; i < places_.size(); ++i) {
     const auto& [country, location] = places_[i];

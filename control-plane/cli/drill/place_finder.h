@@ -15,9 +15,9 @@ class ClientLocationMatcher {
  public:
   explicit ClientLocationMatcher(const std::vector<ClientLocation>& places);
 
-  // Returns the nearest place, preferring the client's country. Returns all places in that country if the
-  // client has no coordinates, and none if its location is unknown. The result is valid for the finder's
-  // lifetime.
+  // Returns the index of the simulated location nearest to `client`, preferring the client's country. If the
+  // client has no coordinates, returns all locations in its country. If the client's location is unknown,
+  // returns none. The result is valid for the finder's lifetime.
   const std::vector<std::size_t>& find(const geo::Place& client);
 
  private:

@@ -13,8 +13,8 @@ struct DrillSchedule {
   std::uint64_t rate;  // requests per second per client
 };
 inline constexpr DrillSchedule kLabSchedule = {15'000, 60'000, 30'000, 10};
-// Defaults for a real fleet: steering needs minutes to move all clients, and the traffic hits production
-// servers.
+// Default drill schedule for a real fleet. It is longer and has a lower request rate than in a lab, because
+// steering needs minutes to move all clients and the traffic hits production servers.
 inline constexpr DrillSchedule kFleetSchedule = {30'000, 600'000, 60'000, 5};
 inline constexpr std::uint64_t kMaxFleetRate = 20;
 
@@ -41,6 +41,7 @@ struct DrillOptions {
   std::vector<std::string> paths;  // request paths; if empty, the lab's generated objects or "/"
   std::string json_file, html_file, budget_file;
   std::string log_file;  // an access log whose traffic the clients replay in a lab
+
   // Options for a real fleet.
   std::string url;                        // site to request, such as "https://shop.example.com"
   std::vector<std::string> name_servers;  // DNS servers for the clients; if empty, this machine's

@@ -13,7 +13,8 @@ std::string last_second_summary(const DrillTopology& world, const DrillRecord& r
   std::size_t requests = 0;
   std::size_t failed = 0;
   std::vector<bool> fails_in(world.places.size());
-  // Samples arrive in batches, so the newest are incomplete and unordered: use the second before the last.
+  // Summarize the requests that ended between one and two seconds ago. Samples arrive in batches, so newer
+  // ones are incomplete and unordered.
   for (auto sample = record.samples.rbegin(); sample != record.samples.rend(); ++sample) {
     const std::int64_t ago_us = now_us - sample->ended_us();
     if (ago_us > 3 * kSecondUs) break;

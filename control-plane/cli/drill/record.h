@@ -40,17 +40,21 @@ inline constexpr std::array kRequestOutcomes = {RequestOutcome::kGood,         R
                                                 RequestOutcome::kClientError};
 std::string_view name_of(RequestOutcome end);  // name for reports, such as "no connection"
 
-// A simulated client. Clients of the same place and kind are distinct if they use different DNS servers.
+// A simulated client of a drill. A location can have several clients of one kind, which use different DNS
+// resolvers.
 struct SimulatedClient {
   std::size_t place = 0;
   ClientKind kind = ClientKind::kNewConnection;
   std::string resolver;  // kind of DNS resolver that the client uses
   bool is_ipv6 = false;
-  // The fraction of its TTL for which a DNS answer stays cached after the name servers have replaced it. 0
-  // means that it expires at that moment; 1, the worst case, that it was cached just before.
+  // How long this client keeps an outdated DNS answer, as a fraction of the TTL. 0 means that the cached
+  // answer expires just when the name servers change it. 1, the worst case, means that it was cached just
+  // before the change.
   double cache_phase = 0;
   std::int64_t min_ttl_ms = 0;  // the resolver caches answers at least this long, regardless of their TTL
-  std::uint64_t share = 1;      // relative user share of the client's location; see Place
+
+  // Share of all users at the client's location, as a relative weight; see ClientLocation.
+  std::uint64_t share = 1;
 
   bool honours_ttl() const { return kind != ClientKind::kStaleDns && min_ttl_ms == 0; }
 };
@@ -68,6 +72,7 @@ struct RequestSample {
   std::uint16_t sent_to = kNoRegion;    // region of the address from DNS, if the client resolved the name
   RequestOutcome outcome = RequestOutcome::kGood;
   bool is_hit = false;  // true for a cache hit
+
   // True if this sample duplicates another client's sample, because both shared one request.
   bool is_copy = false;
 
@@ -77,14 +82,14 @@ struct RequestSample {
 
 // An origin's cumulative request count at one point in time.
 struct OriginRequestCount {
-  std::size_t origin = 0;  // index into FaultInjector::origins
+  std::size_t origin = 0;  // index into DrillTopology::origins
   std::int64_t at_us = 0;
   std::uint64_t requests = 0;
 };
 
 // A region's load at one point in time, as reported by its edges and averaged over ten seconds.
 struct RegionLoad {
-  std::size_t region = 0;  // index into FaultInjector::regions
+  std::size_t region = 0;  // index into DrillTopology::regions
   std::int64_t at_us = 0;
   double requests_per_s = 0;
   double errors_per_s = 0;  // 5xx responses per second
@@ -100,8 +105,10 @@ struct DrillRecord {
   std::int64_t interval_us = 1;  // time between two requests of one client
   std::size_t region = 0;        // index of the region with the fault
   std::vector<RequestSample> samples;
-  std::vector<OriginRequestCount> origins;  // ordered by time for each origin
-  std::vector<RegionLoad> loads;            // ordered by time for each region; real fleets only
+  std::vector<OriginRequestCount> origins;  // request counts of the origins, ordered by time for each origin
+
+  // Load reports of the regions, ordered by time for each region; real fleets only.
+  std::vector<RegionLoad> loads;
   // End of the warm-up. Requests scheduled earlier only fill the caches and are not counted.
   std::int64_t warm_us = 0;
   // Start and end of the fault; INT64_MAX if the drill stopped before that point.

@@ -28,11 +28,14 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
 
   struct Handlers {
     std::function<void(OriginRequestCount)> count;  // receives an origin's request count; `at_us` is not set
-    // After expect_failure(), called for the first edge whose probes fail, and the first that announces more
-    // addresses.
+
+    // Callbacks that receive an edge's name, each at most once and only after expect_failure(). `failure`
+    // reports the first edge whose health probes of the faulty region fail. `announcement` reports the first
+    // edge that announces additional addresses by BGP.
     std::function<void(const std::string&edge)> failure, announcement;
   };
-  // `world` must outlive this object.
+  // Polls the region with index `region`; `watched` is the index of the faulty region. `world` must outlive
+  // this object.
   RegionMetricsPoller(EventLoop& loop, const DrillTopology& world, std::size_t region, std::size_t watched,
                       Handlers handlers);
 
@@ -41,7 +44,7 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
  private:
   // An edge's counters at the last poll.
   struct EdgeCounts {
-    std::uint64_t failed = 0;     // failed probes of the faulty region
+    std::uint64_t failed = 0;     // number of failed health probes of the faulty region
     std::uint64_t announced = 0;  // addresses announced by BGP
   };
   struct ScrapeTarget {

@@ -27,7 +27,7 @@ void add_failures(const DrillTopology& world, const DrillRecord& record, std::ve
   const auto add = [&](const RequestSample* sample, std::string_view which) {
     if (sample == nullptr) return;
     const SimulatedClient& client = record.clients[sample->client];
-    // Date a request that was already in flight at the start of the fault, not before it.
+    // If the request was already in flight when the fault began, place its failure at the start of the fault.
     events.push_back({std::max(sample->planned_us, record.fault_us), "users",
                       std::string(which) + " failed request with " + std::string(describe(client.kind)) +
                           " (" + client_label(world, client) + ": " + std::string(name_of(sample->outcome)) +
@@ -92,14 +92,16 @@ std::vector<ServingInterval> find_serving_intervals(const DrillAnalyzer& analyze
                                                     const std::vector<std::size_t>& cohort) {
   constexpr std::int64_t kSteps = 120;
   const DrillRecord& record = analyzer.record();
-  // Each step spans several requests, so that round-robin addresses appear as a share rather than as stripes.
+  // Make each chart step span several requests, so that round-robin over a dead and a live address shows as a
+  // failure share rather than as stripes.
   const std::int64_t step_us = std::max(record.end_us / kSteps, 4 * record.interval_us);
   struct Step {
     std::size_t requests = 0;
     std::size_t failed = 0;
     std::map<std::uint16_t, std::size_t> served;
   };
-  // Align a step boundary with the fault, so that no failure seems to precede it.
+  // Align the time steps with the start of the fault, so that no failure appears before the fault in the
+  // chart.
   const std::int64_t start_us = std::min(record.fault_us, record.end_us) % step_us - step_us;
   std::vector<Step> steps(static_cast<std::size_t>((record.end_us - start_us) / step_us) + 1);
   for (const std::size_t client : cohort) {
@@ -167,7 +169,8 @@ std::string resolver_label_suffix(const DrillTopology& world, const SimulatedCli
 }
 
 bool ImpactRow::has_visible_impact() const {
-  // Thresholds above the noise: even without a fault, p99 sometimes rises by about 30 ms.
+  // Latency counts as higher only above both thresholds, because even without a fault p99 sometimes rises by
+  // about 30 ms.
   constexpr double kMuchSlower = 1.5;
   constexpr std::int64_t kClearlyUs = 50'000;
   const auto is_slower = [&](std::optional<std::int64_t> LatencyPercentiles::*of) {

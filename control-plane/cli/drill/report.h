@@ -19,7 +19,8 @@ struct TimelineEvent {
   std::int64_t at_us = 0;  // time since the drill began
   std::string what;        // category: "fault", "health", "verdict", "map", "DNS" or "users"
   std::string text;
-  std::int64_t resolution_us = 0;  // how much earlier the event may have happened; 0 means less than 0.1 s
+  // Uncertainty of `at_us`: how much earlier the event may have happened; 0 means less than 0.1 s.
+  std::int64_t resolution_us = 0;
 };
 
 // A report row: the statistics of all clients of one kind at one location.
@@ -32,7 +33,7 @@ struct ImpactRow {
   bool has_visible_impact() const;
 };
 
-// A time span in which a cohort of clients had the same serving region and failure rate.
+// A time span in which a group of similar clients had the same serving region and failure rate.
 struct ServingInterval {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
@@ -44,25 +45,29 @@ struct ReportData {
   const DrillTopology* topology = nullptr;  // `world` and `record` must outlive the report
   const DrillRecord* record = nullptr;
   bool is_lab = true;
-  std::int64_t began_ms = 0;  // Unix time
+  std::int64_t began_ms = 0;  // start of the drill, in Unix milliseconds
   ImpactStats all;
-  // The impact on users whose resolvers and apps honour the TTL, which is all that failover can influence. A
-  // place without such clients uses those that ever resolve again. `all.harm` covers every client.
+  // The impact on users whose resolvers and apps honour the DNS TTL; failover cannot help the others. For a
+  // location without such clients, all clients that ever resolve the name again are counted. `all.harm`
+  // covers every client.
   UserImpact harm;
   std::size_t affected = 0;     // number of clients that the faulty region served before the fault
-  std::vector<ImpactRow> rows;  // ordered by place
+  std::vector<ImpactRow> rows;  // impact per client location and kind, ordered by location
+
   // Groups of clients with the same place, kind and resolver, which differ only in address family and cache
   // phase.
   std::vector<std::vector<std::size_t>> cohorts;
-  std::vector<std::vector<ServingInterval>> serving_intervals;  // serving region over time, per cohort
-  std::vector<TimelineEvent> events;                            // timeline, ordered by time
+  // For each entry of `cohorts`, the regions that served it over time.
+  std::vector<std::vector<ServingInterval>> serving_intervals;
+  std::vector<TimelineEvent> events;  // timeline, ordered by time
   std::vector<ClientRegionChange> moves;
   CacheEffectiveness cache_effect;
   std::vector<RegionTraffic> regions;      // per-region traffic from the edges' reports; empty for labs
   std::vector<BudgetCheck> budget_checks;  // results of the budget checks
   std::vector<std::string> notes;          // limitations and failures of the drill itself
 
-  std::optional<Diagnosis> diagnosis;  // only for lab drills; not set by make_report()
+  // Causes of the failures; only for lab drills, and not set by make_report().
+  std::optional<Diagnosis> diagnosis;
 
   std::string region() const { return topology->regions[record->region].name; }
   bool exceeds_budget() const;
@@ -78,8 +83,8 @@ struct ReportInputs {
 };
 ReportData make_drill_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs);
 
-// Returns a label suffix such as ", DNS server 'late'" if the place has several resolvers for this kind of
-// client, otherwise "".
+// Returns a suffix for the client's label that names its resolver, such as ", DNS server 'late'". Returns ""
+// unless the location has several resolvers for this kind of client.
 std::string resolver_label_suffix(const DrillTopology& world, const SimulatedClient& client);
 
 // Returns a few sentences with the drill's key results.
@@ -92,6 +97,6 @@ std::vector<std::string> measurement_caveats(const ReportData& report);
 // Formats the report for a 100-column terminal, with colours if `has_colours`.
 std::string to_text(const ReportData& report, bool has_colours);
 std::string to_json(const ReportData& report);
-std::string to_html(const ReportData& report);  // a self-contained page
+std::string to_html(const ReportData& report);  // Formats the report as a self-contained HTML page.
 
 }  // namespace meridian::drill

@@ -10,7 +10,7 @@
 namespace meridian::drill {
 namespace {
 
-// Region colours repeat after this many. Red is reserved for failures.
+// Number of distinct region colours; further regions reuse them. Red is reserved for failures.
 constexpr std::size_t kColours = 7;
 
 constexpr std::string_view kChartStyle = R"(
@@ -73,7 +73,7 @@ class TimeAxis {
   }
 
   std::string ticks() const {
-    constexpr std::int64_t kMaxTicks = 7;  // as many as fit on a phone screen
+    constexpr std::int64_t kMaxTicks = 7;  // maximum number of axis labels that fit on a phone screen
     std::int64_t step_s = 1;
     for (const std::int64_t next_s : {2, 5, 10, 20, 30, 60, 120, 300, 600}) {
       if (span_us_ > kMaxTicks * step_s * kSecondUs) step_s = next_s;

@@ -7,7 +7,8 @@
 namespace meridian::drill {
 namespace {
 
-// Each tile repeats a figure of the summary, with the same basis and rounding.
+// Returns the key figure tiles at the top of the HTML report. Each repeats a figure of the text summary, with
+// the same rounding.
 std::vector<html::KeyFigureTile> key_figure_tiles(const ReportData& report) {
   const ImpactStats& all = report.all;
   const UserImpact& harm = report.harm;

@@ -35,7 +35,8 @@ std::string harm_sentence(const UserImpact& harm) {
          " at worst.";
 }
 
-// Describes the moves, such as "4 of 7 clients of eu-west moved to another region. No other client moved."
+// Describes how many clients changed region, such as "4 of 7 clients of eu-west moved to another region. No
+// other client moved."
 std::string describe_region_changes(const ReportData& report) {
   const std::size_t without_need = report.all.moved_without_need;
   const std::size_t needed = report.all.moved - without_need;

@@ -61,7 +61,8 @@ ReportTable make_region_change_table(const ReportData& report) {
                     {false, false, true, false, false, true, false},
                     {}};
   for (const std::vector<std::size_t>& cohort : report.cohorts) {
-    // Move times, keyed by old region, new region and whether the move was needed.
+    // Times at which clients changed region, keyed by old region, new region and whether the change was
+    // needed.
     std::map<std::tuple<std::uint16_t, std::uint16_t, bool>, std::multiset<std::int64_t>> moves;
     for (const ClientRegionChange& move : report.moves) {
       if (move.client >= cohort.front() && move.client <= cohort.back())

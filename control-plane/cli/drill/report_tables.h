@@ -19,17 +19,18 @@ struct ReportTable {
   std::string heading;
   std::vector<std::string> columns;           // column headers in lower case; empty if the table has none
   std::vector<bool> right_aligned;            // per column, true if it is right-aligned (numeric)
-  std::vector<std::vector<ReportCell>> rows;  // the table is omitted if this is empty
+  std::vector<std::vector<ReportCell>> rows;  // table rows; a table without rows is omitted from the report
 };
 
-ReportTable make_user_impact_table(const ReportData& report);  // one row per entry of EdgeStatusReport::rows
+// Returns a table with one row per entry of `report.rows`.
+ReportTable make_user_impact_table(const ReportData& report);
 ReportTable make_region_change_table(
-    const ReportData& report);  // lists the clients that moved to another region
+    const ReportData& report);  // Lists the clients that moved to another region.
 ReportTable make_failure_reason_table(
-    const ReportData& report);                              // lists failure reasons by place and client kind
-ReportTable make_timeline_table(const ReportData& report);  // lists the timeline events
+    const ReportData& report);  // Lists failure reasons by client location and kind.
+ReportTable make_timeline_table(const ReportData& report);  // Lists the timeline events.
 ReportTable make_region_load_table(
-    const ReportData& report);  // lists each region's load, as reported by its edges
+    const ReportData& report);  // Lists each region's load, as reported by its edges.
 ReportTable make_budget_table(const ReportData& report);
 
 }  // namespace meridian::drill

@@ -23,9 +23,9 @@ Result<DrillTopology> load_world(const std::string& folder) {
   return parse_topology(*text, file);
 }
 
-// Returns request paths for objects that the lab's origins generate. Half are requested everywhere and half
-// only at one place, so that a region taking over sees misses. One in five is uncacheable or must be
-// revalidated, so that caches cannot hide an origin outage.
+// Returns the request paths for one client location, for objects that the lab's origins generate. Half of the
+// objects are specific to this location, so that a region that takes over its clients has cache misses. One
+// in five is uncacheable or must be revalidated, so that caches cannot hide an origin outage.
 std::vector<std::string> generated_object_paths(std::size_t place) {
   constexpr std::size_t kObjects = 40;
   std::vector<std::string> targets;

@@ -20,7 +20,8 @@ struct DrillResult {
 // Runs a drill in a lab, and prints its progress to standard error.
 [[nodiscard]] Result<DrillResult> run_lab_drill(const DrillOptions& plan, const ApiClientFactory& open_fleet,
                                                 bool has_colours);
-// Runs a drill on a real fleet by draining a region. `world` holds its regions and edges; see fleet_world().
+// Runs a drill on a real fleet by draining a region. `world` holds the fleet's regions and edges; see
+// topology_from_fleet().
 [[nodiscard]] Result<DrillResult> run_drain_drill(const DrillOptions& plan, DrillTopology world,
                                                   const ApiClientFactory& open_fleet, bool has_colours);
 

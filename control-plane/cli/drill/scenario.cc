@@ -78,8 +78,8 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
     guard.emplace(**loop, plan.region, *fleet, *fault_switch.drain_lease(),
                   DrainSafetyMonitor::Handlers{record_loads, stop});
   }
-  // Fetch the votes during the fault: the log records them only with a verdict, and the diagnosis needs them
-  // most when there is none.
+  // Fetch the observers' health votes while the fault lasts. The log records votes only together with a
+  // verdict, but the diagnosis needs them most when no verdict was reached.
   Timer read_votes(**loop, [&] {
     fleet->run_async([region = plan.region](
                          const ApiRequestFn& call_api) { return fetch_region_verdict(call_api, region); },

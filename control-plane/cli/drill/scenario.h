@@ -22,11 +22,12 @@ struct DrillScenario {
   DrillTopology world;
   std::size_t region = 0;
   Fault fault = Fault::kKill;
-  http::ServerEndpoint server;                    // the site to request; see Load
-  std::vector<std::vector<std::string>> targets;  // request paths, per place
+  http::ServerEndpoint server;                    // the site to request; see TrafficSettings::servers
+  std::vector<std::vector<std::string>> targets;  // request paths for each client location
+
   // Impact limits; exceeding them stops a real fleet's drill early.
   std::optional<config::FailureDrillBudget> budget;
-  std::optional<LabDeployment> setup = {};  // set only for a lab
+  std::optional<LabDeployment> setup = {};  // what runs in each region of the lab; nullopt for a real fleet
   bool needs_clients = false;  // require the region to serve a client; see FailoverDrill::Options
 
   bool is_lab() const { return !lab.empty(); }
@@ -35,7 +36,8 @@ struct DrillScenario {
 struct DrillObservations {
   DrillRecord record;
   ReportInputs report_inputs;
-  std::optional<wire::Verdict> verdict;  // the region's health near the end of the fault; see Evidence
+  // The region's health near the end of the fault; see FaultEvidence::verdict.
+  std::optional<wire::Verdict> verdict;
 };
 
 // Runs the drill and returns its measurements. The fault has ended by the time this returns.

@@ -56,7 +56,8 @@ Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario, con
   for (http::ServerEndpoint& server : load.servers) {
     if (scenario.world.port != 0) server.port = scenario.world.port;
   }
-  // Also test the anycast addresses: a hung edge keeps its BGP session, so its route stays announced.
+  // When an edge hangs, also send traffic to the anycast addresses: the edge keeps its BGP session, so its
+  // route stays announced.
   if (scenario.setup && scenario.fault == Fault::kEdgeHang)
     load.anycast = scenario.setup->regions[scenario.region].anycast;
   load.warm_us = plan.schedule().before_ms * 1000 / 3;

@@ -9,7 +9,7 @@
 namespace meridian::drill {
 
 struct ScenarioTraffic {
-  TrafficSettings load;  // `began_ns` is not set yet
+  TrafficSettings load;  // traffic settings; the caller must still set `began_ns`
   std::vector<SimulatedClient> clients;
   std::vector<std::string> notes;  // notes for the report
 };

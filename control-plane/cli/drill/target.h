@@ -9,7 +9,7 @@ namespace meridian::drill {
 // An HTTP request that the drill's simulated clients send.
 struct RequestTarget {
   std::string path;
-  std::size_t site = 0;  // index in Load::servers
+  std::size_t site = 0;  // index into TrafficSettings::servers
   std::string method = "GET";
   std::string fields = {};                  // extra request header lines, each ending in CRLF
   std::vector<int> expected_statuses = {};  // 4xx statuses that do not count as failures

@@ -46,7 +46,7 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
   // DNS channels by resolver; the key nullptr means the lab's own name servers.
   std::map<const ClientResolver*, DnsAnswerPoller::Channels> channels_;
   std::map<std::tuple<const ClientResolver*, bool, std::string>, DnsAnswerPoller>
-      pollers_;  // keyed by resolver, IPv6 flag and host name
+      pollers_;  // DNS pollers, keyed by resolver, IPv6 flag and host name
   std::vector<std::unique_ptr<ClientGroup>> client_groups_;
   std::vector<RequestSample> samples_;
   Timer flush_timer_;

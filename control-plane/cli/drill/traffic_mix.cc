@@ -86,8 +86,9 @@ RequestTarget TrafficReplayBuilder::make_request_target(const Key& key, const Ob
   return target;
 }
 
-// Samples the cumulative distribution in golden-ratio steps. Every subrange of the result then approximates
-// the whole distribution, so the timing of the fault does not bias the outcome.
+// Picks kTargetsPerPlace requests in proportion to `weights`. Steps through the cumulative distribution by
+// the golden ratio, so that any stretch of the result approximates the whole distribution and the timing of
+// the fault causes no bias.
 std::vector<RequestTarget> TrafficReplayBuilder::sample_request_targets(const std::vector<Choice>& choices,
                                                                         const std::vector<double>& weights) {
   std::vector<double> cumulative(weights.size());

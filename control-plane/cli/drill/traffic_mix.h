@@ -16,16 +16,18 @@ namespace meridian::drill {
 struct TrafficReplay {
   std::vector<Site> sites;                          // indexed by RequestTarget::site
   std::vector<std::vector<RequestTarget>> targets;  // requests to send, per client location
-  std::vector<std::uint64_t> shares;                // traffic weight per client location; see Place::share
-  std::vector<std::string> notes;                   // remarks to print in the drill report
+  std::vector<std::uint64_t> shares;  // traffic weight per client location; see ClientLocation::share
+  std::vector<std::string> notes;     // remarks to print in the drill report
 };
 
 // Counts the requests of an access log by object and client location, and derives a replay with the same
 // popularity distribution. Does no I/O. The DrillTopology must outlive this object.
 class TrafficReplayBuilder {
  public:
-  static constexpr std::size_t kMaxHosts = 16;         // only the most requested hosts are replayed
-  static constexpr std::size_t kMaxObjects = 200'000;  // objects beyond this limit are ignored
+  // Maximum number of hosts replayed; the most requested hosts are chosen.
+  static constexpr std::size_t kMaxHosts = 16;
+  // Maximum number of distinct objects counted; further objects are ignored.
+  static constexpr std::size_t kMaxObjects = 200'000;
   static constexpr std::size_t kTargetsPerPlace = 4096;
   static constexpr std::uint64_t kMaxBodyBytes = std::uint64_t{256} * 1024;
 
@@ -34,7 +36,7 @@ class TrafficReplayBuilder {
   // Counts a request, divided among the client locations `places` by their traffic weights. An empty `places`
   // means all locations.
   void add(const LoggedRequest& request, const std::vector<std::size_t>& places);
-  // Fails if no request can be replayed.
+  // Builds the replay from the counted requests. Fails if no request can be replayed.
   [[nodiscard]] Result<TrafficReplay> build_replay() const;
 
  private:
@@ -45,7 +47,8 @@ class TrafficReplayBuilder {
     bool is_cacheable = false;
     bool has_worked = false;  // at least one response had a status below 500
   };
-  // Site (index in FaultInjector::sites, or SIZE_MAX), host, path and method.
+  // Identifies an object: site index (into DrillTopology::sites, or SIZE_MAX if unknown), host, path and
+  // method.
   using Key = std::tuple<std::size_t, std::string, std::string, std::string>;
   using Host = std::pair<std::size_t, std::string>;
   struct Choice {

@@ -7,7 +7,8 @@
 namespace meridian::control::steering {
 namespace {
 
-// Besides the constrained classes, there is always the class of sites without a region constraint.
+// The steering map must have capacity for one site class per region constraint, including the class of
+// unconstrained sites.
 static_assert(config::kMaxRegionConstraints <= meridian::steering::kMaxClasses);
 
 std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {

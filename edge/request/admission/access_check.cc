@@ -20,20 +20,21 @@ bool is_preflight(const RequestState& request_state) {
          !request_state.exchange->has_request_body();
 }
 
-// Returns true if the rule exempts some clients, which then get content for which others must authenticate.
+// Returns true if the access rule exempts some clients, which then get content for which others must
+// authenticate.
 bool exempts_some_clients(const config::RuleConfig& rule) {
   return !rule.when.networks.empty() || !rule.unless.networks.empty() ||
          config::needs_client_location(rule.when) || config::needs_client_location(rule.unless) ||
          !rule.unless.headers.empty() || !rule.unless.cookies.empty();
 }
 
-// Returns true if the rule protects a header or cookie, as for a preview. Such a request selects different
-// content than its URL alone.
+// Returns true if the access rule applies only to requests with a certain header or cookie, such as previews.
+// Those requests get different content than the URL alone selects.
 bool protects_variant(const config::RuleConfig* rule) {
   return rule != nullptr && (!rule->when.headers.empty() || !rule->when.cookies.empty());
 }
 
-// Keeps the token in the request, even if a broader requirement has marked it for removal.
+// Keeps the JWT in the forwarded request, even if another access requirement has marked it for removal.
 void keep_token_in_request(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
                            AdmittedRequest& admission) {
   if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())

@@ -21,7 +21,7 @@ namespace meridian::edge {
 
 // Checks whether a request meets the access requirements of the site and its rules, and strips the
 // credentials from it (docs/serve/access.md). Checks addresses first, then signatures and tokens, and
-// passwords last, so that a client that is rejected anyway gets no password prompt and costs no hashing.
+// passwords last. This way a client that fails an earlier check gets no password prompt and costs no hashing.
 class AccessCheck {
  public:
   AccessCheck(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller,

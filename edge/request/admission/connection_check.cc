@@ -66,8 +66,8 @@ Step ConnectionCheck::redirect_to_https() {
   return response_.send_redirect(308, location);
 }
 
-// Returns ":port" for the HTTPS redirect, or "" for 443. The edge's listening port is used only if the client
-// named a port and no proxy is in between.
+// Returns ":port" for the HTTPS redirect, or "" for 443. Uses the edge's own TLS port only if the request's
+// Host has a port and no proxy is in between.
 std::string ConnectionCheck::https_port(bool names_port) const {
   constexpr unsigned kUsual = 443;
   unsigned port = request_state_.site->config.https.port;
@@ -126,8 +126,8 @@ std::optional<http::BadMessageReason> ConnectionCheck::verify_client_certificate
   if (verdict == Verdict::kNotRequested) {
     std::string host;
     http::extract_host(caller_.authority(), host);
-    // If the connection's SNI is this host, a reload has changed the site. A client that sends no SNI would
-    // not be asked for a certificate on a new connection either.
+    // Require a new connection if this connection's SNI names another host, or if a reload has made the
+    // certificate mandatory. Without SNI, a new connection would not request a certificate either.
     const bool is_own = host == tls->server_name;
     const bool needs_new = tls->client_certificate == nullptr && !is_optional;
     if (!tls->server_name.empty() && (!is_own || needs_new))

@@ -55,7 +55,8 @@ void LimitCheck::refund_origin_fetch_quota() {
   build_header_lines();
 }
 
-// A rejected request consumes no quota, not even of limits that it has already passed.
+// Refunds the quota that the request has taken from every rate limit, because a rejected request must consume
+// none.
 void LimitCheck::refund_all_limits() {
   for (AppliedLimit& applied : applied_) refund_limit(applied);
   build_header_lines();
@@ -90,7 +91,8 @@ void LimitCheck::reject_as_overloaded() {
                                                      "the edge is overloaded; try again later"});
 }
 
-// All spellings of a path share one count, and so do all ambiguous paths.
+// Returns the normalized path for a rate limit key. Equivalent paths share one counter, and all ambiguous
+// paths share another.
 std::string_view LimitCheck::rate_limit_path(const limits::RateLimit& limit) {
   const std::string_view target = request_state_.head().path;
   if (!target.starts_with('/')) return {};
@@ -132,7 +134,8 @@ bool LimitCheck::check_limits_at_stage(Stage stage) {
   const auto refuses = [](const AppliedLimit& applied) {
     return !applied.decision.is_allowed && applied.limit->is_enforced();
   };
-  // A request that one limit refuses must not use up the others.
+  // With several rate limits, check all before counting, so that a request rejected by one limit uses no
+  // quota of the others.
   if (now.size() > 1) {
     for (AppliedLimit& applied : now) applied.decision = table.peek(applied.query, now_ms);
   }
@@ -162,7 +165,7 @@ void LimitCheck::build_header_lines() {
     applied.limit->append_headers(applied.decision.quota_status, header_lines_);
 }
 
-// The client must wait for every limit that it has used up, not only for the one that refuses now.
+// Rejects the request with Retry-After set to the longest wait of all exhausted rate limits.
 void LimitCheck::reject_as_rate_limited() {
   refund_all_limits();
   std::int64_t wait_ms = 1;

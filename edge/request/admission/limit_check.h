@@ -43,7 +43,8 @@ class LimitCheck {
   // Checks the limits that apply before an origin fetch. If `has_stale` is true, a failed check only records
   // the reason in the outcome, and the caller serves the stale response.
   bool admit_origin_fetch(bool has_stale);
-  // Refunds the limits on misses, because the request caused no origin fetch after all.
+  // Refunds the quota taken from the rate limits on cache misses, because the request caused no origin fetch
+  // after all.
   void refund_origin_fetch_quota();
 
   // Returns the RateLimit header lines for the response.

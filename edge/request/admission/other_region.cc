@@ -15,7 +15,8 @@ bool serves_area(const steering::SteeringMap& map, steering::SteeringMap::ClassI
   });
 }
 
-// If only the client's country is known, any area in that country counts.
+// Returns true if the region serves the client's area or, if only the country is known, any area in that
+// country.
 bool serves_client_location(const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
                             const SteeredClient& client, std::string_view region) {
   if (client.place.coordinates) return serves_area(map, of, client.area, region);
@@ -34,7 +35,8 @@ std::string_view redirect_target_region(const RegionSteeringState& now, const co
   if (edge.region.empty()) return {};
   steering::RegionConstraint constraint;
   if (site.serve_from) constraint = {site.serve_from->regions, site.serve_from->countries};
-  // The steering map may come from another version of the fleet configuration than this edge has.
+  // Check each candidate region against this edge's configuration, because the steering map may come from
+  // another version of it.
   const auto may_serve = [&](std::string_view region) {
     const auto known = edge.fleet_regions.find(region);
     return known != edge.fleet_regions.end() && constraint.allows(region, known->second) &&

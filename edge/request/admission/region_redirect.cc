@@ -30,7 +30,8 @@ bool RegionRedirect::resolve_regional_host() {
   return request_state_.site_index < SiteTable::kRegionHost;
 }
 
-// Other requests come from clients that would not follow a redirect, or would get a different response there.
+// Returns false if the client might not follow a redirect, or might get a different response in the other
+// region.
 bool RegionRedirect::is_redirectable() const {
   constexpr http::FieldIdSet kOfOthers = {http::FieldId::kCdnLoop, http::FieldId::kMeridianHop,
                                           http::FieldId::kUpgrade};

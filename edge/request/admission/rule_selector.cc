@@ -15,7 +15,8 @@ Step RuleSelector::apply_matching_rules() {
   const bool has_path = target.starts_with('/');
   const bool makes_key = has_path && target.size() == request_state_.head().path.size();
   if (has_path) {
-    // Match rules against the normalised path of the cache key, so that other spellings cannot bypass them.
+    // Match rules against the normalized path of the cache key, so that a differently encoded path cannot
+    // bypass them.
     const http::UriError error =
         http::make_cache_key(caller_.scheme(), caller_.authority(), target,
                              request_state_.site_state().uri_policy, request_state_.key);
@@ -50,8 +51,8 @@ Step RuleSelector::apply_matching_rules() {
   return Step::kAccess;
 }
 
-// Many origins treat "/LOGIN" or "/login/" as "/login". Such a path gets the rate limits of the rule for
-// "/login", but none of its other settings.
+// Selects the rate limits of all rules that match an equivalent path, because many origins treat "/LOGIN" or
+// "/login/" as "/login". The other settings of those rules do not apply.
 std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) {
   const RuleSet& rules = *request_state_.site->rules;
   const std::string_view target = request_state_.head().path;
@@ -65,7 +66,8 @@ std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) 
   }
   bool differs = rules.find_rate_limits(readings_.all(), *this, match_, limiting_, found_);
   if (!is_clear) {
-    // An origin that does not resolve dot segments treats "/login/../x" as "/login" with path info.
+    // Also apply the limits of the unresolved path, because some origins treat "/login/../x" as "/login" with
+    // path info.
     readings_.compute_for_path(path);
     differs = rules.add_rate_limits(readings_.all(), *this, limiting_, found_) || differs;
   }

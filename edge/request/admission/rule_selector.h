@@ -26,8 +26,8 @@ class RuleSelector final : private RuleMatchInput {
   bool matches_rule_conditions(const config::RuleConfig& rule) const {
     return rule_conditions_match(rule, *this);
   }
-  // Returns the client certificate requirements of the rules that match other spellings of the path. Returns
-  // nullopt if the requirements depend on the path and the path is ambiguous.
+  // Returns the client certificate requirements of all rules that match any path that an origin may treat as
+  // equivalent. Returns nullopt if the requirements depend on the path and the path is ambiguous.
   std::optional<RuleSet::ClientCertRequirement> certificate_requirement();
   // Rejects a path that origins interpret in different ways, when an access rule or limit depends on the
   // path.
@@ -39,7 +39,7 @@ class RuleSelector final : private RuleMatchInput {
   }
 
  private:
-  // RuleMatchInput
+  // Implementation of RuleMatchInput.
   const http::RequestHead& head() const override { return request_state_.head(); }
   std::string_view scheme() const override { return caller_.scheme(); }
   std::string_view host() const override;

@@ -8,7 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Kinds of cache key. A request queries the cold tiers once for each kind.
+// Bits for the types of cache key: primary, Vary variant and partial response. A request queries the cold
+// tiers once for each type.
 constexpr unsigned kPrimary = 1;
 constexpr unsigned kVariant = 2;
 constexpr unsigned kPart = 4;
@@ -27,9 +28,9 @@ std::string_view find_header_value(std::string_view lines, std::string_view name
 
 }  // namespace
 
-// An unsafe request removes the responses under its own URL spelling and the normalised one (RFC 9111 section
-// 4.4). Responses under other spellings are checked by their age. Removals before the edge's start are
-// unknown.
+// Returns true if a response cached under an unnormalized URL may predate an invalidation. An unsafe request
+// removes only the entries for its own URL and the normalized URL (RFC 9111 section 4.4). Invalidations
+// before the edge's start are unknown, so older responses count as invalidated.
 bool CacheLookup::is_invalidated(const Object& object) const {
   if (request_state_.key.key_with_raw_target.empty()) return false;
   if (object.meta().response_time_s < context_.start_time_s()) return true;
@@ -58,7 +59,8 @@ CacheLookupResult CacheLookup::find() {
   CacheLookupResult found = lookup_response(
       context_.store(), cold_objects_, request_state_.key.text, request_state_.hash,
       request_state_.head().fields, request_state_.site_state().vary_policy, context_.now_s(), variant_key_);
-  // A host may have moved here from another site, whose responses must not be served.
+  // Ignore a response that is invalidated, or that was cached for another site to which the host belonged
+  // before.
   if (found.object && (found.object->meta().site != request_state_.site->id || is_invalidated(*found.object)))
     found.object.reset();
   const auto reject = [&found](http::MissReason reason) {
@@ -136,7 +138,8 @@ bool CacheLookup::start_cold_lookup(Step next) {
   resume_step_ = Step::kWait;  // makes resume() a no-op if the lookup completes synchronously
   if (shared) {
     context_.release_cold_lookup(own);
-    // The request subscribes as a leader, because the gauge of followers counts only origin fetches.
+    // Subscribe as a leader, so that the gauge of collapsed origin fetches does not count this cold-tier
+    // lookup.
     if (shared_lookup_.join_as_leader(std::move(shared))) try_consume_shared_lookup();
   } else {
     own_lookup_ = &own;
@@ -157,7 +160,7 @@ void CacheLookup::on_fill_progress() {
   if (try_consume_shared_lookup()) runner_.resume(resume_step_);
 }
 
-// Returns false if the other request's lookup is still running.
+// Takes over the result of another request's cold-tier lookup. Returns false if that lookup is still running.
 bool CacheLookup::try_consume_shared_lookup() {
   const Fill::Result result = shared_lookup_.fill_status().result;
   if (result == Fill::Result::kPending) return false;

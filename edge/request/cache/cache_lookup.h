@@ -26,8 +26,8 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   CacheLookupResult find_partial_response() const;
   // Returns the tier that holds the body of a found object.
   stats::Tier tier_holding_body(const Object& object) const;
-  // Returns the key of the Vary variant or URL spelling that the last find() selected; empty for the primary
-  // key.
+  // Returns the cache key of the Vary variant or unnormalized URL that the last find() selected; empty for
+  // the primary key.
   const std::string& variant_key() const { return variant_key_; }
   std::string_view key() const {
     return variant_key_.empty() ? std::string_view(request_state_.key.text) : variant_key_;
@@ -35,7 +35,8 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
 
   // Returns true if a cold tier that has not been queried yet may have the response.
   bool should_query_cold_tiers(const CacheLookupResult& miss);
-  // Returns true if the request must wait; it is then resumed at `next`. Call find() again afterwards.
+  // Starts a lookup in the cold tiers (SSD, memcached). Returns true if the request must wait; it is then
+  // resumed at `next`. Call find() again afterwards.
   bool start_cold_lookup(Step next);
   bool is_waiting() const { return own_lookup_ != nullptr || shared_lookup_.is_subscribed(); }
   // Allows every cold tier to be queried once more.
@@ -43,7 +44,8 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   // Releases the objects that cold tiers have returned.
   void release_cold_tier_objects() { cold_objects_.clear(); }
 
-  // A request restarts its lookup a limited number of times; after that it fetches without collapsing.
+  // Returns true if the request may restart its cache lookup once more. After kMaxRestarts, it fetches
+  // without collapsing.
   bool may_restart() const { return restarts_ < kMaxRestarts; }
   void count_restart() { ++restarts_; }
   void forbid_restarts() { restarts_ = kMaxRestarts; }
@@ -58,9 +60,9 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   bool is_invalidated(const Object& object) const;
   bool try_claim_cold_lookup(unsigned kind, std::uint64_t hash);
   bool try_consume_shared_lookup();
-  // FillReader
+  // Implementation of FillReader.
   void on_fill_progress() override;
-  // ColdLookupRequester
+  // Implementation of ColdLookupRequester.
   void on_cold_lookup_done(Ref<const Object> object) override;
 
   LoopContext& context_;
@@ -70,7 +72,8 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   // Objects returned by the cold tiers, which RAM may not have admitted.
   std::vector<Ref<const Object>> cold_objects_;
   unsigned restarts_ = 0;
-  unsigned tried_ = 0;  // bit set of the key kinds already looked up in the cold tiers
+  // Bit set of the cache key types (primary, variant, partial) already looked up in the cold tiers.
+  unsigned tried_ = 0;
   std::string cold_key_;
   std::uint64_t cold_hash_ = 0;
   Step resume_step_ = Step::kWait;

@@ -9,7 +9,7 @@
 namespace meridian::edge {
 namespace {
 
-// Reports a purge, and not the staleness that results from it, as the reason for a miss.
+// Records why the cached response is not fresh. If a purge made it stale, reports the purge as the reason.
 void record_freshness(const StoredResponse& stored, CacheOutcome& outcome) {
   using http::MissReason;
   const MissReason reason = stored.reuse.reason;
@@ -66,8 +66,6 @@ CacheTransaction::CacheTransaction(LoopContext& context, const RequestState& req
       delivery_(context, request_state, response, fill_, slices_, remainder_, outcome, runner),
       encoding_(context, request_state, caller, response, delivery_, fill_, outcome, runner) {}
 
-// --- Cache lookup
-
 Step CacheTransaction::look_up_in_cache() {
   CacheLookupResult found = lookup_.find();
   was_purged_ = was_purged_ || found.purged;
@@ -87,7 +85,8 @@ Step CacheTransaction::look_up_in_cache() {
   return found.may_use_partial && request_state_.is_range_request() ? Step::kPartLookup : on_miss();
 }
 
-// A body on SSD is a miss if the disk hangs, or if parts are missing that cannot be fetched as slices.
+// Returns false, making the lookup a miss, if the body is on a hung SSD or has missing parts that cannot be
+// fetched as slices.
 bool CacheTransaction::is_body_available() {
   Store& store = context_.store();
   const bool is_complete = store.has_whole_body_on_ssd(*stored_.object);
@@ -120,7 +119,8 @@ Step CacheTransaction::look_up_partial_response() {
       reuse.can_serve() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
   outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
-  // The refresh repeats the client's range, because there is no whole response to validate.
+  // Refresh the stale partial response with the client's range, because there is no whole response to
+  // revalidate.
   if (reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
     collapser_.refresh_in_background();
   stored_ = {part.object, part.purge_result, reuse, lookup_.tier_holding_body(*part.object)};
@@ -144,8 +144,6 @@ Step CacheTransaction::check_freshness() {
   return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
                                  "the stored response is stale, and the request said only-if-cached"});
 }
-
-// --- Steps that replace the cached response
 
 Step CacheTransaction::adopt_revalidated_response() {
   stored_.object = forwarder_.take_revalidated_object();
@@ -172,15 +170,13 @@ Step CacheTransaction::discard_and_refetch() {
   return Step::kFetch;
 }
 
-// Releases all references, so that the transaction does not pin objects that the body source of a stalled
-// client has released.
+// Releases the transaction's references to cached objects, so that a stalled client does not keep them in
+// memory.
 void CacheTransaction::release_cached_response() {
   stored_.object.reset();
   stored_.is_partial = false;
   lookup_.release_cold_tier_objects();
 }
-
-// --- Sending the response
 
 void CacheTransaction::record_hit() {
   outcome_.record_hit(stored_.tier, stored_.reuse.action == http::CacheReuseDecision::Action::kFresh,
@@ -216,7 +212,7 @@ Step CacheTransaction::stream_from_fill() {
                                          fetched.is_cacheable);
   const ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
   if (request_state_.site->is_compression_enabled) return encoding_.set_fill_source(head);
-  // The leader is notified of the head before any body byte exists, so it can wait: the first byte will wake
+  // If this request started the fetch and no body byte has arrived yet, suspend it; the first byte will wake
   // it.
   const bool has_no_bytes =
       fill_.is_leader() && fill.current_status().body == BodyState::kStreaming && fill.body().size() == 0;

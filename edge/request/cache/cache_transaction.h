@@ -23,7 +23,7 @@ class CacheTransaction final : private FillReader {
                    LimitCheck& limits, PeerRequestService& peer_service, ResponseSender& response,
                    RequestOutcome& outcome, Rejection& refusal, StepRunner& runner);
 
-  // One function for each step of steps.def.
+  // Each of the following functions implements one request step from steps.def, and returns the next step.
   Step look_up_in_cache();
   Step look_up_in_cold_tiers();
   Step look_up_partial_response();
@@ -72,8 +72,9 @@ class CacheTransaction final : private FillReader {
 
   StoredResponse stored_;
   bool was_purged_ = false;  // true if a lookup has removed a hard-purged response
-  // The request reads one fill at a time: first the response's, later possibly that of a slice or of the
-  // body's remainder.
+
+  // Subscription to the fill that the request currently reads: first the response's, later possibly a slice's
+  // or that of the body's remainder.
   FillSubscription fill_;
   Step fill_step_ = Step::kWait;  // the step at which progress of `fill_` resumes the request
 

@@ -22,8 +22,8 @@ std::optional<CachedRangeMatch> match_cached_range(const RequestState& request_s
   const auto wanted = http::resolve_range_spec(specs->front(), match.length);
   if (!wanted || wanted->first < match.held.first || wanted->last > match.held.last) return std::nullopt;
   match.wanted = *wanted;
-  // Preconditions come before the range (RFC 9110 section 13.2.2); a part has its representation's
-  // validators.
+  // Evaluate preconditions before the range (RFC 9110 section 13.2.2). A partial response has the validators
+  // of the whole representation.
   const http::Validators validators = http::response_validators(206, match.fields);
   match.is_not_modified =
       http::evaluate_preconditions(head, validators, http::PreconditionRole::kCache, now_s,

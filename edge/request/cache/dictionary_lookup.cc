@@ -14,8 +14,8 @@
 namespace meridian::edge {
 namespace {
 
-// A delta leaks information about its dictionary, so the client must have access to that too. A signature for
-// one URL does not authorize another.
+// Returns true if the client may access the dictionary's URL, because a delta leaks information about its
+// dictionary. A signature for one URL does not authorize another.
 bool has_access_to(std::string_view target, const RequestState& request_state) {
   const SiteAccessPolicy* const access = request_state.site->access.get();
   if (access == nullptr) return true;
@@ -63,8 +63,8 @@ bool DictionaryLookup::search(std::string_view target, std::function<void()> don
   return false;
 }
 
-// Looks up as a request without Accept-Encoding and Available-Dictionary, because hot copies vary by both
-// headers.
+// Looks up the dictionary in RAM. Omits Accept-Encoding and Available-Dictionary, because local copies of
+// other edges' responses vary by both headers.
 void DictionaryLookup::search_ram() {
   http::FieldList fields = request_state_.head().fields;
   fields.remove(http::FieldId::kAcceptEncoding);
@@ -108,8 +108,8 @@ bool DictionaryLookup::try_fetch_from_owner_edge() {
   return fetch_->start(wanted, owner, PeerPrefetch::KeyFilter::kAny) == PeerPrefetch::Outcome::kStarted;
 }
 
-// Defers `done` to the end of the event loop iteration, so that it does not run inside the responder's
-// callback.
+// Defers `done` to the end of the event loop iteration, so that it does not run inside a callback of the
+// lookup or fetch.
 void DictionaryLookup::schedule_done() {
   context_.loop().at_end_of_iteration([this, token = cancellation_.token()] {
     if (!token.is_cancelled()) std::exchange(done_, nullptr)();

@@ -34,7 +34,7 @@ class DictionaryLookup final : private ColdLookupRequester {
  private:
   void search_ram();
   void accept_if_usable(Ref<const Object> object);
-  // ColdLookupRequester
+  // Implementation of ColdLookupRequester.
   void on_cold_lookup_done(Ref<const Object> object) override;
   bool try_fetch_from_owner_edge();
   void schedule_done();
@@ -45,7 +45,7 @@ class DictionaryLookup final : private ColdLookupRequester {
   std::function<void()> done_;
   http::UrlCacheKey key_;
   std::string variant_;
-  // non-null while a cold-tier lookup runs; owned by the event loop's pool.
+  // The running cold-tier lookup, or nullptr. Owned by the event loop's pool.
   ColdTierLookup* cold_lookup_ = nullptr;
   std::unique_ptr<PeerPrefetch> fetch_;
   Ref<const Object> found_;

@@ -17,7 +17,8 @@ struct SliceCount {
   std::uint64_t needed = 0;
 };
 
-// The count is for Cache-Status and the metrics, so it may stop early.
+// Counts the slices that the request needs, and how many of them are cached. Stops at 1024, because the
+// counts are only used for Cache-Status and metrics.
 SliceCount count_slices(Store& store, const Object& object, const SliceGrid& grid,
                         const std::vector<ByteSpan>& wanted) {
   constexpr std::uint64_t kMaxCounted = 1024;

@@ -13,8 +13,8 @@
 
 namespace meridian::edge {
 
-// Before the head of a partly cached response is sent, ensures that the first requested slice is cached or
-// that the origin still has the representation that the head describes.
+// Checks a partly cached response before its head is sent. Either the first requested slice must be cached,
+// or fetching it must confirm that the origin still has the same representation.
 class FirstSliceCheck {
  public:
   FirstSliceCheck(LoopContext& context, const RequestState& request_state, const RequestSender& caller,
@@ -31,9 +31,10 @@ class FirstSliceCheck {
         outcome_(outcome),
         rejection_(refusal) {}
 
-  // Implements Step::kSlices.
+  // Counts the cached slices of the requested ranges, and fetches the first slice if it is missing
+  // (Step::kSlices).
   Step start(const Ref<const Object>& object);
-  // Implements Step::kAwaitSlice.
+  // Waits for the response to the first slice fetch (Step::kAwaitSlice).
   Step await_first_slice();
   void reset() { has_counted_ = false; }
 

@@ -13,7 +13,7 @@ void append_member(std::string_view name, std::string_view value, std::string& t
   to.append(name).append("=").append(value);
 }
 
-// A structured field decimal allows at most three fractional digits.
+// Formats a latitude or longitude with two decimals. A structured field decimal allows at most three.
 std::string degrees_text(float degrees) {
   std::array<char, 16> text;
   const auto end =

@@ -7,7 +7,6 @@
 #include "lib/http/message.h"
 #include "lib/net/address.h"
 
-// Decides which clients are trusted proxies, and finds the address of the client behind them.
 namespace meridian::edge {
 
 // The trusted proxies for one request: those of its listener and those of its site.
@@ -26,15 +25,15 @@ struct TrustedNetworks {
 
 struct ProxiedClient {
   SocketAddress address = {};  // invalid if the address is unknown
-  // The header from which the address was read, or because of which it is unknown. Empty if the proxy sent
-  // the request on its own behalf.
+
+  // Name of the header from which the client's address was read, or that left it unknown. Empty if the proxy
+  // sent the request on its own behalf.
   std::string_view header = {};
 };
 
-// Returns the client of a request from the trusted proxy `proxy`. X-Forwarded-For and Forwarded are read from
-// the nearest hop backwards while the hops are trusted; any other header must hold exactly one address. The
-// address is unknown if the header is malformed there, or if it is missing while another address header shows
-// that the request was forwarded.
+// Returns the address of the client behind the trusted proxy `proxy`. X-Forwarded-For and Forwarded are read
+// backwards up to the first untrusted hop; any other header must hold exactly one address. The address is
+// unknown if the header is malformed, or if it is missing while another address header is present.
 ProxiedClient client_behind_proxy(const http::FieldList& request, const SocketAddress& proxy,
                                   const TrustedNetworks& trusted);
 

@@ -41,7 +41,7 @@ SocketAddress RequestSender::client_behind_peer_edge() const {
       is_resolved ? peer_request_header_->proxied_client : peer_request_header_->client, 0);
   if (!named) return {};
   if (is_resolved) return *named;
-  // Edges of earlier releases pass on the proxy's headers without resolving them.
+  // Resolve the proxy's address headers here, because edges of older releases forward them unresolved.
   const TrustedNetworks trusted = trusted_networks();
   return trusted.contains_address(*named)
              ? client_behind_proxy(request_state_.head().fields, *named, trusted).address
@@ -64,7 +64,8 @@ bool RequestSender::is_trusted() const {
   return peer_request_header_ || trusted_networks().contains_address(request_state_.exchange->peer_address());
 }
 
-// Prefers a listener on the specific address to a wildcard listener, as the kernel does.
+// Returns the configuration of the listener that accepted the connection. Prefers an exact address to a
+// wildcard, as the kernel does.
 const config::ListenConfig* RequestSender::listener() const {
   const SocketAddress& local = request_state_.exchange->local_address();
   const config::ListenConfig* wildcard = nullptr;

@@ -15,8 +15,8 @@
 
 namespace meridian::edge {
 
-// The sender of a request, and the client behind it. The sender is a client, a trusted proxy that names its
-// client, or another edge that passes on what the first edge saw (docs/internals/peer-protocol.md).
+// Identifies the sender of a request and the client behind it. The sender is a client, a trusted proxy, or
+// another edge that forwards a client's request (docs/internals/peer-protocol.md).
 class RequestSender {
  public:
   RequestSender(LoopContext& context, const RequestState& request_state)

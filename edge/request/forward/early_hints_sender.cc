@@ -28,21 +28,22 @@ bool EarlyHintsSender::is_browser_navigation() const {
   return mode != nullptr && mode->value == "navigate";
 }
 
-// Browsers act on hints only for HTTP/2 navigations, and only browsers are certain to wait for the final
-// response.
+// Returns true if the client belongs to the configured audience for Early Hints. Browsers use hints only for
+// HTTP/2 navigations, and other clients may mistake a 103 for the final response.
 bool EarlyHintsSender::is_eligible_client(config::EarlyHintsAudience clients) const {
   if (clients != config::EarlyHintsAudience::kBrowsers) return clients == config::EarlyHintsAudience::kAll;
   return request_state_.head().version == http::Version::kHttp2 && is_browser_navigation();
 }
 
-// Excludes peer requests, because the requesting edge sends its own hints.
+// Returns true for a client's GET without a body or upgrade. Excludes peer requests, because the requesting
+// edge sends its own Early Hints.
 bool EarlyHintsSender::is_page_request() const {
   return request_state_.head().method == http::Method::kGet && caller_.peer_request_header() == nullptr &&
          !request_state_.exchange->has_request_body() && request_state_.bypass != http::MissReason::kUpgrade;
 }
 
-// Uses the target exactly as the client sent it: a query parameter that the cache key omits may select
-// personal links.
+// Sets the page identifier from the request target exactly as sent, because a query parameter that the cache
+// key omits may select personal links. Returns false if the target is invalid.
 bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
   const std::string_view target = request_state_.head().path;
   // Build the key here, because a request that bypasses the cache has none.

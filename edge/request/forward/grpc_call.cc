@@ -5,16 +5,16 @@
 namespace meridian::edge {
 namespace {
 
-// Some clients express "no deadline" as a very long one. The edge forwards such deadlines but does not
-// enforce them.
+// Longest gRPC deadline that the edge enforces. Longer deadlines, which some clients send to mean "no
+// deadline", are only forwarded.
 constexpr std::int64_t kLongestDeadlineMs = std::int64_t{365} * 86'400'000;
 
 }  // namespace
 
 std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& request_state) {
   if (!request_state.site->config.grpc || !http::is_grpc_call(request_state.head())) return std::nullopt;
-  // Allow a longer pause than the idle timeout of the origin stream, which sees both directions and so should
-  // end the call first.
+  // Set the client's body timeout to twice the origin stream's idle timeout. The origin stream sees both
+  // directions, so it should end an idle call first.
   const std::int64_t idle_ms = request_state.site->config.upstream.grpc_idle_timeout_ms;
   request_state.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
   upstream::GrpcCall call;

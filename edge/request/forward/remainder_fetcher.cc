@@ -18,8 +18,8 @@ std::optional<Ref<const Object>> RemainderFetcher::find_cached_response() {
   return std::nullopt;
 }
 
-// A request with credentials does not share its fetch. Neither does a peer request, which could otherwise
-// deadlock.
+// Returns false for a request with credentials or no-store, and for a peer request, which could deadlock on a
+// shared fetch.
 bool RemainderFetcher::may_share_fetch() const {
   return request_state_.cache_config().collapse && !request_state_.has_no_store() &&
          caller_.peer_request_header() == nullptr &&

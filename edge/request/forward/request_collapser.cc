@@ -9,7 +9,8 @@ namespace meridian::edge {
 
 std::string RequestCollapser::full_body_collapse_key() const {
   std::string key(lookup_.key());
-  // The key of a variant already contains the selector.
+  // Append the selector of the site's rules, unless the key is a Vary variant's key, which already contains
+  // it.
   const std::optional<std::string>& selector = request_state_.site->selector;
   if (selector && lookup_.variant_key() == request_state_.key.key_with_raw_target)
     key.append("\n\nselector ").append(*selector);
@@ -28,8 +29,8 @@ std::string RequestCollapser::make_collapse_key() const {
   return key;
 }
 
-// A request with credentials or cookies waits only for groups of URLs that were shareable before. Requests
-// for JSON or event streams are often long polls, so they do not wait either.
+// Uses the cacheability predictor. Without a prediction, a request with credentials or cookies is assumed to
+// be unshareable. So is a request for JSON or an event stream, which is often a long poll.
 bool RequestCollapser::expects_shareable_response() const {
   if (stored_) return true;
   const CacheabilityPredictor::ClientType requester = request_state_.predictor_client_type();
@@ -99,7 +100,8 @@ bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   const PurgeIndex& purges = context_.purges();
   const std::uint64_t began = fill.start_purge_seq();
   if (purges.is_newer_than_all_purges(began)) return false;
-  // This process may not know of a purge that another process has acknowledged.
+  // During an upgrade, assume a purge: the other process may have acknowledged a purge that this process has
+  // not seen.
   const ControlThread* const control = context_.control();
   if (control != nullptr ? control->is_journal_locked_elsewhere() : purges.has_missing_purges()) return true;
   const bool is_known = fill.current_status().result == Fill::Result::kShared;
@@ -160,8 +162,8 @@ FetchPlan RequestCollapser::make_fetch_plan() const {
   return plan;
 }
 
-// Revalidating a sliced body requests only the client's range of a new version. A conditional request needs
-// the whole new version to evaluate its conditions.
+// A range request for a sliced body is revalidated with its Range header, so that only that range of a new
+// version is fetched. Conditional requests are excluded, because they need the whole new version.
 bool RequestCollapser::should_revalidate_with_range() const {
   return stored_ && stored_.is_partial && request_state_.is_range_request() &&
          !request_state_.head().fields.present_ids().intersects(http::kConditionalFields);

@@ -34,8 +34,9 @@ class RequestCollapser {
   // Returns the running fill with this key, or a new one. For a new one `joined` is false, and the caller
   // must start its fetch.
   std::shared_ptr<Fill> join_or_create_fill(const std::string& key, bool expects_shared, bool& joined);
-  // Like join_or_create_fill(), for the remainder of a response, which dropped slow readers share. `name`
-  // identifies the body and the fetch's first byte. This reader starts at byte `from` of the fill.
+  // Like join_or_create_fill(), but for refetching the rest of a body for readers that were dropped as too
+  // slow. `name` identifies the body and the fetch's first byte. This reader starts at byte `from` of the
+  // fill.
   std::shared_ptr<Fill> join_or_create_remainder_fill(std::string_view name, std::uint64_t from,
                                                       bool& joined);
   // Returns a new fill that no other request can find.
@@ -48,7 +49,8 @@ class RequestCollapser {
   bool may_wait_for_fill(const Fill& fill) const { return !is_pending(fill) || expects_shareable_response(); }
   // Records that this request's wait has timed out, so that similar requests do not wait.
   void record_wait_timeout();
-  // Returns true if waiting for this request's range is better than fetching it.
+  // Returns true if the fill will reach this request's range soon enough that a separate fetch is not
+  // worthwhile.
   bool will_reach_range_soon(const Fill& fill) const;
 
   // Returns a fetch plan with the fields that follow from this request's cache key.

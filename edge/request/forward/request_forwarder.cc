@@ -75,8 +75,6 @@ void RequestForwarder::mark_response_as_private() {
   collapser_.bypass_peer_edges();
 }
 
-// --- Starting the fetch
-
 Step RequestForwarder::start() {
   if (request_state_.site->has_base_path && http::has_traversal_above_root(request_state_.head().path)) {
     return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
@@ -94,7 +92,7 @@ Step RequestForwarder::start() {
 // Returns true if the request may wait for another request's fetch, and others for its own.
 bool RequestForwarder::may_collapse() const {
   if (!request_state_.cache_config().collapse || is_hit_for_miss_ || !lookup_.may_restart()) return false;
-  // The response to a request with credentials can rarely be shared.
+  // Do not collapse HEAD requests, or requests with credentials, whose responses can rarely be shared.
   const http::RequestHead& head = request_state_.head();
   if (head.method == http::Method::kHead || head.fields.has(http::FieldId::kAuthorization)) return false;
   if (request_state_.has_no_store()) return false;
@@ -116,7 +114,8 @@ Step RequestForwarder::start_collapsed_fetch() {
     return fill.hints().is_slow() && may_use_stale_when_slow(request_state_, stored_);
   };
   if (limits_.has_fetch_limits()) {
-    // Following a running fetch costs the origin nothing, so no limit applies.
+    // Try to join a running fetch before checking the rate limits, because joining adds no load on the
+    // origin.
     if (std::shared_ptr<Fill> running = collapser_.find_shared_fill()) {
       if (is_too_slow(*running)) return serve_stale("origin-slow");
       if (try_follow_fill(std::move(running))) return Step::kAwaitHead;
@@ -139,7 +138,8 @@ Step RequestForwarder::start_unshared_fetch(bool may_store) {
   return start_fetch_as_leader(collapser_.create_unshared_fill(), false, may_store);
 }
 
-// Returns nullopt if the fetch is admitted. A peer edge gets no stale copy, because it can try another edge.
+// Checks the rate and overload limits for an origin fetch. Returns nullopt if it is admitted; otherwise
+// serves stale or rejects. A peer edge gets no stale response, because it can try another edge.
 std::optional<Step> RequestForwarder::check_fetch_limits() {
   const bool has_stale =
       stored_.allows_stale_if_error() && !stored_.is_partial && caller_.peer_request_header() == nullptr;
@@ -187,8 +187,6 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
   return Step::kAwaitHead;
 }
 
-// --- Handling the result
-
 Step RequestForwarder::await_response_head() {
   const Fill::Status view = fill_.fill_status();
   if (view.result == Fill::Result::kPending) return Step::kWait;
@@ -203,7 +201,7 @@ Step RequestForwarder::await_response_head() {
     Error error = fill.error();
     const bool is_cancelled = error.code == ErrorCode::kCancelled;
     if (!is_cancelled && stored_.allows_stale_if_error()) return serve_stale("origin-unreachable");
-    // The revalidation was inconclusive; see OriginFetch::handle_not_modified().
+    // Restart the lookup if the origin's 304 could not be applied; see OriginFetch::handle_not_modified().
     if (is_cancelled && error.retryable && lookup_.may_restart()) return Step::kRestart;
     const int status = http_status_for_error(error);
     return rejection_.reject(status, std::move(error));
@@ -267,7 +265,8 @@ Ref<const Object> RequestForwarder::take_revalidated_object() {
 std::optional<Step> RequestForwarder::accept_response_head() {
   const Fill& fill = fill_.fill();
   const FillHead& head = fill.head();
-  // In HTTP/2 every 2xx means that the WebSocket is open (RFC 8441 section 5).
+  // Fail an HTTP/2 WebSocket request that the origin answered with 2xx instead of 101. The client would take
+  // any 2xx as an open WebSocket (RFC 8441 section 5).
   if (request_state_.bypass == http::MissReason::kUpgrade && head.status / 100 == 2 &&
       request_state_.head().version == http::Version::kHttp2) {
     return rejection_.reject(502, {ErrorCode::kInvalid, ErrorSource::kOrigin, false,
@@ -294,8 +293,6 @@ std::optional<Step> RequestForwarder::accept_response_head() {
   outcome_.cache.record_fetched({head.status, is_follower}, head.tier, head.stored, detail);
   return std::nullopt;
 }
-
-// --- Request body and protocol upgrades
 
 void RequestForwarder::send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) {
   if (fetch_ == nullptr) {
@@ -330,7 +327,8 @@ void RequestForwarder::send_request_body(std::string_view bytes, bool last, cons
 }
 
 std::string RequestForwarder::trailers_for_error(const Error& error) {
-  // A response with an announced length cannot end early.
+  // Report the error in trailers only for a gRPC call without Content-Length, because a response of declared
+  // length cannot end early.
   if (!fill_.is_subscribed() || !http::is_grpc_call(request_state_.head()) || fill_.fill().head().length)
     return {};
   outcome_.error = error.context;
@@ -356,8 +354,6 @@ void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::uniq
   http::append_field(upgrade_.block, "Upgrade", response.fields.value(http::FieldId::kUpgrade));
   runner_.resume(Step::kTunnel);
 }
-
-// --- Completion
 
 void RequestForwarder::mark_fill_served() {
   fill_.fill().mark_reader_served();

@@ -44,9 +44,9 @@ class RequestForwarder final : private FetchRequester {
   // Disables request collapsing and peer requests for this request. Called when the lookup finds a
   // hit-for-miss marker.
   void mark_response_as_private();
-  // Implements Step::kFetch.
+  // Starts a fetch from the origin, or joins another request's fetch (Step::kFetch).
   Step start();
-  // Implements Step::kAwaitHead.
+  // Waits for the fetch's response head, and handles a failed fetch (Step::kAwaitHead).
   Step await_response_head();
   // Part of Step::kStream. Returns nullopt if the fill's response can be sent to the client, and otherwise
   // the next step.
@@ -63,7 +63,7 @@ class RequestForwarder final : private FetchRequester {
   };
   UpgradedConnection take_upgraded_connection() { return std::move(upgrade_); }
 
-  // Call this when the whole response is queued.
+  // Records that the fill has served this request. Call when the whole response is queued for the client.
   void on_finished() {
     if (fill_.is_subscribed()) mark_fill_served();
   }
@@ -73,7 +73,7 @@ class RequestForwarder final : private FetchRequester {
   void reset();
 
  private:
-  // FetchRequester
+  // Implementation of FetchRequester.
   void on_informational(const http::ResponseHead& head) override { hints_.forward_interim_response(head); }
   void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> origin,
                    SharedBytes early) override;
@@ -107,10 +107,11 @@ class RequestForwarder final : private FetchRequester {
   StepRunner& runner_;
   EarlyHintsSender hints_;
   Timer head_timer_;
-  // Owned by its event loop; non-null while the request body may be sent to it.
+  // The request's own fetch, owned by the event loop. Non-null while the request body may be sent to it.
   OriginFetch* fetch_ = nullptr;
   std::uint64_t request_body_bytes_ = 0;
   bool is_hit_for_miss_ = false;  // if true, the request does not wait for other requests' fetches
+
   // True if the request fetches its range separately although the whole body is being fetched.
   bool fetches_own_range_ = false;
   UpgradedConnection upgrade_;

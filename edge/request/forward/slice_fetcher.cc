@@ -28,7 +28,8 @@ bool SliceFetcher::can_store_slices(const Object& object) const {
   return Store::get_detached_body(object).on_ssd() || request_state_.head().fields.has(http::FieldId::kRange);
 }
 
-// See RFC 9111 sections 3.5 and 5.2.1.5.
+// Applies the storage restrictions for requests with Authorization or no-store (RFC 9111 sections 3.5 and
+// 5.2.1.5).
 bool SliceFetcher::will_cache_fetched_slices(const Object& object) const {
   if (!can_store_slices(object) || request_state_.has_no_store()) return false;
   if (!request_state_.head().fields.has(http::FieldId::kAuthorization)) return true;
@@ -54,7 +55,8 @@ void SliceFetcher::subscribe_to_fetch(const Ref<const Object>& object, const Byt
   if (joined ? peer_service_.can_wait_without_deadlock(*fill) && fill_.join_as_follower(fill)
              : fill_.join_as_leader(fill))
     return;
-  // The running fetch has already discarded bytes, or waiting for it could deadlock two edges.
+  // Start an unshared fetch, because the running fetch has already discarded bytes, or waiting for it could
+  // deadlock two edges.
   unshared_offset_ = subscribed_.begin;
   CHECK(fill_.join_as_leader(join_or_start_slice_fetch(object, subscribed_, joined)));
 }

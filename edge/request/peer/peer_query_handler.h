@@ -10,8 +10,8 @@
 
 namespace meridian::edge {
 
-// Serves internal queries from other edges: for the log events after a position, from an edge that has lost
-// its control plane connection; and for the most requested responses, from an edge that prefetches.
+// Serves two internal queries from other edges: recent control plane events, for an edge that has lost its
+// control plane connection, and the list of most requested responses, for prefetching.
 class PeerQueryHandler {
  public:
   PeerQueryHandler(LoopContext& context, const RequestState& request_state, ResponseSender& response,

@@ -14,8 +14,8 @@ constexpr std::int64_t kHeartbeatsPerTimeout = 2;
 
 }  // namespace
 
-// A client that issued a purge may see whether its response is newer than the purge. It gets no other
-// privileges.
+// Returns true if the client proves that it issued a recent purge. Such a client may see whether the response
+// is newer than the purge, and gets no other privileges.
 bool PeerRequestService::has_valid_purge_verifier() const {
   const auto verifier =
       wire::parse_purge_verifier(request_state_.head().fields.value(http::FieldId::kMeridianHop));
@@ -88,8 +88,8 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   const std::int64_t now_s = context_.now_s();
   wire::PeerResponseHeader fill;
   fill.fill_seq = meta.fill_seq;
-  // A purging client knows its purge by the number within the log, while edges add the log's era, so subtract
-  // the era.
+  // Subtract the log era from the sequence number, because a client that verifies a purge knows its number
+  // without the era.
   if (shows_fill_seq_ && context_.control() != nullptr)
     fill.fill_seq -= std::min(fill.fill_seq, context_.control()->status().era);
   // A soft-purged response has no lifetime left, so it is never passed on as fresh.
@@ -115,7 +115,8 @@ void PeerRequestService::append_refusal_header(std::string& block) {
   if (caller_.peer_request_header() == nullptr) return;
   const bool is_ours = rejection_.error().source == ErrorSource::kEdge && may_be_retried_;
   const bool is_shed = is_ours && !rejection_.reason().empty();
-  // A relayed request may have no key, and must not be repeated after the origin has failed.
+  // Do not report a retryable refusal if the request may have reached the origin. This includes relayed
+  // requests, which may have no cache key.
   const bool was_forwarded =
       !may_be_retried_ || (caller_.is_relayed() && rejection_.error().source == ErrorSource::kOrigin);
   if (!peer_refusal_ && !is_shed && !was_forwarded && request_state_.key.text.empty())

@@ -16,8 +16,8 @@ PurgeWaitQueue::~PurgeWaitQueue() {
   cancellation_.cancel();
 }
 
-// The purge writer stores the applied number and then reads `has_waiters_`; this function does the reverse.
-// So at least one side sees the other's store.
+// The purge writer stores the applied sequence number and then reads `has_waiters_`; this function does the
+// reverse. So at least one side sees the other's store, and no wake-up is lost.
 void PurgeWaitQueue::wait_for_purge(Request& request, std::uint64_t seq, std::int64_t max_ms) {
   waiting_.push_back({&request, seq, loop_.now_ms() + max_ms});
   has_waiters_.store(true, std::memory_order_seq_cst);
@@ -43,7 +43,8 @@ void PurgeWaitQueue::on_purges_applied() {
 
 void PurgeWaitQueue::resume_due_requests() {
   const std::int64_t now_ms = loop_.now_ms();
-  // Set the flag before checking which requests are due, for the same reason as in wait().
+  // Set `has_waiters_` before reading the applied sequence number, so that a concurrent purge cannot miss the
+  // waiters; see wait().
   has_waiters_.store(true, std::memory_order_seq_cst);
   const auto first_due = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiter& each) {
     return each.seq > purges_.applied_seq() && each.until_ms > now_ms;

@@ -16,7 +16,8 @@
 namespace meridian::edge {
 namespace {
 
-// The control plane scopes idempotency keys per edge, so scope them per client and site here.
+// Returns the client's idempotency key scoped by client and site, because the control plane scopes keys only
+// by edge. Generates a random key if the client sent none.
 std::string scoped_idempotency_key(const std::string& key, const std::string& client,
                                    const std::string& site) {
   if (key.empty())

@@ -23,8 +23,8 @@ constexpr std::string_view kTagExpressions[] = {
 // Headers, with their values, that request a purge of the whole site.
 constexpr std::pair<std::string_view, std::string_view> kWholeSite[] = {{"Varnish-Ban-All", "1"},
                                                                         {"Clear-Cache", "true"}};
-// Headers whose value is a regular expression over paths, hosts or content types. The last name in each list
-// is so generic that it counts only in BAN requests.
+// Headers whose value is a regular expression over paths, hosts or content types. The last header in each
+// list has a generic name, so it is used only in BAN requests.
 constexpr std::string_view kPathExpressions[] = {"X-Ban-Url", "X-Ban-Regex", "X-Purge-Url", "X-Purge-Regex",
                                                  "X-Url"};
 constexpr std::string_view kHostExpressions[] = {"X-Ban-Host", "X-Purge-Host", "X-Host"};

@@ -18,9 +18,9 @@ struct PurgeRequest {
   std::function<bool(std::string_view authority)> is_host_of_site;
 };
 
-// Reads the purge that the sender means. Plugins of web applications speak to Varnish, nginx or Fastly, each
-// in its own way; docs/serve/purging.md lists what they send. A purge may cover more than was meant, never
-// less: a request for which there is no such purge fails with a sentence that says what to send in its place.
+// Parses an HTTP purge request in the formats that web application plugins send to Varnish, nginx or Fastly
+// (see docs/serve/purging.md). The result may cover more than was requested, never less. An unsupported
+// request fails with a message that explains what to send instead.
 [[nodiscard]] Result<wire::Purge> parse_purge_request(const PurgeRequest& request);
 
 }  // namespace meridian::edge

@@ -18,7 +18,7 @@ using coding::Coding;
 // A response with a shorter TTL that cannot be revalidated is not worth the maximum compression level.
 constexpr std::uint32_t kMinTtlForBestEffortS = 60;
 
-// Returns nullopt if the request has no If-Range, or one with a date.
+// Parses the ETag in If-Range. Returns nullopt if the header is missing or holds a date.
 std::optional<coding::VariantEtag> if_range_etag(const http::FieldList& request) {
   return coding::parse_variant_etag(request.value(http::FieldId::kIfRange));
 }
@@ -138,13 +138,11 @@ Step EncodingSelector::run() {
                                                        : Step::kWait);
 }
 
-// Once the head is sent, only the body's source may keep memory alive, so that a stall can release it.
+// Releases the response after the head is sent, so that a stalled client pins no memory here.
 Step EncodingSelector::clear_unless_waiting(Step next) {
   if (next != Step::kWait) clear();
   return next;
 }
-
-// --- Choosing the content coding
 
 Step EncodingSelector::begin() {
   phase_ = Phase::kSelected;
@@ -152,8 +150,7 @@ Step EncodingSelector::begin() {
   variant_id_ = {};
   accepted_ = {};
   head_.parse(source_.block);
-  // Other regions and new owners of the key get the uncompressed body: they store it and create their own
-  // variants.
+  // Edges of other regions and new key owners get the uncompressed body, and compress it themselves.
   const bool takes_part = request_state_.site->is_compression_enabled &&
                           (caller_.peer_request_header() == nullptr ||
                            caller_.peer_request_header()->role == wire::PeerRequestRole::kPeer);
@@ -185,7 +182,7 @@ void EncodingSelector::inspect_headers() {
   // unchanged.
   changes_.varies = status == 304 ? fields.has(http::FieldId::kVary)
                                   : status != 204 && status != 205 && is_large && head_.is_compressible();
-  // An If-Range date does not identify the content coding of the bytes that the client already has.
+  // Ignore the range if If-Range has a date, which does not show the coding of the client's partial copy.
   source_.ignores_range = request.has(http::FieldId::kIfRange) && !if_range_etag(request) &&
                           accepted_.accepts_compression() &&
                           source_.length.value_or(0) <= compression_config().max_body_bytes &&
@@ -201,8 +198,7 @@ void EncodingSelector::inspect_headers() {
   changes_.target = request_state_.key.target_for_origin();
 }
 
-// A 304 echoes the client's own ETag, whichever encoded variant it names, because that copy is as good as any
-// other.
+// Returns true if If-None-Match names any encoded variant of the response. The 304 echoes that ETag.
 bool EncodingSelector::matches_if_none_match() {
   const http::FieldList& request = request_state_.head().fields;
   if (!request.has(http::FieldId::kIfNoneMatch) || (source_.status != 200 && source_.status != 304) ||
@@ -247,9 +243,7 @@ Coding EncodingSelector::choose_coding() {
   return takes_delta ? Coding::kDelta : accepted_.preferred_by_size();
 }
 
-// --- Responses from a fill
-
-// All requests that share a fill also share its encoded variants once the body is complete.
+// Waits for the fill's complete body, so that all of its readers can share one compressed variant.
 Step EncodingSelector::await_body() {
   const BodyState body = fill_->current_status().body;
   if (body == BodyState::kStreaming && fill_->body().is_retaining_whole_body() &&
@@ -286,8 +280,6 @@ Step EncodingSelector::stream_compressed() {
                             stats::FormKind::kStreamed);
   return next;
 }
-
-// --- Responses from the cache
 
 Step EncodingSelector::select_stored_variant() {
   const Object& object = *object_;
@@ -384,7 +376,7 @@ Step EncodingSelector::send_available_variant() {
   return find_or_request_variant();
 }
 
-// The coding is taken from the variant's own metadata, not from the request.
+// Sends the variant, with the content coding that its own metadata records.
 Step EncodingSelector::send_variant(Ref<const Object> variant) {
   const std::optional<BodyEncodingInfo> info = body_encoding_info(*variant);
   CHECK(info.has_value());
@@ -442,8 +434,6 @@ void EncodingSelector::record_skip_reason(stats::Limit limit) {
   outcome_.compression_limit = limit;
 }
 
-// --- Timeouts and cleanup
-
 Step EncodingSelector::on_wait_timeout() {
   const Phase phase = phase_;
   cancel_wait();
@@ -451,7 +441,7 @@ Step EncodingSelector::on_wait_timeout() {
     record_skip_reason(stats::Limit::kCompressionWait);
     return phase == Phase::kDictionary ? fall_back_from_delta() : send_available_variant();
   }
-  // An origin that streams a page is normal, so that timeout is not counted as a reached limit.
+  // Count the timeout as a reached limit, except for a streamed page, for which it is normal.
   if (source_.length || !subscription_.is_leader())
     context_.counters().add(stats::kLimits, stats::Limit::kCompressionWait);
   return stream_compressed();

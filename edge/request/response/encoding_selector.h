@@ -22,20 +22,20 @@ namespace meridian::edge {
 // so that hot copies and other edges return that body too.
 void prepare_for_compression(RequestState& request_state);
 
-// Selects the content coding of a response, waits for that encoded variant (a "form" in edge/encodings), and
-// starts its delivery; see docs/serve/compression.md. It is used if the site compresses, and for every
-// response that is stored compressed.
+// Selects the content coding of a response, waits for that encoded variant, and starts its delivery; see
+// docs/serve/compression.md. Used if the site enables compression, and for every response that is stored
+// compressed.
 class EncodingSelector {
  public:
   EncodingSelector(LoopContext& context, const RequestState& request_state, RequestSender& caller,
                    ResponseSender& response, ResponseDelivery& delivery, FillSubscription& fill,
                    RequestOutcome& outcome, StepRunner& runner);
 
-  // These functions set the response to encode and return Step::kEncode.
+  // Set the response to encode, from the cache or from a fill. Both functions return Step::kEncode.
   Step set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
                          ResumingBodySource::Kind kind);
   Step set_fill_source(const ResponseSender::Head& head);
-  // Implements Step::kEncode.
+  // Selects the coding and sends the response, or waits for the body or the variant (Step::kEncode).
   Step run();
   void reset() {
     if (phase_ != Phase::kIdle) clear();

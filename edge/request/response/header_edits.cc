@@ -9,8 +9,8 @@ namespace meridian::edge {
 
 namespace {
 
-// Edits that grant a cache lifetime do not apply to errors: a browser that may cache a file for a year must
-// not cache an error in its place.
+// Returns true if a configured header edit applies to this status. Edits that grant a cache lifetime skip
+// error responses, so that a browser does not cache an error for a year.
 bool applies(const config::HeaderValue& edit, int status) {
   if (status < 400) return true;
   const http::FieldId id = http::field_id(edit.name);

@@ -22,7 +22,8 @@ std::string redirect_location(const Site& site, const http::UrlCacheKey& request
     location += rest.substr(0, open);
     rest.remove_prefix(open);
     if (rest.empty()) break;
-    // The configuration has been validated: each brace is closed, and each placeholder is known.
+    // Extract the placeholder's name. Configuration validation guarantees that the brace is closed and the
+    // name is known.
     const std::string_view name = rest.substr(1, rest.find('}') - 1);
     rest.remove_prefix(name.size() + 2);
     if (name == "scheme") {

@@ -58,7 +58,7 @@ Step ResponseDelivery::write_body() {
   const BodyWriter::Progress progress = writer_.write();
   if (progress == BodyWriter::Progress::kAborted) on_aborted();
   if (progress != BodyWriter::Progress::kComplete) return Step::kWait;
-  // Trailers describe the whole body. They are copied, because the request leaves its fill before it finishes
+  // Send trailers only with a whole body. Copy them, because the request leaves its fill before it finishes
   // the exchange.
   if (const std::string_view trailers = encoder_ ? encoder_->trailers() : source_.trailers();
       !trailers.empty() && writer_.range_cursor().is_whole_body())

@@ -21,7 +21,8 @@ class ResponseDelivery final : private BodyListener {
                    FillSubscription& fill, SliceSupplier& slices, RemainingBodySupplier& rest,
                    RequestOutcome& outcome, StepRunner& runner);
 
-  // These functions send the response head and return kBody, or kFinish if no body follows.
+  // Send the response head for a cached object or a cached range. Both return kBody, or kFinish if no body
+  // follows.
   Step send_cached_object(const ResponseSender::Head& head, Ref<const Object>&& object,
                           ResumingBodySource::Kind kind);
   Step send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
@@ -30,9 +31,9 @@ class ResponseDelivery final : private BodyListener {
   Step send_from_fill(const ResponseSender::Head& head);
   Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingCompressor> variant);
 
-  // Implements Step::kBody.
+  // Writes as much of the response body as the client accepts (Step::kBody).
   Step write_body();
-  // Implements Step::kFinish, also for responses that the edge generates itself.
+  // Ends the response (Step::kFinish). Also used for responses that the edge generates itself.
   void finish();
   bool is_finished() const { return is_finished_; }
 

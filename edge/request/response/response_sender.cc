@@ -33,7 +33,8 @@ bool is_replaced(http::FieldId id, http::RangeSelection::Kind kind) {
   return id == http::FieldId::kContentEncoding && kind == http::RangeSelection::Kind::kUnsatisfiable;
 }
 
-// Downstream caches must distinguish encoded variants, even if the site overrides Vary.
+// Restores Accept-Encoding and Available-Dictionary in Vary if the site overrides that header, because
+// downstream caches must distinguish encoded variants.
 void keep_encoding_vary(std::string_view block, const config::HeaderValues::Value& edits, std::string& to) {
   const auto edit = std::find_if(edits.begin(), edits.end(), [](const config::HeaderValue& each) {
     return http::equals_ignoring_case(each.name, "Vary");
@@ -48,7 +49,7 @@ void keep_encoding_vary(std::string_view block, const config::HeaderValues::Valu
   }
 }
 
-// Writes the value directly into the line buffer, so that it is copied only once.
+// Appends the Cache-Status header. Formats it in a stack buffer, so that it is copied only once.
 void append_status_field(const http::CacheStatus& status, std::string_view cache_name, std::string& to) {
   constexpr std::string_view kName = "Cache-Status: ";
   constexpr std::string_view kEnd = "\r\n";
@@ -216,7 +217,8 @@ bool ResponseSender::should_edit_headers() const {
          caller_.peer_request_header() == nullptr;
 }
 
-// Browsers must not get Strict-Transport-Security over plain HTTP (RFC 6797 section 7.2).
+// Returns the site's response header edits. They include Strict-Transport-Security only over HTTPS (RFC 6797
+// section 7.2).
 const config::HeaderValues::Value& ResponseSender::header_edits() const {
   const Site& site = *request_state_.site;
   return site.config.https.hsts_s != 0 && caller_.scheme() == "https" ? site.https_headers
@@ -273,7 +275,7 @@ Step ResponseSender::send_grpc_error() {
 }
 
 Step ResponseSender::send_redirect() {
-  // The path is normalized like a key, so that a browser cannot read "/\\host" as another host.
+  // Normalize the path like a cache key, so that a browser cannot read "/\\host" as another host.
   http::UrlCacheKey key;
   const http::UriError error =
       http::make_cache_key(caller_.scheme(), caller_.authority(), request_state_.head().path, {}, key);

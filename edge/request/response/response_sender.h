@@ -21,8 +21,8 @@
 namespace meridian::edge {
 
 // Sends the head of a response: for the whole body, a range, a 304, or a response that the edge generates.
-// Every function that sends a head returns the next step: kBody, or kFinish if no body follows. An impossible
-// redirect returns kRefuse.
+// Every function that sends a head returns the next step: kBody, kFinish if no body follows, or kRefuse if a
+// redirect cannot be built.
 class ResponseSender {
  public:
   ResponseSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
@@ -51,7 +51,8 @@ class ResponseSender {
   // Builds the response head of a cached object. The result is valid until the next call, and only while the
   // object lives.
   Head head_from_cached_object(const Object& object, const PurgeCheckResult& purge_check);
-  // These functions send the response head and select the requested byte ranges in `plan`.
+  // Send the response head, and select the requested byte ranges in `plan`. send_cached_range_head() does so
+  // for a cached partial response.
   Step send_response_head(const Head& head, BodyRangeCursor& plan);
   Step send_cached_range_head(const CachedRangeMatch& part, std::int64_t age_s, BodyRangeCursor& plan);
   // Sends a 304 for a response with the header lines in `block`.

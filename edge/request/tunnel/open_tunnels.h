@@ -11,8 +11,8 @@
 
 namespace meridian::edge {
 
-// The open tunnels of one event loop. Each counts as a connection unless it is an HTTP/2 stream. Used on that
-// loop only.
+// The open tunnels of one event loop. Each tunnel counts towards the open connections unless it is an HTTP/2
+// stream. Used on that loop only.
 class OpenTunnels {
  public:
   // `connections` counts the open connections of all workers, including tunnels. `ended` is called when a

@@ -10,7 +10,7 @@ namespace {
 constexpr int kTunnelReadsPerIteration = 32;
 // Poll interval while draining, because no event reports that the peer has acknowledged the last bytes.
 constexpr std::int64_t kTunnelDrainPollMs = 50;
-// How long the surviving side of a failed tunnel may make no progress.
+// Timeout without progress while the last bytes are delivered after one side of the tunnel has failed.
 constexpr std::int64_t kTunnelDrainTimeoutMs = 60'000;
 
 }  // namespace
@@ -101,7 +101,8 @@ void Tunnel::drain_after_failure(Direction& last, Direction& dead) {
   if (has_read_all && last.waiting.size == 0 && unconfirmed == 0) return last.eof ? end() : abort();
   last.from->set_interest(!has_read_all && last.waiting.size == 0, false);
   update_poll_events(*last.to, last, dead);
-  // The difference may wrap with TLS; only its changes matter.
+  // Restart the idle timer whenever more bytes have been acknowledged. With TLS this difference may wrap, but
+  // only its changes matter.
   const std::uint64_t delivered = last.bytes - unconfirmed;
   if (std::exchange(delivered_bytes_, delivered) != delivered)
     idle_.arm(std::min(options_.idle_timeout_ms, kTunnelDrainTimeoutMs));

@@ -21,7 +21,8 @@ class GetOperation final : public Operation {
   ~GetOperation() override;
 
   const std::string& key() const { return key_; }
-  // The following functions are called by the connection.
+  // Attaches this lookup to its queued request and starts the timeout. The connection calls this function and
+  // the two below.
   void begin(PendingRequest& request, std::int64_t budget_ms);
   // Completes the lookup and detaches it from its request. The callback may destroy the lookup.
   void complete(Ref<const Object> object);

@@ -27,7 +27,8 @@ bool HotObjectTracker::on_hit(std::uint64_t hash, std::uint64_t content_bytes) {
     return false;
   }
   if (place.fingerprint != make_fingerprint(hash)) place = {.fingerprint = make_fingerprint(hash)};
-  // Common case for a hot object: skip the store, so that other cores' cache lines stay valid.
+  // Skip the atomic write if the slot would not change, as is usual for a hot object. This keeps other cores'
+  // cache lines valid.
   if (place.is_written && place.hit_count == kMaxHitCount) return false;
   if (place.hit_count < kMaxHitCount) ++place.hit_count;
   const bool is_due = !place.is_written && place.hit_count >= after_hits_;

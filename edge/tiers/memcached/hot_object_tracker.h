@@ -20,8 +20,8 @@ class HotObjectTracker {
 
   // Returns true if a newly stored object should be written to memcached at once.
   bool on_store(std::uint64_t hash, std::uint64_t content_bytes);
-  // Counts a RAM hit. Returns true if the object should now be written to memcached, which happens once until
-  // it is stored again.
+  // Counts a RAM hit. Returns true if the object has become hot and should now be written to memcached.
+  // Returns true only once per stored version.
   bool on_hit(std::uint64_t hash, std::uint64_t content_bytes);
   // Returns true if, as far as this edge knows, the object was written to or read from memcached.
   bool is_in_memcached(std::uint64_t hash, std::uint64_t content_bytes) const;

@@ -109,8 +109,6 @@ void MemcachedConnection::report_to_breaker(PendingRequest& request, bool is_suc
   }
 }
 
-// Connection management.
-
 void MemcachedConnection::open() {
   state_ = State::kConnecting;
   const ServerAddress& address = server_.address;
@@ -204,8 +202,6 @@ void MemcachedConnection::on_readable() {
     if (!process_replies() || result.bytes < buffer.size()) return;
   }
 }
-
-// Reply handling.
 
 bool MemcachedConnection::process_replies() {
   for (;;) {

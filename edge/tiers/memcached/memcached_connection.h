@@ -24,8 +24,8 @@ struct PendingRequest {
   std::int64_t sent_ms;
   std::uint64_t write_bytes = 0;   // value size of a set request
   GetOperation* lookup = nullptr;  // the get that waits for the reply; nullptr once it has stopped waiting
-  GetResult abandon_reason = GetResult::kHit;  // why the get stopped waiting
-  bool is_reported = false;                    // the outcome was reported to the circuit breaker
+  GetResult abandon_reason = GetResult::kHit;  // reason why the get stopped waiting (timeout or cancellation)
+  bool is_reported = false;                    // true once the outcome was reported to the circuit breaker
   SharedBytes value = {};                      // value received for a get, held until the END line
   RejectReason reject = RejectReason::kNone;
 };
@@ -79,7 +79,8 @@ class MemcachedConnection final : private StreamHandler {
   void on_readable() override;
   void on_writable() override { flush(); }
 
-  // These return false if the connection was closed or destroyed, which a reply's callback may cause.
+  // The following reply handlers return false if the connection was closed or destroyed, which a reply's
+  // callback may cause.
   bool process_replies();
   bool handle_reply(Reply reply);
   bool handle_get_reply(Reply reply);

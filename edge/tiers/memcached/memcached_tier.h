@@ -22,8 +22,9 @@ class MemcachedTier final : public Tier {
   using Done = std::function<void(Ref<const Object>)>;
   MemcachedTier(EventLoop& loop, Resolver& resolver, memcached::ServerPool& pool);
 
-  // Destroying the returned operation cancels the lookup; `done` is called once, never inside find(). Returns
-  // nullptr for an immediate miss (breaker open, queue full); `done` is then not called.
+  // Starts a lookup and calls `done` once, never from inside find(). Destroying the returned operation
+  // cancels the lookup. Returns nullptr, without calling `done`, if the circuit breaker is open or the queue
+  // is full.
   [[nodiscard]] std::unique_ptr<Operation> find(std::string_view key, Done done);
   // Returns true if no request is waiting for a reply.
   bool idle() const;

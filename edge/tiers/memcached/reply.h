@@ -48,7 +48,8 @@ class ReplyReader {
 
   static constexpr std::size_t kBufferBytes = 16 * 1024;
   static constexpr std::size_t kMaxLine = 1024;
-  // The longest value that is skipped; beyond it the connection is closed.
+  // Maximum size of an oversized value that the parser skips. A larger value is a protocol error and closes
+  // the connection.
   static constexpr std::uint64_t kMaxSkipped = 1ULL << 30U;
 
  private:

@@ -32,7 +32,8 @@ struct Options {
   Logger logger = {};
 };
 
-// The results of a get, a write and a removal. Metrics use these names.
+// Outcome of a memcached get. The names of these values, and of WriteResult and RemovalResult, are used as
+// metric labels.
 enum class GetResult : std::uint8_t {
   kHit,
   kMiss,
@@ -84,7 +85,8 @@ struct Server {
   LogRateLimiter pacer;                          // rate-limits log messages about refused connections
   AtomicCounter waiting{0};                      // requests waiting for a reply
   AtomicCounter waiting_bytes{0};                // bytes of values in pending writes
-  // The server's last statistics. They cover the whole region.
+
+  // Latest statistics reported by the memcached server. They include the objects of all edges in the region.
   AtomicCounter objects{0}, bytes{0}, capacity_bytes{0}, evictions{0};
 };
 

@@ -8,8 +8,8 @@
 #include "edge/tiers/object.h"
 #include "lib/base/bytes.h"
 
-// The format of an object in memcached. Pure functions without sockets. A value that is not exactly what an
-// edge has written for this key is rejected, and counts as a miss.
+// Serialization of cache objects for memcached, without I/O. A value that is not exactly what an edge wrote
+// for this key is rejected and counts as a miss.
 namespace meridian::memcached {
 
 // The memcached key of an object: "mrd1:" and a 128-bit hash in hex. The digit is the format version, so that
@@ -29,10 +29,10 @@ class MemcachedKey {
 struct EncodedValue {
   std::string front;  // fixed-size header, cache key and response head
   SharedBytes body;
-  std::array<char, 8> checksum;  // covers `front` and `body`
+  std::array<char, 8> checksum;  // checksum of `front` and `body`
   std::size_t size() const { return front.size() + body.size + checksum.size(); }
 };
-// The size of a value without key, head and body.
+// Fixed overhead of an encoded memcached value: its header and checksum.
 inline constexpr std::size_t kFixedBytes = 58 + 8;
 // Returns the combined size of key, head and body, which `max_object` limits.
 std::uint64_t object_content_bytes(const Object& object);
@@ -42,7 +42,7 @@ enum class RejectReason : std::uint8_t {
   kNone,
   kGarbage,   // written by another program or version, truncated, or with inconsistent lengths
   kChecksum,  // the checksum does not match
-  kOtherKey,  // complete, but for another key
+  kOtherKey,  // the value is intact, but belongs to another cache key
   kTooLarge,  // longer than any value that an edge writes (found by ReplyReader)
 };
 inline constexpr std::size_t kRejectReasonCount = 5;

@@ -40,10 +40,9 @@ class AlignedBuffer final : public RefCounted {
   std::shared_ptr<BufferPool> pool_;  // the owning pool; set while the buffer is in use
 };
 
-// A pool of buffers: a limited number in use, and some free ones for reuse. Free buffers are kept, if
-// possible, in slabs of the size of a huge page, each with buffers of one size. Huge pages cost the kernel
-// less when the disk reads into them, and the processor less when they are checked and sent. A slab without
-// buffers in use can change to another size. Any thread.
+// Thread-safe pool of I/O buffers that limits the bytes in use and keeps some free buffers for reuse. Where
+// possible, buffers come from slabs of one huge page, each divided into buffers of one size. Huge pages make
+// disk reads, checksums and sends cheaper. An unused slab can be reassigned to another buffer size.
 class BufferPool final : public std::enable_shared_from_this<BufferPool> {
  public:
   // Creates a pool that allows at most `max_bytes` in use and retains at most `max_idle_bytes` of free
@@ -87,6 +86,7 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
   std::array<std::vector<AlignedBuffer*>, PageSizeClass::kCount> idle_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<Slab>> slabs_ GUARDED_BY(mutex_);
   std::size_t idle_slabs_ GUARDED_BY(mutex_) = 0;  // number of slabs with no buffer in use
+
   // Minimum of `idle_slabs_` since the last free_idle_slabs().
   std::size_t min_idle_slabs_ GUARDED_BY(mutex_) = 0;
   // Slabs with free space, by size class.

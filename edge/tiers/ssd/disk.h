@@ -15,19 +15,20 @@ struct ReadResult {
   int error = 0;  // errno value; 0 on success
 };
 
-// A file that is read and written at offsets. Blocking; any thread. With direct I/O, offsets, sizes and
-// memory are multiples of a page.
+// Interface for blocking reads and writes at file offsets. Thread-safe. With direct I/O, offsets, sizes and
+// buffers must be page-aligned.
 class DiskFile {
  public:
   virtual ~DiskFile() = default;
   virtual ReadResult read(std::uint64_t offset, char* to, std::size_t bytes) const = 0;
-  // Writes all bytes, or returns an errno; then any part of them may have been written.
+  // Writes all bytes and returns 0, or returns an errno value. After an error, any part of the bytes may have
+  // been written.
   [[nodiscard]] virtual int write(std::uint64_t offset, const char* from, std::size_t bytes) = 0;
-  // When this returns 0, everything that was written before survives a crash of the machine.
+  // Flushes earlier writes to stable storage, like fdatasync(). Returns 0 or an errno value.
   [[nodiscard]] virtual int sync() = 0;
   virtual bool writable() const = 0;
-  // Release and reacquire the exclusive file lock (OpenOptions::exclusive); the file stays open. lock()
-  // returns false while another process holds it.
+  // unlock() releases the exclusive file lock (OpenOptions::exclusive) without closing the file. lock()
+  // reacquires it, and returns false while another process holds it.
   virtual void unlock() {}
   [[nodiscard]] virtual bool lock() { return true; }
   // Returns the file descriptor for io_uring, or -1 if read() must be used instead.
@@ -40,9 +41,10 @@ class Disk {
   struct OpenOptions {
     std::uint64_t allocate_bytes =
         0;  // bytes to preallocate, so that a full disk is detected early; with 0 the file grows on write
-    bool direct = false;     // bypasses the page cache if the file system supports that
-    bool truncate = false;   // truncates the file
+    bool direct = false;  // bypasses the page cache if the file system supports that
+    bool truncate = false;
     bool exclusive = false;  // takes an exclusive lock; fails if another process holds it
+
     // Unlink the file after opening, so that it disappears with the process. Disk space is not preallocated.
     bool temporary = false;
   };

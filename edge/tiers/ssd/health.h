@@ -31,8 +31,8 @@ inline void increment_counter(Counters::Count& counter, std::uint64_t by = 1) {
   counter.fetch_add(by, std::memory_order_relaxed);
 }
 
-// Tracks whether the disk works. After a few failures in a row the tier stops using the disk and tries again
-// from time to time. If a write does not complete, the disk gets no further writes until it does. Any thread.
+// Tracks disk failures and stalls. After several consecutive failures the tier stops using the disk and
+// retries periodically. While a write is stalled, no further writes are issued. Thread-safe.
 class DiskHealth {
  public:
   enum class State : std::uint8_t { kOk, kReadOnly, kOff };
@@ -43,7 +43,7 @@ class DiskHealth {
   // `stall_timeout_ms` is how long one write may take before the disk counts as stalled.
   DiskHealth(const Clock& clock, std::int64_t stall_timeout_ms)
       : clock_(clock), stall_timeout_ms_(stall_timeout_ms) {}
-  // Returns false while the disk counts as failed. After kRetryMs one attempt is allowed.
+  // Returns false while the disk is considered failed, except for one probe every kRetryMs.
   bool may_read() { return may_attempt_io(reads_, kMaxReadFailures); }
   bool may_write() {
     return !never_write_.load(std::memory_order_relaxed) && !is_handed_over() &&
@@ -51,7 +51,8 @@ class DiskHealth {
   }
   void record_read_result(int error) { record_result(reads_, kMaxReadFailures, error, "read"); }
   void record_write_result(int error) { record_result(writes_, kMaxWriteFailures, error, "write"); }
-  // Call these before and after each write and sync. Only the log's thread writes.
+  // Call on_write_started() before and on_write_finished() after each write or sync, to detect stalls. Only
+  // the SSD log's writer thread calls them.
   void on_write_started() { write_started_ms_.store(clock_.mono_ms(), std::memory_order_relaxed); }
   void on_write_finished() { write_started_ms_.store(kNoWritePending, std::memory_order_relaxed); }
   // Disables writing permanently.

@@ -16,9 +16,10 @@ class alignas(64) RecordIndex::Table {
   Mutex& mutex() const { return mutex_; }
   static constexpr std::size_t kCellBytes = 10;
 
-  // The functions below need the lock.
+  // Returns the record location stored for `tag`, or nullopt. The caller of this and the following functions
+  // must hold mutex().
   std::optional<RecordLocation> find(std::uint32_t tag) const;
-  void set(std::uint32_t tag, RecordLocation place);  // the tag must exist
+  void set(std::uint32_t tag, RecordLocation place);  // overwrites the entry for `tag`, which must exist
   void insert(std::uint32_t tag, RecordLocation place);
   void erase(std::uint32_t tag);
   // Removes each cell for which `drop(place)` returns true.

@@ -10,9 +10,9 @@
 
 namespace meridian::ssd {
 
-// The keys of encryption at rest, from a file of lines "<id> <64 hex digits>", ids 1 to 255. The first line's
-// key encrypts new segments; the others only decrypt older segments. So a key is rotated by putting a new
-// line on top, and dropped when no segment of it is left. Immutable; any thread.
+// The SSD tier's encryption keys, loaded from a file of lines "<id> <64 hex digits>" with ids 1 to 255. The
+// first key encrypts new segments; the others only decrypt older segments. To rotate keys, add a new first
+// line, and remove an old line once no segment uses its key. Immutable and thread-safe.
 class Keyring {
  public:
   Keyring() = default;  // an empty keyring disables encryption

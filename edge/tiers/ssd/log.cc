@@ -157,8 +157,7 @@ SegmentLog::AppendResult SegmentLog::put(const RecordSource& source, const Still
   const std::uint64_t hash = record_index_hash(source.header);
   shared_.index.put(hash, place);
   if (!still_valid || still_valid()) return put;
-  // Another thread may have invalidated the object meanwhile, and looked in the index before the object was
-  // there.
+  // The record was invalidated concurrently, perhaps before it was indexed. Remove it again.
   shared_.index.erase_if_at_offset(hash, place.offset());
   queue_tombstone(hash);
   append_tombstones();

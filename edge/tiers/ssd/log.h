@@ -59,10 +59,11 @@ class SegmentLog {
   struct Limits {
     std::uint64_t batch_bytes = 1 << 20;
     std::uint64_t buffer_bytes = 32 << 20;  // memory limit for all pending batches
+
     // Maximum delay before a partial batch is written or a removal is made durable.
     std::int64_t write_after_ms = 1000;
     std::size_t free_segments = 3;  // number of segments that the cleaner keeps free
-    bool defer_writes = false;      // nothing reaches the disk before begin_writing()
+    bool defer_writes = false;      // if true, nothing is written to disk until begin_writing() is called
   };
   enum class AppendResult : std::uint8_t {
     kDone,
@@ -78,9 +79,10 @@ class SegmentLog {
   SegmentLog(const SegmentLog&) = delete;
   SegmentLog& operator=(const SegmentLog&) = delete;
 
-  // Optional validity check, called under the log's lock before an append and again once the record is
-  // visible. If another thread first makes it return false and then removes the record, at least one of the
-  // two threads sees the other's change. It must be short and take no lock that callers of the log hold.
+  // Optional callback that returns false if the record has been invalidated. Called under the log's lock
+  // before the append, and again once the record is visible, so that a concurrent invalidation is never
+  // missed. An invalidating thread must make it return false before removing the record. It must be short and
+  // take no lock that callers of the log hold.
   using StillValid = std::function<bool()>;
   // Appends a record and makes it visible to readers.
   AppendResult put(const RecordSource& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
@@ -94,7 +96,8 @@ class SegmentLog {
   // Flushes the log and calls `done` on the log's thread. The argument is true if all earlier removals and
   // appends are durable, except for records that are no longer indexed or were affected by a failed sync.
   void flush(std::function<void(bool)> done) EXCLUDES(mutex_);
-  // Calls `call` once, on the log's thread, when it is worth trying again after kFull.
+  // Registers a one-shot callback that runs on the log's writer thread when an append that failed with kFull
+  // may be retried.
   void notify_when_writable(std::function<void()> call) EXCLUDES(mutex_);
 
   // Prepares to hand the file over to another process: seals the open segment and stops appending. Calls
@@ -130,12 +133,12 @@ class SegmentLog {
   // Blocks until the cleaner has a task. Returns nullopt when cleaning stops.
   std::optional<CleanerTask> wait_for_cleaner_task() EXCLUDES(mutex_);
   // Queues the erasure of a segment, after all earlier appends. `moved` means that some of its records were
-  // rewritten and must be synced first. The segment returns to the cleaner as a task: erased, or to be
-  // evacuated again.
+  // rewritten and must be synced first. The cleaner later gets the segment back as a task, either erased or,
+  // on failure, to be evacuated again.
   void erase_segment(std::uint32_t segment, bool moved) EXCLUDES(mutex_);
   void mark_segment_free(std::uint32_t segment) EXCLUDES(mutex_);
-  // Waits briefly for a batch to be written, after kFull. Returns false if there is no free segment, which
-  // only the calling cleaner can provide.
+  // Waits briefly for a pending batch to be written; the cleaner calls this after kFull. Returns false
+  // without waiting if there is no free segment, because only the cleaner can free a segment.
   bool wait_for_batch_write() EXCLUDES(mutex_);
   // Makes wait_for_cleaner_task() return.
   void stop_cleaning() EXCLUDES(mutex_);
@@ -150,7 +153,7 @@ class SegmentLog {
   // A task for the log's writer thread.
   struct Job {
     enum class Kind : std::uint8_t {
-      kBatch,            // writes `memory`
+      kBatch,            // writes the batch of records in `memory`
       kEnd,              // writes the table of contents of a segment
       kEraseForCleaner,  // erases a segment for the cleaner
       kBlank,            // erases a segment that recovery dropped; the cleaner is not notified
@@ -163,17 +166,18 @@ class SegmentLog {
     std::uint64_t bytes = 0;
     std::vector<TocEntry> entries = {};  // table-of-contents entries of the batch or segment
     bool after_sync = false;             // for kEraseForCleaner: sync before erasing
+
     // For kSync: called with true if all earlier data is durable. May be empty.
     std::function<void(bool)> durable = {};
     bool is_sound = true;
     bool has_all_removals = true;
     std::size_t removals_left = 0;
   };
-  // The last free segment is reserved for records that the cleaner writes again, and for tombstones. While it
-  // is in use, nothing else is appended. Without the reserve, freeing segments under load would lose records
+  // Number of free segments reserved for tombstones and for records that the cleaner rewrites. While the
+  // reserve is in use, nothing else is appended. Without it, freeing segments under load would lose records
   // that are worth keeping.
   static constexpr std::size_t kReservedSegments = 1;
-  // The number of waiting tombstones that are appended before the lock is released.
+  // Maximum number of pending tombstones appended per acquisition of the lock.
   static constexpr std::size_t kTombstonesAtOnce = 256;
   enum class AppendPriority : std::uint8_t { kAnyone, kReserved };
   bool has_writable_segment(AppendPriority writer) const REQUIRES(mutex_) {
@@ -239,8 +243,9 @@ class SegmentLog {
   std::uint64_t filled_ GUARDED_BY(mutex_) = 0;   // bytes used in `batch_`
   std::size_t batch_begin_ GUARDED_BY(mutex_) = 0;  // index in `toc_` of the current batch's first record
   TimePoint batch_due_ GUARDED_BY(mutex_);          // deadline for writing the current batch
-  std::deque<Job> jobs_ GUARDED_BY(mutex_);         // the front job may be in progress
-  // Hashes of removals not yet appended to a batch.
+  std::deque<Job> jobs_ GUARDED_BY(mutex_);  // queue of the writer thread; the front job may be in progress
+
+  // Index hashes of removed records whose tombstones are not yet appended to a batch.
   std::vector<std::uint64_t> tombstones_ GUARDED_BY(mutex_);
   // The time at which the oldest removal must be made durable; empty if all are durable.
   std::optional<TimePoint> removals_due_ GUARDED_BY(mutex_);
@@ -250,13 +255,15 @@ class SegmentLog {
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool cleaning_stops_ GUARDED_BY(mutex_) = false;
   bool cleaning_ GUARDED_BY(mutex_) = false;
-  std::size_t segments_being_freed_ GUARDED_BY(mutex_) = 0;  // number of segments being freed
+  std::size_t segments_being_freed_ GUARDED_BY(mutex_) = 0;
   // Segments already erased on disk, waiting for the cleaner.
   std::deque<std::uint32_t> erased_segments_ GUARDED_BY(mutex_);
-  TimePoint pause_until_ GUARDED_BY(mutex_);  // cleaning pauses until then after a failed write
-  // The following members are used only by the writer thread.
-  std::vector<std::uint64_t> unsynced_removals_;  // tombstones written since the last sync
-  std::uint64_t headerless_generation_ = 0;  // generation whose header page could not be written; 0 if none
+  TimePoint pause_until_ GUARDED_BY(mutex_);  // after a failed erase, the cleaner pauses until this time
+
+  // Hashes of tombstones written since the last sync; writer thread only.
+  std::vector<std::uint64_t> unsynced_removals_;
+  // Generation of the segment whose header page could not be written, or 0; writer thread only.
+  std::uint64_t headerless_generation_ = 0;
   std::thread thread_;
 };
 

@@ -16,8 +16,8 @@ constexpr int kPauseMs = 1000;
 
 }  // namespace
 
-// Also returns true after a handover, so that waiters wake up and learn from their next append that the log
-// is closed.
+// Returns true if an append would not fail with kFull. Also returns true after a handover, so that waiters
+// wake up and find that the log is closed.
 bool SegmentLog::can_append() const {
   if (shared_.health.is_handed_over()) return true;
   return has_writable_segment(AppendPriority::kAnyone) &&
@@ -120,8 +120,8 @@ bool SegmentLog::sync() {
     unsynced_removals_.clear();
     return true;
   }
-  // From here on it is unknown which earlier writes are on disk. Reads verify what they find, and removals
-  // are written again.
+  // After a failed sync, it is unknown which writes reached the disk. Write the tombstones again; lost
+  // records are detected when they are read.
   increment_counter(shared_.counters.sync_errors);
   shared_.health.record_write_result(error);
   queue_tombstones(std::exchange(unsynced_removals_, {}));

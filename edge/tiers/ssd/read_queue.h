@@ -24,8 +24,8 @@ class ReadQueue {
    protected:
     ~CompletionHandler() = default;
   };
-  // The destructor waits for running reads, or lets them finish alone. In both cases no owner is called any
-  // more, and the buffers live until the reads are over.
+  // Waits for reads in flight or lets them finish in the background. Either way the completion handler is not
+  // called again, and each buffer stays alive until its read ends.
   virtual ~ReadQueue() = default;
   virtual void read(std::uint32_t slot, std::uint64_t offset, const Ref<AlignedBuffer>& to,
                     std::uint32_t bytes) = 0;

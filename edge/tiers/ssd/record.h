@@ -35,7 +35,7 @@ struct RecordHeader {
   std::uint64_t length = 0;         // size of the object's whole body
   std::uint32_t head_or_chunk = 0;  // response head size, or the chunk number for kChunk
   std::uint32_t body_bytes = 0;     // body bytes in this record
-  std::uint64_t checksum = 0;       // covers the whole record, its file offset and the file's identity
+  std::uint64_t checksum = 0;       // checksum of the whole record, its file offset and the file's id
 
   RecordKind record_kind() const { return static_cast<RecordKind>(kind); }
   bool has_meta() const { return record_kind() == RecordKind::kObject || record_kind() == RecordKind::kHead; }
@@ -48,8 +48,8 @@ struct RecordHeader {
 };
 static_assert(sizeof(RecordHeader) == 64);
 
-// Returns the index hash of a chunk. It includes the fill id, so that the old version of a body stays
-// readable while a new one is stored.
+// Returns the hash under which a body chunk is indexed. The hash includes the fill id, so that the old
+// version of a body stays readable while a new version is stored.
 std::uint64_t chunk_index_hash(std::uint64_t key_hash, std::uint64_t fill_id, std::uint32_t chunk);
 std::uint64_t record_index_hash(const RecordHeader& header);
 RecordLocation::Kind to_index_kind(RecordKind kind);
@@ -65,12 +65,13 @@ struct RecordAddress {
 // The content of a record. write_record() sets generation, key_bytes and checksum of the header.
 struct RecordSource {
   RecordHeader header;
-  const ObjectMeta* meta = nullptr;  // set for kObject and kHead records
+  const ObjectMeta* meta = nullptr;  // object metadata; set only for kObject and kHead records
   std::string_view key;
   std::string_view head;
   std::span<const SharedBytes> body;
 };
-// Writes header.total_bytes() to `to`, including padding. Returns false if encryption failed.
+// Serializes a record into `to`, which must hold header.total_bytes() bytes. Returns false if encryption
+// failed.
 [[nodiscard]] bool write_record(const RecordSource& source, const RecordAddress& address,
                                 const Keyring& keyring, char* to);
 

@@ -180,7 +180,8 @@ std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& gene
   std::sort(found.begin(), found.end());
   const std::uint64_t newest = found.back();
   if (newest < newest_ended) return newest_ended;
-  // A generation that is a full round or more behind the newest is stale.
+  // Distrust generations that lag the newest by the segment count or more: their segments should have been
+  // reused.
   std::uint64_t untrusted_generation = newest > generations.size() ? newest - generations.size() : 0;
   for (std::size_t i = 1; i < found.size(); ++i) {
     if (found[i] != found[i - 1] + 1) untrusted_generation = std::max(untrusted_generation, found[i - 1]);

@@ -29,7 +29,7 @@ RecoveryResult recover_index(const DiskFile& file, const FileLayout& geometry, c
 // segment.
 struct SegmentScanResult {
   std::vector<TocEntry> entries;
-  bool gaps = false;  // there were invalid bytes between records
+  bool gaps = false;  // true if invalid bytes were found between records
 };
 SegmentScanResult scan_segment(const char* bytes, const SegmentHeader& head, const FileLayout& geometry);
 

@@ -87,8 +87,8 @@ class RingQueue final : public ReadQueue, FdHandler {
     handing_out_ = false;
   }
 
-  // Completions handled before deferred work runs, so that their data is still in the CPU cache when it is
-  // sent.
+  // Number of read completions handled between runs of deferred calls. It is small, so that the data is still
+  // in the CPU cache when it is sent.
   static constexpr unsigned kCompletionsPerBatch = 2;
   static constexpr int kPollTimeoutMs = 10;
 

@@ -9,7 +9,7 @@ namespace {
 
 // At most this share of a segment is rewritten, so that reclaiming a segment always frees space.
 constexpr double kMaxShare = 0.5;
-// Below this share of the segment, one hit is enough for a record to be kept.
+// While less than this fraction of a segment has been rewritten, one hit is enough to keep a record.
 constexpr double kFirstShare = 0.25;
 // Maximum number of batch writes that one record waits for while the log is full.
 constexpr int kMaxWaits = 4;

@@ -21,8 +21,8 @@ class ReinsertionPolicy {
   virtual bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) = 0;
 };
 
-// Keeps records that were used. Requires more uses when writes are scarce, or when much of the segment is
-// already kept.
+// Reinsertion policy that keeps records that had cache hits. Requires more hits when the write budget is low,
+// or when much of the segment is already being kept.
 class HitCountReinsertion final : public ReinsertionPolicy {
  public:
   bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) override;

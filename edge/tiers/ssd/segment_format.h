@@ -11,8 +11,8 @@
 #include "edge/tiers/ssd/record.h"
 #include "edge/tiers/ssd/record_location.h"
 
-// The format around the records: the first pages of the file, the first page of a segment, and at a segment's
-// end the table of contents and the page that describes it. docs/internals/ssd-format.md has the tables.
+// On-disk format of the SSD cache file's metadata: the file header, segment headers, and each segment's table
+// of contents and footer. See docs/internals/ssd-format.md.
 namespace meridian::ssd {
 
 // The layout of the cache file. Two copies are stored in its first two pages.
@@ -39,9 +39,9 @@ std::optional<FileLayout> read_file_layout(std::string_view page);
 struct SegmentHeader {
   std::uint64_t generation = 0;  // sequence number of the segment in write order
   std::uint32_t segment = 0;
-  // Random, new whenever a segment is opened: a crash may leave records of a segment without its head, and
-  // then the next process writes the same segment under the same generation. Records with another salt do not
-  // belong to the segment.
+  // Random value chosen each time the segment is opened; records with another salt are invalid. The
+  // generation alone is not enough: after a crash that loses the header, the next process may reuse both the
+  // segment and its generation.
   std::uint64_t salt = 0;
 };
 void write_segment_header(const SegmentHeader& head, std::uint64_t identity, char* page);
@@ -60,9 +60,8 @@ struct ErasedSegmentMarker {
 void write_erased_marker(const ErasedSegmentMarker& marker, std::uint64_t identity, char* page);
 std::optional<ErasedSegmentMarker> read_erased_marker(std::string_view page, std::uint64_t identity);
 
-// Writes the progress of the log: the newest generation whose segment was finished, alternately to the third
-// and the fourth page of the file. This distinguishes a file that has lost its newest segment from one that
-// never had it.
+// Serializes the generation of the newest sealed segment into `page`. The page is stored alternately as the
+// file's third and fourth page. Recovery uses it to detect that the newest segment was lost.
 void write_last_sealed_generation(std::uint64_t generation, std::uint64_t identity, char* page);
 std::optional<std::uint64_t> read_last_sealed_generation(std::string_view page, std::uint64_t identity);
 constexpr std::uint64_t sealed_generation_page_offset(std::uint64_t generation) {

@@ -27,7 +27,8 @@ std::optional<SegmentHeader> SegmentTable::open_free_segment() {
   const SegmentHeader head{next_generation_++, segment, random_u64()};
   set_written_bytes(segment, 0);
   table_[segment].min_seq.store(UINT64_MAX, std::memory_order_release);
-  // A reader that has seen the new salt no longer finds an older generation, because it was set to 0 before.
+  // Store the salt before the generation. A reader that sees the new salt cannot see the old generation,
+  // which was reset to 0 earlier.
   table_[segment].salt.store(head.salt, std::memory_order_release);
   table_[segment].generation.store(head.generation, std::memory_order_release);
   return head;

@@ -11,7 +11,7 @@
 
 namespace meridian::ssd {
 
-// An unfinished segment that recovery has found.
+// A segment that recovery found without a valid trailer, with the entries rebuilt by scanning its records.
 struct UnsealedSegment {
   SegmentHeader head;
   std::vector<TocEntry> entries;
@@ -22,6 +22,7 @@ struct RecoveryResult {
   std::vector<UnsealedSegment> unsealed;
   std::uint64_t next_generation = 1;
   std::uint64_t distrusted = 0;  // number of segments dropped because of corruption
+
   // Free segments that must be erased on disk, because they were untrustworthy or unreadable.
   std::vector<std::uint32_t> to_erase;
 };
@@ -43,7 +44,7 @@ class SegmentTable {
   std::uint64_t salt(std::uint32_t segment) const {
     return table_[segment].salt.load(std::memory_order_acquire);
   }
-  // Returns true if the data at this offset has been written to disk, rather than being in the log's buffers.
+  // Returns true if the data at this offset is on disk; false if it is still in the log's write buffers.
   bool is_written_to_disk(std::uint32_t segment, std::uint64_t offset_in_segment) const {
     return offset_in_segment < table_[segment].written.load(std::memory_order_acquire);
   }

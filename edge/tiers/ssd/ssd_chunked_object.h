@@ -9,14 +9,14 @@
 
 namespace meridian {
 
-// An object of the SSD tier whose body is stored in chunks: everything except the body. Any chunk may be
-// missing, because it was not stored yet or has been evicted. Immutable and shared.
+// Describes an SSD object whose body is stored as separate chunks: its key, metadata, head and length. Any
+// chunk may be missing, because it was not stored yet or has been evicted. Immutable and shared.
 struct SsdChunkedObject {
   static constexpr std::uint64_t kUnknownLength = ssd::kUnknownLength;
 
   std::string key;
-  std::uint64_t hash = 0;     // hash_of_key() of `key`
-  std::uint64_t fill_id = 0;  // only chunks with the same fill_id belong to the object
+  std::uint64_t hash = 0;     // hash of the cache key
+  std::uint64_t fill_id = 0;  // identifies this version of the body; its chunks carry the same id
   ObjectMeta meta;
   std::string head;
   std::uint64_t length = 0;  // body size; kUnknownLength while a fill without a declared length is running

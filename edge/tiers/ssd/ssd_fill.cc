@@ -59,7 +59,7 @@ template <class Put>
 SegmentLog::AppendResult SsdFill::write_to_active_tier(const Put& put) {
   SsdTier& tier = tier_.active_write_tier();
   const SegmentLog::AppendResult done = put(tier);
-  // Another process may have taken the tier over meanwhile.
+  // If a process handover closed the tier during the write, retry on the overflow tier.
   SsdTier& now = tier_.active_write_tier();
   return done == SegmentLog::AppendResult::kOff && &now != &tier ? put(now) : done;
 }

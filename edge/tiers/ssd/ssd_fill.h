@@ -30,25 +30,25 @@ class SsdFill {
   WriteResult append(SharedBytes piece);
   // Completes the fill once the whole body is appended. After kFull, call it again when there is free space.
   WriteResult commit(const SsdTier::StillValid& still_valid = {});
-  // Makes the part stored so far visible to other requests, which fetch the rest; it remains even if the fill
-  // is abandoned. Requires a known length and at least one written chunk. Returns false if that is not
-  // possible now.
+  // Makes the partly written object visible to other requests, which fetch the missing part themselves. The
+  // object remains even if the fill is abandoned. Returns false if the length is unknown, no chunk is written
+  // yet, or the write fails.
   bool publish_partial_object();
   // Abandons the fill and removes the key's previous object from the tier.
   void abandon() { fail_and_remove_old_object(); }
-  // For callers waiting in notify_when_writable(): whether the disk is unresponsive, the interval between
-  // checks, and the maximum wait.
+  // is_disk_stalled() returns true if the disk is unresponsive or failing. A caller waiting in
+  // notify_when_writable() should check it every stall_check_interval_ms() and give up after max_stall_ms().
   bool is_disk_stalled() const { return tier_.active_write_tier().state() != ssd::DiskHealth::State::kOk; }
   std::int64_t stall_check_interval_ms() const { return tier_.options_.read_timeout_ms; }
   std::int64_t max_stall_ms() const { return tier_.options_.stall_timeout_ms; }
   // Returns true if commit() failed because `still_valid` returned false.
   bool was_superseded() const { return was_superseded_; }
-  // Calls `call` once, on the loop's thread, when it is worth continuing after kFull; not after the fill has
-  // been destroyed. Destroy the fill before the loop.
+  // Registers a one-shot callback that runs on `loop` when writing may resume after kFull. Destroying the
+  // fill cancels the callback. Destroy the fill before the loop.
   void notify_when_writable(EventLoop& loop, std::function<void()> call);
 
-  // For readers of this fill: ssd_object() is set once the first chunk is written, and readable_bytes() is
-  // the size of the written chunks.
+  // Returns the object through which this fill's chunks can be read, or nullptr before the first chunk is
+  // written. readable_bytes() returns the total size of the written chunks.
   const std::shared_ptr<const SsdChunkedObject>& ssd_object() const { return large_; }
   std::uint64_t readable_bytes() const { return chunks_ * tier_.chunk_bytes(); }
 

@@ -24,7 +24,7 @@ bool wait_for_result(const Ask& ask) {
 }  // namespace
 
 bool SsdTier::stop_writing_for_handover() {
-  // A tier that is still held cannot be handed on: the previous process may take it back.
+  // Refuse the handover while this tier is not yet writable: the previous process may still reclaim the file.
   if (writes_deferred_.load(std::memory_order_acquire)) return false;
   open_overflow_tier();
   cleaner_.reset();

@@ -111,8 +111,8 @@ Result<ssd::FileLayout> load_matching_layout(const ssd::DiskFile& file, const ss
               "the cache file has another size or other chunks than configured");
 }
 
-// Seeds the index with the file's secret random identity. Keys that share an entry then also do so after a
-// restart, so removing one cannot resurrect the other.
+// Creates the index, seeded with the file's secret random id. The seed survives restarts, so the same keys
+// collide afterwards; otherwise removing a key could resurrect a key that it had displaced.
 std::unique_ptr<ssd::RecordIndex> make_index(const ssd::FileLayout& geometry) {
   const std::uint64_t tables = geometry.file_bytes() / kMaxBytesPerTable;
   const auto bits = static_cast<unsigned>(std::bit_width(tables));

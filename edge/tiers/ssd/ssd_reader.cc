@@ -65,7 +65,8 @@ SsdReadHandle SsdReader::find(std::uint64_t hash, std::string_view key, OnFound 
   return start_read(hash, key, std::move(wanted));
 }
 
-// Chunks that arrived after another process took over the tier are in the overflow tier.
+// Returns a reader for the overflow tier if it has the chunk. That tier stores the chunks that arrive after a
+// process handover.
 SsdReader* SsdReader::overflow_reader_for(const SsdChunkedObject& object, std::uint64_t chunk) {
   SsdTier* const overflow = tier_.overflow_.load(std::memory_order_acquire);
   if (overflow == nullptr || !overflow->may_contain_chunk(object, chunk)) return nullptr;

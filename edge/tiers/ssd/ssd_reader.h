@@ -92,11 +92,11 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
   friend class SsdReadHandle;
   // The state of one read, from the index lookup to the callback.
   struct ReadState {
-    std::uint64_t serial = 0;  // changes when the slot is reused
-    bool busy = false;         // the disk I/O is in flight
-    bool is_queued = false;    // queued until an I/O slot or a buffer is free
+    std::uint64_t serial = 0;  // unique id of this read; changes when the slot is reused
+    bool busy = false;         // true while the disk I/O is in flight
+    bool is_queued = false;    // true while the read waits for a free I/O slot or buffer
     BusyReadPolicy when_busy = BusyReadPolicy::kMiss;
-    unsigned moves = 0;  // retries because the cleaner moved the record
+    unsigned moves = 0;  // number of retries caused by the cleaner moving the record
     std::string key;
     std::uint64_t index_hash = 0;
     std::uint64_t fill_id = 0;  // expected fill id of a chunk

@@ -28,28 +28,34 @@ enum class SsdIo : std::uint8_t { kAuto, kUring, kThreads };
 // The progress of an open() on another thread.
 struct SsdOpenProgress {
   std::atomic<bool> stop{false};           // if set, open() stops soon and fails
-  std::atomic<bool> is_recovering{false};  // the file is open and its index is being recovered
+  std::atomic<bool> is_recovering{false};  // true once the file is open and index recovery has started
 };
 
 struct SsdOptions {
   std::string path;                 // directory of the cache file
   std::uint64_t size_bytes = 0;     // size of the cache file
-  std::uint64_t segment_bytes = 0;  // 0 derives it from `size_bytes`
+  std::uint64_t segment_bytes = 0;  // size of one log segment; 0 derives it from `size_bytes`
   std::uint64_t chunk_bytes = 256 << 10;
   std::uint64_t buffer_bytes = 32 << 20;  // memory limit for data waiting to be written
-  // Memory limit, over all workers, for read data still being sent.
+
+  // Memory limit, across all workers, for buffers that were read from disk and are still being sent to
+  // clients.
   std::uint64_t read_buffer_bytes = 256 << 20;
   // How long a stored object may wait to be written, and a removal to be made durable.
   std::int64_t write_after_ms = 1000;
   double max_object_share = 0.25;
   std::string key_file;  // key file for encryption at rest; see ssd/keyring.h
   SsdIo io = SsdIo::kAuto;
-  unsigned read_threads = 4;        // reader threads, used if io_uring is not
-  unsigned recovery_threads = 0;    // 0 derives it from the number of cores
-  unsigned reads_per_worker = 128;  // concurrent reads; further reads miss or queue, see BusyPolicy
-  unsigned waiting_reads = 4096;    // maximum queued reads per worker
+  unsigned read_threads = 4;  // number of disk read threads, used when io_uring is unavailable or disabled
+
+  // Number of threads that recover the index; 0 derives it from the number of cores.
+  unsigned recovery_threads = 0;
+  // Maximum concurrent disk reads per worker; BusyPolicy applies to further reads.
+  unsigned reads_per_worker = 128;
+  unsigned waiting_reads = 4096;  // maximum queued reads per worker
   std::int64_t read_timeout_ms = 1000;
   std::int64_t stall_timeout_ms = 30'000;  // timeout of reads with BusyPolicy::kWait
+
   // The admission policy (nullptr admits everything) and the write budget in bytes per day (0 means
   // unlimited).
   std::unique_ptr<AdmissionPolicy> admission = {};
@@ -60,19 +66,21 @@ struct SsdOptions {
   ssd::Disk* disk = nullptr;                                 // nullptr selects the real file system
   const Clock* clock = nullptr;                              // nullptr selects the system clock
   bool start_empty = false;                                  // discards the file's existing content
-  // Open for a process handover: nothing is written before begin_writing(), so the previous process can still
-  // take the file back. open() fails if the file's layout differs from the configured one.
+
+  // If true, the tier is opened for a process handover and writes nothing until begin_writing(), so the
+  // previous process can still reclaim the file. open() then fails if the file's layout differs from the
+  // configured layout.
   bool defer_writes = false;
   bool temporary = false;               // the file is deleted when the process exits
-  SsdOpenProgress* progress = nullptr;  // used by open() only
+  SsdOpenProgress* progress = nullptr;  // optional progress and cancellation flags; used only during open()
 };
 
-// The cold tier: a log of segments in one preallocated file, shared by all workers. Any thread may write, and
-// never waits for the disk. Each worker reads through its own SsdReader. Writes and removals take effect in
-// order, also after a crash. docs/internals/ssd-format.md describes the format on disk and the guarantees.
+// The SSD cache tier: a log of segments in one preallocated file, shared by all workers. Any thread may
+// write, without waiting for the disk. Each worker reads through its own SsdReader. Writes and removals take
+// effect in order, also after a crash. See docs/internals/ssd-format.md for the format and guarantees.
 //
-// Owns the file, the index and three kinds of thread: that of the log, that of the cleaner, and those that
-// read if io_uring cannot be used. Outlives its readers and fills.
+// Owns the file, the index, the log's writer thread, the cleaner thread, and the read threads used without
+// io_uring. Must outlive its readers and fills.
 class SsdTier {
  public:
   // Opens the file and recovers the index left by an earlier process. Fails if another process uses the file
@@ -84,8 +92,8 @@ class SsdTier {
 
   using StillValid = ssd::SegmentLog::StillValid;
   struct PutOptions {
-    StillValid still_valid = {};  // validity check, as in RamTier::put_if()
-    bool reused = false;          // the object was requested again while it was in RAM
+    StillValid still_valid = {};  // optional; returns false if the object was invalidated meanwhile
+    bool reused = false;          // true if the object was requested again while it was in RAM
   };
   // Stores an object; returns whether it was stored. When an object is refused, an older one of the same key
   // is removed. If `still_valid` returns false, the new object cannot be found.
@@ -117,9 +125,9 @@ class SsdTier {
   std::shared_ptr<const SsdChunkedObject> begin_chunked_object(std::string_view key, const ObjectMeta& meta,
                                                                std::string_view head, std::uint64_t length);
   bool put_chunk(const SsdChunkedObject& object, std::uint64_t chunk, std::span<const SharedBytes> bytes);
-  // begin_chunked_object() in two steps, for a caller that must register the object elsewhere before its head
-  // is written. The object is invisible until the second step, which returns false if the disk accepts no
-  // writes or `still_valid` returns false.
+  // prepare_chunked_object() and publish_chunked_object() are the two steps of begin_chunked_object(), for a
+  // caller that must register the object elsewhere in between. The second step writes the head and makes the
+  // object visible. It returns false if the disk accepts no writes or `still_valid` returns false.
   std::shared_ptr<const SsdChunkedObject> prepare_chunked_object(std::string_view key, const ObjectMeta& meta,
                                                                  std::string_view head, std::uint64_t length);
   bool publish_chunked_object(const SsdChunkedObject& object, const StillValid& still_valid = {});
@@ -133,8 +141,8 @@ class SsdTier {
                               std::span<const SharedBytes> body, std::uint64_t unit, bool reused);
   // Like offer_chunks(), but bypasses the admission policy.
   bool put_chunks(const SsdChunkedObject& object, std::uint64_t begin, std::span<const SharedBytes> body);
-  // These check only the in-memory index, and return false if the object or chunk is certainly not stored.
-  // `hash` is hash_of_key() of the key.
+  // may_have() and may_have_chunk() check only the in-memory index. They return false if the object or chunk
+  // is certainly not stored. `hash` is the hash of the cache key.
   bool may_contain(std::uint64_t hash) const;
   bool may_contain_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const;
 
@@ -228,7 +236,8 @@ class SsdTier {
   mutable Mutex admission_mutex_;
   WriteAdmission admission_ GUARDED_BY(admission_mutex_);
   std::unique_ptr<ssd::ReadThreadPool>
-      read_pool_;  // created with the tier, so that a reader never waits for it
+      read_pool_;  // fallback read threads; started with the tier, so that a reader never waits for them
+
   // Temporary tier for chunks that arrived after stop_writing(). Never closed, because responses in progress
   // may need them.
   std::unique_ptr<SsdTier> owned_overflow_;

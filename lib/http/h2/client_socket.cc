@@ -8,12 +8,12 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Body bytes per write, on low-RTT and high-RTT paths. A more urgent frame cannot overtake them, or any other
-// data already in the socket.
+// Body bytes per write on low-RTT and high-RTT paths. Smaller writes let an urgent frame go out sooner,
+// because it cannot overtake data already in the socket.
 constexpr std::size_t kNearWriteBytes = std::size_t{64} << 10U;
 constexpr std::size_t kFarWriteBytes = std::size_t{16} << 10U;
-// RTT from which small writes are used. Below it, a full socket drains quickly and small writes would only
-// cost CPU time.
+// Minimum RTT at which small writes are used. At lower RTTs the socket buffer drains quickly, and small
+// writes would only cost CPU time.
 constexpr std::uint64_t kFarRoundTripUs = 10'000;
 constexpr std::int64_t kRttCheckIntervalMs = 1000;
 constexpr std::size_t kMaxWaitingBytes = std::size_t{128} << 10U;

@@ -15,9 +15,11 @@ constexpr std::size_t kQueuedFrames = 16;
 constexpr std::size_t kFirstWindowBytes = std::size_t{1} << 20U;
 // How long the second GOAWAY waits for the PING reply.
 constexpr std::int64_t kPingMs = 2000;
-// Time reserved at the end of a drain for requests that share a connection with a WebSocket.
+// Time before the end of a drain at which a connection that carries a WebSocket gets GOAWAY, so that its
+// other requests can still finish.
 constexpr std::int64_t kLateGoawayMarginMs = 3000;
-// An overloaded host advertises a quarter of the streams, but at least this many, enough to load a page.
+// Minimum number of concurrent streams advertised under overload, which cuts the limit to a quarter. This
+// many are enough to load a page.
 constexpr std::size_t kMinAdvertisedStreams = 16;
 constexpr std::int64_t kOverloadPollMs = 1000;
 
@@ -70,8 +72,8 @@ void Connection::drain() {
   if (goaway_state_ == GoawayState::kNone) schedule_goaway(0);
 }
 
-// Firefox closes a connection's WebSockets at the first GOAWAY, so such connections receive it as late as
-// possible.
+// Schedules GOAWAY. A connection with a WebSocket gets it as late as possible, because Firefox closes its
+// WebSockets at the first GOAWAY.
 void Connection::announce_shutdown(std::int64_t left_ms) {
   schedule_goaway(context_.loop.now_ms() + left_ms - std::min(kLateGoawayMarginMs, left_ms / 2));
 }
@@ -260,7 +262,8 @@ void Connection::update_stream_limit() {
 std::size_t Connection::buffered_body_bytes() const {
   std::size_t bytes = context_.window.buffered_bytes();
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) {
-    // Also count the start of an unfinished body, which the handler may be buffering.
+    // Also count the received part of an unfinished request body, up to one window, because the handler may
+    // be buffering it.
     bytes +=
         exchange->queued_bytes() + std::min<std::uint64_t>(exchange->request_body().incomplete_body_bytes(),
                                                            context_.initial_upload_window());

@@ -25,7 +25,7 @@ class Connection final : public ServerConnection,
                          private ConnectionContext::Owner,
                          private FrameDispatcher::Owner {
  public:
-  // `early` holds bytes that were already read from the stream.
+  // Creates the connection. `early` holds bytes that were already read from the stream.
   Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
              const Limits& h2_limits, ConnectionHost& host, std::string_view early);
   ~Connection() override;
@@ -81,9 +81,10 @@ class Connection final : public ServerConnection,
   std::int64_t goaway_deadline_ms_ = 0;  // deadline for sending the next GOAWAY
   std::uint64_t requests_ = 0;
   GoawayState goaway_state_ = GoawayState::kNone;
-  bool has_reduced_limit_ = false;  // a reduced stream limit is advertised because the host is overloaded
+  // True while a reduced stream limit is advertised because the server is overloaded.
+  bool has_reduced_limit_ = false;
   bool is_draining_ = false;
-  bool is_finished_ = false;  // no more frames are read or generated
+  bool is_finished_ = false;  // true once no more frames are read or generated
 };
 
 }  // namespace meridian::http::h2

@@ -28,15 +28,16 @@ struct ConnectionContext {
     ~Owner() = default;
   };
 
-  // The initial and maximum flow-control windows of a request body. The initial windows of all streams should
-  // fit into the connection's window.
+  // initial_upload_window() returns a request body's initial flow-control window, sized so that the windows
+  // of all streams fit into the connection's. max_upload_window() returns the size to which it may grow.
   std::size_t initial_upload_window() const {
     return std::clamp(h2_limits.upload_window_bytes / h2_limits.streams, std::size_t{64} << 10U,
                       std::size_t{256} << 10U);
   }
   std::size_t max_upload_window() const { return h2_limits.upload_window_bytes / 2; }
-  // Updates the connection window. Bodies that wait for an origin must leave space for a body that is being
-  // read, or no request could finish.
+  // Updates the connection's flow-control window. While a handler is reading a body, keeps space for it
+  // beyond the bytes already buffered. Otherwise bodies that wait for an origin could fill the window, and no
+  // request could finish.
   void update_connection_window() {
     if (waiting_body_readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
     window.submit_window_update(session.get(), 0);
@@ -57,8 +58,8 @@ struct ConnectionContext {
   HeaderMemoryBudget header_memory = {};
   std::unique_ptr<ConnectionData> data = {};
   std::size_t waiting_body_readers = 0;  // number of handlers waiting for request body data
-  std::uint64_t received_bytes = 0;      // not yet reported by take_bytes_received()
-  std::uint64_t body_bytes = 0;          // body bytes of all responses that have been framed
+  std::uint64_t received_bytes = 0;      // bytes received but not yet reported by take_bytes_received()
+  std::uint64_t body_bytes = 0;          // total response body bytes put into DATA frames
 };
 
 }  // namespace meridian::http::h2

@@ -5,12 +5,14 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Control frame budget earned per request: its HEADERS, priority updates, window updates and a reset.
+// Tokens added to the control frame budget per request, to cover its HEADERS, priority updates, window
+// updates and a reset.
 constexpr double kFramesForRequest = 8;
-// Control frame budget earned per body byte sent. Some clients update both windows after every read.
+// Tokens added to the control frame budget per body byte sent. Some clients send two WINDOW_UPDATE frames
+// after every read.
 constexpr double kFramesForByte = 1.0 / 256;
-// Earned credit may accumulate to this multiple of the budget, because window updates can arrive long after a
-// response was written.
+// The control frame budget may accumulate up to this multiple of its size, because window updates can arrive
+// long after a response was written.
 constexpr std::uint64_t kSavedBudgets = 100;
 
 }  // namespace
@@ -64,7 +66,8 @@ void FrameDispatcher::validate_frame(const FrameStart& frame) {
     set_connection_error(BadMessageReason::kH2ControlFrames, NGHTTP2_ENHANCE_YOUR_CALM);
 }
 
-// Excludes streams that the server may have reset, because frames for them may still be in flight.
+// Returns true if the client has already closed this stream. Returns false for streams that the server may
+// have reset, because frames for them may still be in flight.
 bool FrameDispatcher::was_closed_by_client(std::int32_t stream_id) {
   return stream_id % 2 == 1 && stream_id > last_reset_id_ && stream_id <= last_opened_id_ &&
          find_exchange(stream_id) == nullptr;
@@ -154,7 +157,8 @@ void FrameDispatcher::record_sent_reset(const nghttp2_rst_stream& frame) {
   if (frame.error_code == NGHTTP2_REFUSED_STREAM) context_.report_bad_message(BadMessageReason::kH2Streams);
   if (frame.error_code == NGHTTP2_FLOW_CONTROL_ERROR || frame.error_code == NGHTTP2_STREAM_CLOSED)
     context_.report_bad_message(BadMessageReason::kH2Protocol);
-  // A reset of a stream that has an exchange is counted later, in record_exchange_end().
+  // Charge the reset budget only if the stream has no exchange; otherwise record_exchange_end() does it
+  // later.
   if (frame.error_code != NGHTTP2_NO_ERROR && find_exchange(frame.hd.stream_id) == nullptr)
     charge_reset_budget();
 }

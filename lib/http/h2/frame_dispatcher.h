@@ -22,7 +22,7 @@ class FrameDispatcher final : public SessionListener {
    protected:
     ~Owner() = default;
   };
-  // `link` is not accessed until receive(), so it may still be under construction.
+  // The connection context is not accessed until receive(), so it may still be under construction.
   FrameDispatcher(ConnectionContext& context, Owner& owner, const Limits& limits, std::int64_t now_ms);
 
   void receive(std::string_view bytes);
@@ -65,6 +65,7 @@ class FrameDispatcher final : public SessionListener {
   std::int32_t found_id_ = 0;
   std::int32_t last_opened_id_ = 0;
   std::int32_t last_reset_id_ = 0;  // highest stream id that the server has reset
+
   // The stream id and priority of the latest PRIORITY_UPDATE that arrived before its request.
   std::int32_t early_id_ = 0;
   Priority early_priority_;

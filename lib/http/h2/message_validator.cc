@@ -23,12 +23,12 @@ bool passes_check(int (*check)(const std::uint8_t*, std::size_t), std::string_vi
   return check(reinterpret_cast<const std::uint8_t*>(text.data()), text.size()) != 0;
 }
 
-// RFC 9113 section 8.3.1 forbids userinfo.
+// Returns true for a valid :authority or Host value. RFC 9113 section 8.3.1 forbids userinfo in it.
 bool is_valid_authority_field(std::string_view value) {
   return passes_check(nghttp2_check_authority, value) && value.find('@') == std::string_view::npos;
 }
 
-// RFC 3986 section 3.1.
+// Returns true for a valid URI scheme (RFC 3986 section 3.1).
 bool is_valid_scheme_field(std::string_view value) {
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   return !value.empty() && is_letter(value.front()) && std::all_of(value.begin(), value.end(), [&](char c) {
@@ -36,7 +36,7 @@ bool is_valid_scheme_field(std::string_view value) {
   });
 }
 
-// Returns nullopt unless the value is all digits and fits 63 bits.
+// Parses a decimal field value. Returns nullopt unless it is all digits and fits in 63 bits.
 std::optional<std::uint64_t> parse_numeric_field(std::string_view value) {
   std::uint64_t number = 0;
   const char* const end = value.data() + value.size();
@@ -45,7 +45,7 @@ std::optional<std::uint64_t> parse_numeric_field(std::string_view value) {
   return number;
 }
 
-// RFC 9113 section 8.2.2.
+// Returns true for connection-specific headers, which HTTP/2 forbids (RFC 9113 section 8.2.2).
 bool is_connection_specific_field(std::string_view name, std::string_view value) {
   if (name == "te") return !equals_ignoring_case(value, "trailers");
   return name == "connection" || name == "keep-alive" || name == "proxy-connection" ||
@@ -93,7 +93,7 @@ bool MessageValidator::accept_pseudo_field(std::string_view name, std::string_vi
   }
   if (name == ":authority")
     return record_unique_field(kSeenAuthority, value) && is_valid_authority_field(value);
-  // The server always enables extended CONNECT (RFC 8441).
+  // Accept :protocol, because the server always enables extended CONNECT (RFC 8441).
   return name == ":protocol" && record_unique_field(kSeenProtocol, trim(value));
 }
 
@@ -117,7 +117,7 @@ bool MessageValidator::is_valid_request() const {
 }
 
 bool MessageValidator::on_fields_end(bool ends_stream) {
-  // A second field block holds trailers.
+  // A second header block holds trailers, and must end the stream.
   if (has_head_) return ends_stream;
   if (kind_ == Kind::kRequest) {
     if (is_connect_ && !has_seen_fields(kSeenProtocol)) content_length_.reset();

@@ -17,7 +17,7 @@ class MessageValidator {
   explicit MessageValidator(Kind kind) : kind_(kind) {}
 
   FieldResult on_field(std::string_view name, std::string_view value);
-  // These three return false if the message is malformed.
+  // on_fields_end(), on_data() and on_stream_end() each return false if the message is malformed.
   bool on_fields_end(bool ends_stream);
   bool on_data(std::size_t bytes);
   bool on_stream_end() const;
@@ -25,14 +25,14 @@ class MessageValidator {
  private:
   bool accept_pseudo_field(std::string_view name, std::string_view value);
   bool accept_regular_field(std::string_view name, std::string_view value);
-  // Returns false if the field is repeated or empty.
+  // Records a field that may appear only once. Returns false if it is repeated or empty.
   bool record_unique_field(unsigned field, std::string_view value);
   bool has_seen_fields(unsigned fields) const { return (seen_ & fields) == fields; }
   bool is_valid_request() const;
 
   Kind kind_;
   unsigned seen_ = 0;      // bit set of the fields that may appear only once
-  bool has_head_ = false;  // the request's header or the final response's header is complete
+  bool has_head_ = false;  // true once the headers of the request, or of the final response, are complete
   bool is_connect_ = false;
   bool is_options_ = false;
   bool has_http_scheme_ = false;

@@ -19,7 +19,8 @@ std::optional<Priority> parse_priority(std::string_view text) {
   return priority;
 }
 
-// All other types share one incremental urgency, so that a large download cannot block a page's images.
+// Prioritizes CSS, HTML, scripts and fonts. All other content types share one urgency and are interleaved, so
+// that a large download cannot block a page's images.
 Priority priority_for_content_type(std::string_view content_type) {
   const std::string_view type = trim(content_type.substr(0, content_type.find(';')));
   const auto is = [type](std::string_view name) { return equals_ignoring_case(type, name); };

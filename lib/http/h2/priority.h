@@ -9,7 +9,7 @@ namespace meridian::http::h2 {
 
 struct Priority {
   std::uint32_t urgency = 3;    // 0 is the most urgent, 7 the least
-  bool is_incremental = false;  // interleaved with other responses of the same urgency
+  bool is_incremental = false;  // true if the response may be interleaved with others of the same urgency
   bool operator==(const Priority&) const = default;
 };
 

@@ -50,7 +50,7 @@ class RequestBodyBuffer {
   struct Piece {
     std::string bytes;
     bool is_last = false;
-    FieldList trailers;  // views into this upload
+    FieldList trailers;  // trailer fields; the views point into the RequestBodyBuffer
   };
   Piece pop_piece();
 
@@ -66,7 +66,7 @@ class RequestBodyBuffer {
   std::string trailers_;
   HeaderLimitChecker trailer_count_;
   std::uint64_t bytes_ = 0;
-  std::int64_t deadline_ms_ = 0;               // 0 while the reader is not waiting
+  std::int64_t deadline_ms_ = 0;  // deadline for the next body data; 0 while the reader is not waiting
   std::int64_t body_timeout_override_ms_ = 0;  // body timeout override; 0 means `body_timeout_ms`
   std::size_t unmetered_bytes_ = 0;
   TransferRateMeter rate_meter_;

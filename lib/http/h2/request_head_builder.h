@@ -71,7 +71,7 @@ class RequestHeadBuilder {
   std::optional<std::uint64_t> length() const { return length_; }
   bool expects_continue() const { return expects_continue_; }
   bool is_websocket() const { return is_websocket_; }
-  // Valid even if the request was rejected.
+  // Returns true if Content-Type denotes gRPC. Valid even if the request was rejected.
   bool has_grpc_content_type() const { return has_grpc_content_type_; }
   bool has_priority_header() const { return has_priority_header_; }
 
@@ -84,7 +84,7 @@ class RequestHeadBuilder {
   };
   struct StoredField {
     FieldId id;
-    TextRange name;  // set only if `id` is kOther
+    TextRange name;  // header name; set only if `id` is kOther
     TextRange value;
   };
   // The request's buffers, pooled per thread for reuse by later requests.

@@ -132,8 +132,8 @@ void ResponseSender::submit_pending_frames() {
 }
 
 std::size_t ResponseSender::withdraw_unsent_body(std::size_t bytes) {
-  // Withdraw nothing from a body of unknown length: its sender does not expect that, because HTTP/1.1 sends
-  // it chunked.
+  // Withdraw bytes only from a body of known length. Senders do not expect it otherwise, because HTTP/1.1
+  // cannot withdraw chunked data.
   bytes = length_ ? std::min(bytes, queue_.size()) : 0;
   queue_.drop_tail(bytes);
   added_bytes_ -= bytes;
@@ -185,8 +185,8 @@ std::optional<ConnectionHost::TimeoutKind> ResponseSender::check_write_timeout()
   if (!has_unsent_data()) return std::nullopt;
   const ServerLimits& limits = context_.limits;
   const std::int64_t now_ms = context_.loop.now_ms();
-  // A stream with an open window is waiting for more urgent streams or for the connection, which has its own
-  // check.
+  // Do not blame the client while this stream's window is open: the stream is then waiting for more urgent
+  // streams, or for the connection, which has its own timeout.
   if (nghttp2_session_get_stream_remote_window_size(context_.session.get(), stream_id_) > 0)
     progress_.stop_waiting();
   progress_.start_waiting(now_ms);

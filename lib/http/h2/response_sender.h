@@ -21,7 +21,8 @@ class ResponseSender final : private BodySource {
   ResponseSender(const ResponseSender&) = delete;
   ResponseSender& operator=(const ResponseSender&) = delete;
 
-  // Records that the client set a priority. With nullopt, nghttp2 has already read it from the request.
+  // Records that the client set a priority, so that the content-type default is not applied. `priority` is
+  // nullopt if nghttp2 has already read it from the request's Priority header.
   void set_client_priority(std::optional<Priority> priority);
   void send_1xx_response(int status, std::string_view block);
   void begin_response(const OutgoingResponseHead& start, bool to_head);
@@ -74,7 +75,8 @@ class ResponseSender final : private BodySource {
   int status_ = 0;
   bool has_body_ = false;
   bool head_waits_ = false;
-  bool is_deferred_ = false;  // nghttp2 found the queue empty and must be resumed
+  // True if nghttp2 found the queue empty and paused the stream until it is resumed.
+  bool is_deferred_ = false;
   bool is_finished_ = false;
   bool is_overflown_ = false;
   bool is_fully_sent_ = false;

@@ -41,8 +41,8 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
   std::uint64_t collect_received_byte_count() override { return 0; }
 
  private:
-  // With TLS, the handshake is complete at this point. Failed streams go to the HTTP/1.1 connection, which
-  // closes them.
+  // Chooses the HTTP version from ALPN (the TLS handshake is complete by now) or from the first bytes. A
+  // failed stream goes to an HTTP/1.1 connection, which closes it.
   void on_readable() override {
     if (const TlsInfo* const tls = stream_->tls()) return choose(tls->alpn == "h2");
     char bytes[kPreface.size()];

@@ -18,7 +18,8 @@ struct Limits {
   std::uint64_t control_frames = 10'000;
 };
 
-// Callback in which the host replaces `old` with `chosen`. It may destroy `old`.
+// Callback that replaces the placeholder connection `old` with the negotiated HTTP/1.1 or HTTP/2 connection
+// `chosen`. It may destroy `old`.
 using VersionNegotiatedCallback =
     std::function<void(ServerConnection& old, std::unique_ptr<ServerConnection> chosen)>;
 

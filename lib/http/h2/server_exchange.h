@@ -54,7 +54,7 @@ class ServerExchange final : public Exchange {
   void on_frame(const nghttp2_frame& frame);
   void on_frame_sent(const nghttp2_frame& frame);
   void on_priority(Priority priority);
-  // `is_clean` is true if both sides ended the stream normally.
+  // Handles the closing of the stream. `is_clean` is true if both sides ended it normally.
   void on_closed(bool is_clean);
 
   // Performs the next pending action. Returns true if there may be more to do; a callback may then have
@@ -63,7 +63,8 @@ class ServerExchange final : public Exchange {
   // Checks the stream's deadlines. Returns false if the request headers timed out, which is a connection
   // error.
   [[nodiscard]] bool check_deadlines();
-  // Returns true if only the call of notify_closed() remains.
+  // Returns true once the stream has closed and no request data is left to deliver. The connection then calls
+  // notify_closed().
   bool is_finished() const;
   void notify_closed();
 
@@ -97,16 +98,20 @@ class ServerExchange final : public Exchange {
   ResponseSender response_sender_;
   ExchangeHandler* handler_ = nullptr;
   std::optional<BadMessageReason> refusal_;  // rejection reason, until the error response is sent
-  std::optional<Priority> priority_;  // from a PRIORITY_UPDATE that arrived before the request was dispatched
-  std::optional<std::size_t> low_water_;    // set while an on_drained() callback is pending
-  std::optional<std::int64_t> stalled_ms_;  // set while an on_stalled() callback is pending
+
+  // Priority from a PRIORITY_UPDATE that arrived before the request was dispatched.
+  std::optional<Priority> priority_;
+  // Queue size at which to call on_drained(); set while that callback is pending.
+  std::optional<std::size_t> low_water_;
+  // Stall duration to pass to on_stalled(); set while that callback is pending.
+  std::optional<std::int64_t> stalled_ms_;
   std::int64_t stop_ms_ = 0;  // when to reset a stream that is still uploading after its response; 0 if none
   Phase phase_ = Phase::kFields;
   bool has_body_ = false;
   bool expects_continue_ = false;
   bool is_tunnel_ = false;
   bool is_refused_ = false;
-  bool is_reset_ = false;  // the server reset the stream
+  bool is_reset_ = false;  // true if the server reset the stream
   bool is_closed_ = false;
   bool is_clean_ = false;
 };

@@ -29,7 +29,7 @@ void ServerExchange::on_data(std::string_view bytes) {
   if (is_refused_ || stop_ms_ != 0 || !is_open()) return;
   request_body_.append_data(bytes);
   if (!is_websocket()) reject_request(request_body_.exceeded_limit());
-  // Exclude tunnel bytes, which the tunnel's owner counts.
+  // Do not count tunnel bytes as received here, because the tunnel's owner counts them.
   if (is_tunnel_) context_.received_bytes -= std::min<std::uint64_t>(context_.received_bytes, bytes.size());
   context_.owner.schedule_exchange(*this);
 }
@@ -69,7 +69,7 @@ void ServerExchange::on_closed(bool is_clean) {
 
 void ServerExchange::reject_request(std::optional<BadMessageReason> bad) {
   if (!bad || !is_open() || std::exchange(is_refused_, true)) return;
-  // Do not report REFUSED_STREAM here: the connection does when it sends the reset.
+  // Reset with REFUSED_STREAM without reporting the error; the connection reports it when the reset is sent.
   if (bad == BadMessageReason::kH2Streams) return reset_stream(NGHTTP2_REFUSED_STREAM);
   refusal_ = bad;
   context_.owner.schedule_exchange(*this);
@@ -107,8 +107,8 @@ bool ServerExchange::run_next_action() {
   return refusal_.has_value();
 }
 
-// Runs after all frames of the same read are processed, because some clients end a GET with an empty DATA
-// frame.
+// Passes the request to the application. Runs only after all frames from the same read are processed, because
+// some clients end a GET with an empty DATA frame.
 void ServerExchange::dispatch_request() {
   phase_ = Phase::kRunning;
   has_body_ = !is_websocket() && fields_.length() != 0U &&
@@ -150,7 +150,8 @@ void ServerExchange::send_grpc_error(BadMessageReason bad) {
   finish({});
 }
 
-// Once the response has started, a body without a length is treated as bidirectional streaming and may pause.
+// Enforces the request body's timeouts. Once the response has started, a body without a length is exempt,
+// because it may be a bidirectional stream that pauses.
 void ServerExchange::check_request_body_timeouts() {
   const bool has_length = fields_.length().has_value();
   if (has_body_ && !is_refused_ && (has_length || !response_sender_.has_begun()))
@@ -172,7 +173,8 @@ bool ServerExchange::check_deadlines() {
       context_.owner.schedule_deadline_check(stop_ms_);
     return true;
   }
-  // An open tunnel has its own timeout. After it closes, its remaining bytes are checked here.
+  // Skip the checks for an open tunnel, which has its own timeout. They resume for unsent bytes after the
+  // tunnel closes.
   if (is_tunnel_ && handler_ != nullptr) return true;
   check_request_body_timeouts();
   if (const auto broken = response_sender_.check_write_timeout()) {

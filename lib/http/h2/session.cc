@@ -12,7 +12,7 @@ namespace meridian::http::h2 {
 namespace {
 
 constexpr std::size_t kRecordBytes = 16384;
-// Sized so that a full DATA frame fills exactly one TLS record.
+// Maximum DATA payload, chosen so that a full frame fills exactly one TLS record.
 constexpr std::size_t kMaxDataBytes = kRecordBytes - kFrameHeadBytes;
 constexpr std::size_t kMaxSentFieldBytes = std::size_t{1} << 20U;
 constexpr std::size_t kMaxSpareBytes = std::size_t{256} << 10U;
@@ -28,14 +28,15 @@ void append_u32(std::string& to, std::uint32_t number) {
   for (const unsigned shift : {24U, 16U, 8U, 0U}) to.push_back(static_cast<char>(number >> shift));
 }
 
-// The version of the loaded library counts, not that of the headers.
+// Checks the version of the nghttp2 library loaded at run time, not that of its headers.
 bool is_nghttp2_1_67_or_1_68() {
   const int version = nghttp2_version(0)->version_num;
   return version >= 0x014300 && version < 0x014500;
 }
 
-// These two versions count each DATA frame of a cancelled stream as a "glitch", and close the connection
-// after 1,000. A few cancelled transfers have that many in flight. Older headers do not declare the function.
+// Disables the "glitch" limit of nghttp2 1.67 and 1.68, which close a connection after 1,000 DATA frames on
+// cancelled streams; a few cancelled transfers reach that. Uses dlsym() because older headers lack the
+// setter.
 void lift_glitch_limit(nghttp2_option* options) {
   using Setter = void (*)(nghttp2_option*, std::uint64_t burst, std::uint64_t rate);
   static const auto set_limit =

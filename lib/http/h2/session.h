@@ -43,10 +43,11 @@ class SessionListener {
 class BodySource {
  public:
   struct NextChunk {
-    // If 0 and not `is_last`, the stream is deferred until nghttp2_session_resume_data().
+    // Size of the next chunk. If it is 0 and `is_last` is false, the stream pauses until
+    // nghttp2_session_resume_data().
     std::size_t bytes = 0;
     bool is_last = false;
-    bool has_trailers = false;  // only with `is_last`: the source has called nghttp2_submit_trailer()
+    bool has_trailers = false;  // true if the source has called nghttp2_submit_trailer(); requires `is_last`
   };
   virtual NextChunk peek_next_chunk(std::size_t max_bytes) = 0;
   // Moves the `bytes` announced by peek_next_chunk() to the end of `output`.
@@ -104,7 +105,8 @@ class Session {
 
   SessionListener& listener_;
   nghttp2_session* session_ = nullptr;
-  std::unordered_map<std::int32_t, IncomingMessage> incoming_;  // by stream; empty with Validation::kLibrary
+  // Validation state by stream id; empty with Validation::kLibrary.
+  std::unordered_map<std::int32_t, IncomingMessage> incoming_;
   std::string output_;
   std::size_t written_ = 0;
   std::size_t max_output_bytes_ = 0;

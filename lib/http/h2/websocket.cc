@@ -89,7 +89,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   bool has_event() const { return (wants_read_ && is_readable()) || (wants_write_ && is_writable()); }
   void notify() {
     if (handler_ == nullptr || !has_event()) return;
-    soon_.schedule();  // readiness is level-triggered
+    soon_.schedule();  // schedule the next notification, because readiness is level-triggered
     if (wants_read_ && is_readable()) return handler_->on_readable();
     handler_->on_writable();
   }
@@ -102,7 +102,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   std::string incoming_;
   bool wants_read_ = false;
   bool wants_write_ = false;
-  bool has_ended_ = false;  // the client has ended its side of the stream
+  bool has_ended_ = false;  // true once the client has ended its side of the stream
   bool is_shut_ = false;
   bool resets_ = false;
 };
@@ -117,7 +117,8 @@ std::string make_websocket_key() {
 
 bool translate_upgrade_response(const RequestHead& request, std::span<const std::string_view> blocks,
                                 std::string& to) {
-  constexpr std::string_view kSuffix = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";  // RFC 6455 section 1.3
+  // Fixed GUID for Sec-WebSocket-Accept (RFC 6455 section 1.3).
+  constexpr std::string_view kSuffix = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   constexpr std::string_view kAcceptField = "Sec-WebSocket-Accept";
   FieldList fields;
   for (const std::string_view block : blocks) parse_header_block(block, fields);

@@ -15,9 +15,11 @@ DrillSchedule trial_pace(const LabDeployment& setup, const DrillOptions& plan, F
   constexpr std::int64_t kMarginMs = 6000;
   constexpr std::uint64_t kRate = 5;
   std::int64_t for_ms = recovery_limit_ms(setup, fault, plan.timeout_ms) + kMarginMs;
-  // The name server restarts halfway through, and a wrong answer after that takes one TTL to become visible.
+  // Extend the fault by one TTL: the name servers restart halfway through it, and a wrong DNS answer after
+  // the restart takes one TTL to reach clients.
   if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
-  // A flapping fault must end with a full outage phase, or the last up phase would look like a recovery.
+  // Extend a flapping fault so that it ends with a full outage period. Otherwise the last reachable period
+  // would look like a recovery.
   constexpr std::int64_t kCycleMs = 2 * FaultInjector::kFlapMs;
   if (fault == Fault::kFlap) for_ms += (kCycleMs + FaultInjector::kFlapMs - for_ms % kCycleMs) % kCycleMs;
   return {plan.before_ms.value_or(kBeforeMs), plan.for_ms.value_or(for_ms), plan.after_ms.value_or(kAfterMs),
@@ -36,8 +38,8 @@ FailureTrial computed_trial(std::string kind, std::string region, const std::opt
   return trial;
 }
 
-// Returns true if the fault can have an effect. A region that serves no clients of the site matters only for
-// the other programs that run there.
+// Returns true if injecting the fault into this region can have an effect. In a region that serves no clients
+// of the site, only faults that hit its origins, name servers or control nodes matter.
 bool is_worth_trying(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
   // The control plane refuses a drain that would overload other regions. The "overload" trial reports that
   // capacity shortage.

@@ -13,8 +13,8 @@
 namespace meridian::drill {
 
 enum class TrialGrade : std::uint8_t {
-  kNotRun,        // the command was interrupted
-  kInconclusive,  // inconclusive: the lab did not start, or the run proves nothing
+  kNotRun,        // the trial did not run, because the command was interrupted
+  kInconclusive,  // the lab did not start, or the run proves nothing
   kPassed,
   kFailed,
 };
@@ -34,8 +34,8 @@ struct FailureTrial {
   bool is_conclusive() const { return grade == TrialGrade::kPassed || grade == TrialGrade::kFailed; }
 };
 
-// Lists the failure scenarios that the setup supports, filtered by the plan's `only` and `skip`. Scenarios
-// that inject no fault are already graded. Fails if a selector matches nothing.
+// Lists the failure scenarios that the lab supports, filtered by `plan.only` and `plan.skip`. Scenarios that
+// are computed from the configuration are returned already graded. Fails if a filter matches no scenario.
 [[nodiscard]] Result<std::vector<FailureTrial>> list_failure_trials(const LabDeployment& setup,
                                                                     const DrillOptions& plan);
 

@@ -11,7 +11,7 @@ namespace meridian::drill {
 // /proc/pressure/cpu. Returns nullopt if the text has no such total.
 std::optional<std::uint64_t> parse_cpu_stall_us(std::string_view pressure);
 
-// Measures the contention for processors since its construction.
+// Measures CPU contention since this object was constructed, using Linux pressure stall information.
 class CpuPressure {
  public:
   CpuPressure();

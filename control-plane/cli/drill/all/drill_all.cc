@@ -13,8 +13,8 @@
 namespace meridian::drill {
 namespace {
 
-// Starts a lab and reads its setup. Only a running lab reveals where each program runs and which faults can
-// be injected.
+// Starts a temporary lab to find out where each program runs and which faults can be injected. Only a running
+// lab reveals this.
 Result<LabDeployment> inspect_lab_deployment(const LabOptions& options) {
   if (Result<void> checked = check_geo_files(options); !checked) return Failure(checked.error());
   ProgressPrinter().print_message("Starting a lab for " + options.description_file() +
@@ -70,7 +70,8 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
   if (plan.only_lists) return format_trial_list(*trials);
   TrialSummary overview{plan.own_lab.description_file(), *std::move(setup), plan.budget_file, plan.timeout_ms,
                         *std::move(trials)};
-  // A lab is mostly idle but needs a few hundred MiB, so run two per core and at most 16.
+  // By default, run two labs per core and at most 16: a lab is mostly idle, but needs a few hundred MiB of
+  // memory.
   const std::size_t jobs = plan.jobs.value_or(std::clamp(2 * std::thread::hardware_concurrency(), 2U, 16U));
   TrialRunner runner(overview.setup, plan, overview.trials);
   announce_trials(overview.trials, jobs);

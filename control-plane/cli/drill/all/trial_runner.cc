@@ -63,7 +63,8 @@ void TrialRunner::run(std::size_t jobs) {
     if (is_interrupted_) return;
     pending_.swap(retries_);
   }
-  // Too many labs for the machine can spoil a start or a measurement, so second attempts run alone.
+  // Run the retries one at a time, because parallel labs may have overloaded the machine and spoiled the
+  // first attempt.
   run_pending_trials(1, false);
 }
 

@@ -41,7 +41,7 @@ class TrialRunner {
   Mutex mutex_;
   // Trials not yet started; the next to run is at the back.
   std::vector<FailureTrial*> pending_ GUARDED_BY(mutex_);
-  std::vector<FailureTrial*> retries_ GUARDED_BY(mutex_);  // for a second attempt, alone
+  std::vector<FailureTrial*> retries_ GUARDED_BY(mutex_);  // trials to retry at the end, one at a time
   std::set<pid_t> drills_ GUARDED_BY(mutex_);              // running child processes
   std::size_t total_ GUARDED_BY(mutex_) = 0;
   std::size_t finished_ GUARDED_BY(mutex_) = 0;

@@ -9,7 +9,8 @@ namespace {
 
 std::string hurt_time_text(std::int64_t hurt_us, const FaultEvidence& seen) {
   if (hurt_us == 0) return "-";
-  // A request sent in the last seconds of a fault can still succeed after the fault ends.
+  // Report "whole fault" if failures lasted almost to the end: a request sent in the last seconds of a fault
+  // can still succeed after the fault ends.
   return seen.fault_us - hurt_us < std::min(3 * kSecondUs, seen.fault_us / 4) ? "whole fault"
                                                                               : format_duration_us(hurt_us);
 }

@@ -30,7 +30,8 @@ struct CauseGroup {
 };
 // Returns the causes of the failed trials, then the reasons why trials were inconclusive.
 std::vector<CauseGroup> failure_cause_groups(const TrialSummary& overview);
-// Returns one entry for each kind of cause in the passed trials.
+// Returns the causes of user impact in the trials that passed, grouped by label, as suggestions for
+// improvement.
 std::vector<CauseGroup> improvement_suggestions(const TrialSummary& overview);
 
 std::string summary_headline(const TrialSummary& overview);
