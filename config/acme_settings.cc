@@ -1,6 +1,6 @@
 #include "config/acme_settings.h"
 
-#include "config/region_hosts.h"
+#include "config/regional_host_names.h"
 #include "lib/wire/managed_certificate.h"
 
 namespace meridian::config {

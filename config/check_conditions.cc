@@ -2,7 +2,7 @@
 #include <array>
 
 #include "config/check_parts.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/values.h"
 #include "lib/http/pattern.h"
 

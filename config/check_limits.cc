@@ -1,7 +1,7 @@
 #include <map>
 
 #include "config/check_parts.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 
 namespace meridian::config {
 namespace {

@@ -92,8 +92,8 @@ void check_place_configs(const std::vector<PlaceConfig>& places, Diagnostics& pr
 void check_geo_config(const EdgeConfig& config, Diagnostics& problems);
 void check_memcached(const EdgeConfig& config, Diagnostics& problems);
 void check_bgp_announce_config(const EdgeConfig& config, Diagnostics& problems);
-// check_own_acme() validates the `acme` block of an edge's own file; check_fleet_acme() validates that of the
-// fleet configuration.
+// check_edge_acme_config() validates the `acme` block of an edge's own file; check_fleet_acme_config()
+// validates that of the fleet configuration.
 void check_edge_acme_config(const EdgeConfig& config, Diagnostics& problems);
 void check_fleet_acme_config(const AcmeConfig& acme, Diagnostics& problems);
 // Checks `region`, `peers` and `regions`, and the shields of the sites.

@@ -1,5 +1,5 @@
 #include "config/check_parts.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 
 namespace meridian::config {
 

@@ -3,8 +3,8 @@
 
 #include "config/check_parts.h"
 #include "config/check_steering.h"
-#include "config/region_hosts.h"
-#include "config/site_settings.h"
+#include "config/regional_host_names.h"
+#include "config/site_overrides.h"
 #include "config/values.h"
 
 // Validation of `region_redirect`.

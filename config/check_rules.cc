@@ -4,7 +4,7 @@
 #include <unordered_set>
 
 #include "config/check_parts.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/values.h"
 #include "lib/coding/dictionary_fields.h"
 #include "lib/http/message.h"

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "config/check_parts.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 
 // Validation of listener certificates and of the sites' TLS requirements for clients.
 namespace meridian::config {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "config/check_parts.h"
-#include "config/region_hosts.h"
+#include "config/regional_host_names.h"
 #include "config/zone_layout.h"
 #include "config/zone_names.h"
 

@@ -198,7 +198,7 @@ struct RedirectConfig {
 struct RuleConditionConfig {
 #include "config/params/rule_condition.def"
 };
-struct SiteOverrides;  // defined in config/site_settings.h
+struct SiteOverrides;  // defined in config/site_overrides.h
 std::shared_ptr<const SiteOverrides> empty_site_settings();
 struct RuleConfig {
 #include "config/params/rule.def"

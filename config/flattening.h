@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/tables.h"
 #include "config/values.h"
 

@@ -80,7 +80,8 @@ std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const 
 std::map<std::string, std::vector<std::string>> region_host_names(const FleetConfig& fleet);
 // Removes the peer settings of an edge that is not yet registered in the fleet. The edge keeps its name.
 void remove_peer_config(EdgeConfig& config);
-// Merges a parsed fleet configuration into `local` like effective_config(), but without validation.
+// Merges a parsed fleet configuration into `local` like build_effective_edge_config(), but without
+// validation.
 void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
                         const std::vector<FleetMember>& all);
 

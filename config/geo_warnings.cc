@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "lib/geo/database.h"
 
 namespace meridian::config {

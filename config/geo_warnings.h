@@ -31,7 +31,7 @@ std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig
 // them. `files` is nullptr if the caller does not know the databases; the warning is then conditional.
 std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, const geo::DataCoverage* files);
 
-// Returns the GeoIP warnings for a name server: those of same_country_warnings(), or a single warning if
+// Returns the GeoIP warnings for a name server: those of ambiguous_region_warnings(), or a single warning if
 // there is no source of client locations.
 std::vector<std::string> steering_geo_warnings(const FleetConfig& fleet, const GeoConfig& geo,
                                                const geo::DataCoverage& files);

@@ -53,7 +53,7 @@ void check(const ControlConfig& config, Diagnostics& problems) {
 }  // namespace
 
 Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name) {
-  // Do not validate yet: flags may still change the configuration, so check_control() runs later.
+  // Do not validate yet: flags may still change the configuration, so check_control_link_config() runs later.
   return read_config<ControlConfig>(text, name, [](const ControlConfig&, Diagnostics&) {});
 }
 

@@ -8,7 +8,7 @@
 #include "config/fleet_tables.h"
 #include "config/origin_addresses.h"
 #include "config/probed_sites.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/warnings.h"
 #include "config/yaml_reader.h"
 #include "config/zone_names.h"

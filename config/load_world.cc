@@ -8,7 +8,7 @@
 namespace meridian::config {
 namespace {
 
-// Validates references to region and place names in a lab topology (WorldConfig).
+// Validates references to region and place names in a lab topology (LabTopologyConfig).
 class WorldNames {
  public:
   // Collects and validates the region and place names. If `has_fleet`, region names are only checked for

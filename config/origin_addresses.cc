@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "config/check_parts.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/yaml_reader.h"
 #include "lib/http/authority.h"
 #include "lib/http/message.h"

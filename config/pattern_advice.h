@@ -10,8 +10,8 @@
 namespace meridian::config {
 
 // What a path pattern is used for. The linter needs this for ambiguous patterns: "/.*" is common for denying
-// dotfiles and "/index.*" for caching, but in an access requirement (kGuard) both are probably mistaken
-// regular expressions.
+// dotfiles and "/index.*" for caching, but in an access requirement (kAccessControl) both are probably
+// mistaken regular expressions.
 enum class PathPatternPurpose : std::uint8_t { kAccessControl, kDeny, kOther };
 // Returns a warning for a suspicious path pattern, or "". `pattern` is the text as written, before
 // normalisation.

@@ -18,7 +18,7 @@ TranslatedPatterns regex_to_wildcard_patterns(std::string_view regex);
 TranslatedPatterns glob_to_wildcard_patterns(std::string_view glob);
 
 // has_route_parameter() detects the route placeholders of web frameworks: ":id", "{id}", "<id>", "[id]",
-// "${id}", "*path", "..." and "%". translate_route() replaces them with "*".
+// "${id}", "*path", "..." and "%". route_to_wildcard_patterns() replaces them with "*".
 bool has_route_parameter(std::string_view route);
 TranslatedPatterns route_to_wildcard_patterns(std::string_view route);
 

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "config/pattern_advice.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/yaml_reader.h"
 
 // Parses the YAML constructs that occur only in rules.

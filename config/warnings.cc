@@ -5,7 +5,7 @@
 
 #include "config/check_parts.h"
 #include "config/pattern_advice.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 
 namespace meridian::config {
 namespace {

@@ -19,8 +19,8 @@ using Warnings = std::vector<std::string>;
 [[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name,
                                                      Warnings& warnings);
 
-// Overload of effective_config() that also sets `warnings` (may be nullptr) to the fleet configuration's
-// warnings if the result is valid.
+// Overload of build_effective_edge_config() that also sets `warnings` (may be nullptr) to the fleet
+// configuration's warnings if the result is valid.
 [[nodiscard]] Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local,
                                                              std::string_view fleet_config_text,
                                                              const std::string& name, const std::string& self,

@@ -11,7 +11,7 @@
 
 #include "config/diagnostics.h"
 #include "config/short_forms.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/tables.h"
 #include "config/values.h"
 #include "config/yaml_limits.h"

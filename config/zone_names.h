@@ -21,7 +21,7 @@ dns::Name zone_contact(const SteeringConfig& steering);
 // Converts `steering.contact` to the mailbox name of an SOA record. Returns an error if it is not a plain
 // mail address.
 [[nodiscard]] Result<dns::Name> parse_zone_contact(const SteeringConfig& steering);
-// Parses a site or record name relative to `zone`, as dns::Name::parse_owner() does.
+// Parses a site or record name relative to `zone`, as dns::Name::parse_owner_name() does.
 [[nodiscard]] Result<dns::Name> parse_name_in_zone(const SteeringConfig& steering, const std::string& name);
 
 }  // namespace meridian::config

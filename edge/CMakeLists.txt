@@ -25,7 +25,7 @@ meridian_module(meridian_edge_access UNIT edge_hot DIR access
   COLD key_reloader key_source key_source_watcher stored_key_sets
   LINK meridian_signing meridian_probe meridian_config meridian_http meridian_stats PkgConfig::LIBCRYPT)
 meridian_module(meridian_edge_sites UNIT edge_hot DIR sites
-  COLD failing_sites site site_file_cache site_metrics key_scheme_history site_table
+  COLD failing_site_detector site site_file_cache site_metrics cache_key_scheme_history site_table
   LINK meridian_edge_access meridian_edge_limits meridian_edge_peers meridian_purge meridian_upstream
     meridian_config meridian_http)
 meridian_module(meridian_edge_store UNIT edge_hot DIR store

@@ -59,8 +59,8 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void respond(const ApiResponse& answer);
   void respond(const http::MetricsPage& page);
 
-  // Starts a streaming response of newline-delimited JSON. Send each line with send_line() and finish with
-  // end_ndjson_stream(), unless the client disconnects first.
+  // Starts a streaming response of newline-delimited JSON. Send each line with send_ndjson_line() and finish
+  // with end_ndjson_stream(), unless the client disconnects first.
   void begin_ndjson_stream();
   void send_ndjson_line(const SharedBytes& line);
   void end_ndjson_stream();

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "control-plane/api/api_request.h"
-#include "control-plane/log/log_copy.h"
+#include "control-plane/log/log_backup.h"
 #include "lib/base/logger.h"
 #include "lib/net/blocking_thread.h"
 

@@ -17,8 +17,8 @@ namespace meridian::control {
 // subscribe to updates. Private keys leave a node only on that stream, which requires an edge certificate.
 // The stream's lines:
 //
-//   {"event":"fleet","era":E,"thumbprint":"...","ticket_secret":"..."}    first, on change, and as
-//   heartbeat
+//   {"event":"fleet","era":E,"thumbprint":"...","derive_session_ticket_secret":"..."}    first, on change,
+//   and as heartbeat
 //   {"event":"certificate","revision":N,"certificate":{...}}              see wire::ManagedCertificate
 //
 // Runs on the log's event loop.

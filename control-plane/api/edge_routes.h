@@ -66,7 +66,8 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   // Appends the entry that `make` builds from the current state. If a concurrent change wins, rebuilds the
   // entry and retries at most `tries` times.
   void commit_log_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done, int tries = 8);
-  // Like commit_change(), but for an existing edge, whose version must match the request's If-Match header.
+  // Like commit_log_change(), but for an existing edge, whose version must match the request's If-Match
+  // header.
   void commit_edge_change(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make,
                           CommitCallback done);
   void respond_with_edge(const ApiRequest& request, int status = 200);

@@ -46,7 +46,7 @@ double problem_severity(const FleetProblem& problem);
 inline constexpr double kUrgent = 60;
 void write_problem_json(const FleetProblem& problem, wire::JsonWriter& to);
 
-// The inputs from which detect_problems() finds the fleet's problems.
+// The inputs from which detect_fleet_problems() finds the fleet's problems.
 struct ProblemDetectionInput {
   const ClusterState& state;
   bool is_current = false;  // true if this node's cluster log is up to date, so that it accepts commands

@@ -40,11 +40,11 @@ class SiteTrafficHistory final : private EdgeReportObserver {
   // Returns a site's counts for each complete interval, oldest first. All counts are zero for a site without
   // requests.
   std::vector<wire::SiteCounts> counts_per_interval(std::string_view site) const;
-  // Number of intervals (one minute) that for_each_recent() sums for each site with requests.
+  // Number of intervals (one minute) that for_each_recently_active_site() sums for each site with requests.
   static constexpr std::int64_t kRecentSteps = 2;
   void for_each_recently_active_site(
       const std::function<void(const std::string&, const wire::SiteCounts&)>& visit) const;
-  // Returns the period that for_each_recent() covers: one minute, or less just after startup.
+  // Returns the period that for_each_recently_active_site() covers: one minute, or less just after startup.
   std::int64_t recent_window_ms() const;
   // Returns the wall-clock time since which `condition` has held for every interval, or nullopt if it holds
   // for the whole history.
@@ -63,8 +63,8 @@ class SiteTrafficHistory final : private EdgeReportObserver {
   IntervalRing& find_or_add_site(const std::string& site);
   // Evicts sites without traffic in the last hour. Runs at most once per interval.
   void evict_idle_sites();
-  // last_interval() returns the number of the newest complete interval; first_interval() returns that of the
-  // oldest available interval.
+  // last_complete_interval() returns the number of the newest complete interval; oldest_interval() returns
+  // that of the oldest available interval.
   std::int64_t last_complete_interval() const;
   std::int64_t oldest_interval() const;
   static wire::SiteCounts counts_in_interval(const IntervalRing& steps, std::int64_t number);

@@ -16,8 +16,8 @@ constexpr std::int64_t kTimeoutMs = 30'000;
 constexpr std::int64_t kMinTimeoutMs = 2000;
 // Timeout of the readiness probe; slower nodes are skipped.
 constexpr std::int64_t kReadinessTimeoutMs = 2000;
-// Timeouts for a large download: kMakingMs for the server to prepare the response, and kMaxSilenceMs between
-// pieces of the body.
+// Timeouts for a large download: kPrepareTimeoutMs for the server to prepare the response, and kMaxSilenceMs
+// between pieces of the body.
 constexpr std::int64_t kPrepareTimeoutMs = 600'000;
 constexpr std::int64_t kMaxSilenceMs = 60'000;
 constexpr std::size_t kMaxLineBytes = 64 * 1024 * 1024;

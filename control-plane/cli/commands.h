@@ -163,7 +163,7 @@ struct Options {
 // Returns the exit status for an error, as listed in `meridian --help`.
 int exit_status_for_error(const Error& error);
 // Error codes for a purge or configuration version that was committed to the log but not confirmed.
-// kNotEverywhere means that some edges did not apply it in time.
+// kNotAppliedEverywhere means that some edges did not apply it in time.
 inline constexpr ErrorCode kNotAppliedEverywhere = ErrorCode::kCancelled;
 inline constexpr ErrorCode kNotVerified =
     ErrorCode::kNotFound;  // verification could not confirm that the change is in effect on every edge

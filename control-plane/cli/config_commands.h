@@ -7,7 +7,7 @@
 
 namespace meridian::cli {
 
-// check_config() runs `meridian config check`, which needs no server. run_config_command() runs the other
+// run_config_check() runs `meridian config check`, which needs no server. run_config_command() runs the other
 // `meridian config` subcommands.
 [[nodiscard]] Result<void> run_config_check(const Options& options);
 [[nodiscard]] Result<void> run_config_command(ApiSession& session, const Options& options);

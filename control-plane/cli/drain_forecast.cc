@@ -90,7 +90,7 @@ Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
   DrainForecast forecast;
   forecast.region = region;
   // Estimate the drain's duration: the steering map moves a fixed fraction of the clients per DNS TTL; see
-  // steering::next_steering_map().
+  // steering::compute_next_steering_map().
   forecast.min_duration_ms =
       fleet.snapshot.ttl_ms * (SteeringMap::kParts / control::steering::kMaxPartsPerStep);
   const std::vector<RegionClientStats> now = client_stats_by_region(fleet.map, world, std::nullopt),

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "config/region_hosts.h"
-#include "config/site_settings.h"
+#include "config/regional_host_names.h"
+#include "config/site_overrides.h"
 #include "control-plane/cli/edge_cache_status.h"
 #include "control-plane/cli/figures.h"
 #include "control-plane/cli/fleet_file.h"

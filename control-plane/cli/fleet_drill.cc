@@ -3,7 +3,7 @@
 
 #include "control-plane/cli/api_session.h"
 #include "control-plane/cli/drain_forecast.h"
-#include "control-plane/cli/drill/fleet_world.h"
+#include "control-plane/cli/drill/fleet_topology.h"
 #include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/region_drill.h"

@@ -26,7 +26,7 @@ std::size_t host_match_specificity(const config::HostPattern& pattern, const std
 }  // namespace
 
 Result<std::string> read_config_file(const std::string& file) {
-  // The size limit for YAML files. A control node accepts less (wire::kMaxDocumentBytes).
+  // The size limit for YAML files. A control node accepts less (wire::kMaxFleetConfigBytes).
   constexpr std::size_t kMaxBytes = 8 * config::kMiB;
   Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
                                          : read_bounded_file(file, kMaxBytes);

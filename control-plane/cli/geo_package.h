@@ -16,7 +16,7 @@ struct GeoDatabaseEdition {
 
 struct GeoPackage {
   std::string origin;  // source for display, such as "release 2.3.4 from https://registry.npmjs.org"
-  std::vector<std::string> databases;  // downloaded contents of each file in GeoEdition::files
+  std::vector<std::string> databases;  // downloaded contents of each file in GeoDatabaseEdition::files
   std::string licence;
 };
 

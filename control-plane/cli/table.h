@@ -15,7 +15,8 @@ std::string format_table(const std::vector<std::vector<std::string>>& rows);
 // Formats one row with fixed column widths, for streaming output. The last column takes the rest of the line.
 std::string format_fixed_row(const std::vector<std::string>& row, std::span<const std::size_t> widths);
 
-// log_entry_row() returns the table cells for one log entry; log_table_header() returns the column titles.
+// format_log_entry_row() returns the table cells for one log entry; log_table_header() returns the column
+// titles.
 std::vector<std::string> format_log_entry_row(const wire::Json& entry);
 std::vector<std::string> log_table_header();
 // Formats a log entry as one fixed-width line, for `log --follow`.

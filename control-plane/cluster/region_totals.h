@@ -22,8 +22,8 @@ struct RegionTotals {
   bool operator==(const RegionTotals&) const = default;
 };
 
-// Limit on the regions in the result of sum_by_region(); further regions are summed under "other". Bounds
-// metric cardinality, because each operator-chosen region name is a time series.
+// Limit on the regions in the result of edge_totals_by_region(); further regions are summed under "other".
+// Bounds metric cardinality, because each operator-chosen region name is a time series.
 inline constexpr std::size_t kMaxRegionSums = 200;
 std::map<std::string, RegionTotals> edge_totals_by_region(const Membership::Edges& edges,
                                                           const EdgeReports& reports, std::int64_t now_ms);

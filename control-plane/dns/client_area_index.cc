@@ -6,7 +6,7 @@
 namespace meridian::name_server {
 namespace {
 
-// A half-open range of network numbers, as returned by network_number().
+// A half-open range of network numbers, as returned by client_network_number().
 struct Span {
   std::uint64_t first;
   std::uint64_t end;

@@ -17,8 +17,8 @@ namespace meridian::name_server {
 class ClientAreaIndex {
  public:
   struct Placement {
-    // The network's geographic area. A private network has private_area() instead; its clients are located by
-    // their resolver's address.
+    // The network's geographic area. A private network has private_network_area() instead; its clients are
+    // located by their resolver's address.
     geo::AreaId area = 0;
     // Index into pinned_regions() plus 1 if the configuration pins the network to a region; otherwise 0.
     std::uint16_t pin = 0;

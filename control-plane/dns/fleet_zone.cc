@@ -1,7 +1,7 @@
 #include "control-plane/dns/fleet_zone.h"
 
 #include "config/zone_names.h"
-#include "control-plane/dns/steered_answer_builder.h"
+#include "control-plane/dns/geo_dns_answer_builder.h"
 
 namespace meridian::name_server {
 namespace {

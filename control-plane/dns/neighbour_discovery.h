@@ -9,7 +9,7 @@
 #include "config/dns_config.h"
 #include "lib/base/logger.h"
 #include "lib/http/client.h"
-#include "lib/probe/node_observer.h"
+#include "lib/probe/node_health_observer.h"
 #include "lib/probe/observer_group.h"
 
 namespace meridian::name_server {

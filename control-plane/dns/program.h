@@ -7,7 +7,7 @@
 
 #include "config/dns_config.h"
 #include "control-plane/dns/fleet_event_stream.h"
-#include "control-plane/dns/geo_status.h"
+#include "control-plane/dns/geo_ip_status.h"
 #include "control-plane/dns/published_zone.h"
 #include "control-plane/dns/region_health_monitor.h"
 #include "control-plane/dns/response_rate_limiter.h"

@@ -12,9 +12,9 @@
 #include "control-plane/health/fault_arbiter.h"
 #include "control-plane/health/local_health_verdicts.h"
 #include "lib/base/logger.h"
-#include "lib/health/startup_check.h"
+#include "lib/health/startup_health_check.h"
 #include "lib/net/event_loop.h"
-#include "lib/probe/node_observer.h"
+#include "lib/probe/node_health_observer.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::name_server {
@@ -44,7 +44,7 @@ class RegionHealthMonitor {
   // Returns the effective health verdicts.
   std::vector<wire::Verdict> verdicts() const;
   // Runs the event loop until the first probes show which regions respond, for at most
-  // StartupCheck::kMaxWaitMs.
+  // StartupHealthCheck::kMaxWaitMs.
   void wait_for_first_probes();
   void report_metrics(stats::MetricSink& scrape) const;
 

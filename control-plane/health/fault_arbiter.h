@@ -19,7 +19,7 @@ using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 // - No live region has an IPv4 address left, or none has an IPv6 address. A region that loses an
 //   address family reports the others as faulty too.
 //
-// `in_force` is the result of LocalHealthVerdicts::merged_with_leader(), and `own` that of
+// `effective` is the result of LocalHealthVerdicts::merge_with_leader_verdicts(), and `own` that of
 // LocalHealthVerdicts::local_verdicts().
 void prefer_local_address_faults(std::vector<wire::Verdict>& effective, std::span<const wire::Verdict> own,
                                  const RegionAddresses& regions);

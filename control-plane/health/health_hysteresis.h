@@ -27,7 +27,7 @@ class HealthHysteresis {
   static constexpr std::int64_t kFirstHoldMs = 10'000;
   static constexpr std::int64_t kMaxHoldMs = 320'000;
 
-  // `interval_ms` is the observers' probe interval. `listen_ms` is the warm-up period after startup during
+  // `interval_ms` is the observers' probe interval. `warmup_ms` is the warm-up period after startup during
   // which no verdict changes, because the first votes to arrive may not represent the majority.
   HealthHysteresis(std::int64_t interval_ms, std::int64_t warmup_ms)
       : settle_ms_(2 * interval_ms), warmup_ms_(warmup_ms) {}

@@ -39,7 +39,7 @@ class HealthController final : private EdgeReportObserver {
   // Delay before the votes are recounted after a report of an ill or dead region.
   static constexpr std::int64_t kSoonMs = 20;
 
-  // `listen_ms` is the warm-up period after startup, during which no verdict changes.
+  // `warmup_ms` is the warm-up period after startup, during which no verdict changes.
   HealthController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership, EdgeReports& reports,
                    std::int64_t warmup_ms);
   ~HealthController();
@@ -58,7 +58,7 @@ class HealthController final : private EdgeReportObserver {
   bool is_enabled() const { return rules_.has_value(); }
   // Returns the health of every region that has edges, sorted by name.
   std::vector<RegionHealth> health_by_region() const;
-  // Returns how many verdicts this node has written as leader, indexed by wire::RegionState.
+  // Returns how many verdicts this node has written as leader, indexed by wire::RegionHealthState.
   const std::array<std::uint64_t, 3>& verdicts_written() const { return verdicts_written_; }
 
  private:

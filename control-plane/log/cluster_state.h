@@ -39,8 +39,8 @@ std::string_view name_of(ApplyError reason);
 class ClusterState {
  public:
   // Limits on the count and size of purges retained for edges that have not applied them.
-  // wire::PurgeRetention decides which to discard. An edge that missed a purge at or below purge_floor() must
-  // revalidate everything that it cached earlier.
+  // wire::PurgeRetention decides which to discard. An edge that missed a purge at or below
+  // last_discarded_purge_seq() must revalidate everything that it cached earlier.
   static constexpr std::size_t kMaxPurges = 50'000;
   static constexpr std::size_t kMaxPurgeBytes = 16 * 1024 * 1024;
 
@@ -60,8 +60,8 @@ class ClusterState {
   // Returns true if the token can be added without exceeding kMaxTokens or kMaxTokenBytes.
   bool can_add_token(const ApiToken& token) const;
 
-  // edge_seq() is the sequence number of the last entry sent to edges; chain_checksum() is the running
-  // checksum of all such entries (wire::next_chain_checksum).
+  // last_seq_sent_to_edges() is the sequence number of the last entry sent to edges; chain_checksum() is the
+  // running checksum of all such entries (wire::next_chain_checksum).
   std::uint64_t last_seq_sent_to_edges() const { return last_seq_sent_to_edges_; }
   std::uint64_t chain_checksum() const { return chain_checksum_; }
   const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }

@@ -31,8 +31,8 @@ inline constexpr std::size_t kMaxKeyBytes = 255;
 // Serializes an entry as one line of JSON, without a trailing newline.
 std::string serialize(const LogEntry& entry);
 [[nodiscard]] Result<LogEntry> parse_log_entry(std::string_view line);
-// Returns true if the entry survives serialization and parse_entry() unchanged. An entry that does not would
-// stop every node that reads it.
+// Returns true if the entry survives serialization and parse_log_entry() unchanged. An entry that does not
+// would stop every node that reads it.
 bool survives_round_trip(const LogEntry& entry);
 
 }  // namespace meridian::control

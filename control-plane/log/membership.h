@@ -70,9 +70,9 @@ class Membership {
   const Edges& edges() const { return *edges_; }
   const EdgeRecord* edge(std::string_view name) const;
 
-  // cas() returns the CAs, oldest first. signing_ca_number() identifies the CA that signs new certificates,
-  // or is 0 if there is none yet. If the last CA has a higher number, it has been created but not yet
-  // announced to the edges.
+  // ca_records() returns the CAs, oldest first. signing_ca_number() identifies the CA that signs new
+  // certificates, or is 0 if there is none yet. If the last CA has a higher number, it has been created but
+  // not yet announced to the edges.
   const std::vector<CaRecord>& ca_records() const { return *ca_records_; }
   std::uint64_t signing_ca_number() const { return signing_ca_number_; }
   const CaRecord* signing_ca() const;
@@ -90,8 +90,8 @@ class Membership {
   // Applies a log entry. Returns false if the payload is malformed or conflicts with the current state.
   bool apply(std::string_view kind, const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
 
-  // Writes the membership into an open JSON object: write() for the store's snapshot, write_for_edges() for
-  // edges.
+  // Writes the membership into an open JSON object: write() for the store's snapshot, write_json_for_edges()
+  // for edges.
   void write(wire::JsonWriter& to) const;
   void write_json_for_edges(wire::JsonWriter& to) const;
   // Writes only the counts, for display to operators.

@@ -8,7 +8,7 @@
 
 #include "config/fleet_config.h"
 #include "lib/health/probe_state.h"
-#include "lib/probe/node_observer.h"
+#include "lib/probe/node_health_observer.h"
 
 namespace meridian::control {
 

@@ -6,7 +6,7 @@
 
 #include "config/observe_config.h"
 #include "control-plane/health/observer_report.h"
-#include "lib/probe/node_observer.h"
+#include "lib/probe/node_health_observer.h"
 
 // Region probing code shared by meridian-control and meridian-dns.
 namespace meridian::control {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/rollout/error_rates.h"
+#include "control-plane/rollout/edge_error_rate_tracker.h"
 #include "control-plane/rollout/observed_edge.h"
 #include "lib/wire/fleet_config.h"
 

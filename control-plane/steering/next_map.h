@@ -27,8 +27,8 @@ inline constexpr unsigned kMaxPartsPerStep = 25;
 // snapshot's time.
 SteeringMap compute_converged_map(SteeringMap map, SteeringSnapshot& now);
 
-// Returns true if the map no longer changes over time, given that next_steering_map() just computed `after`
-// from `before`: all clients have moved, and no region is out of service or still ramping up.
+// Returns true if the map no longer changes over time, given that compute_next_steering_map() just computed
+// `after` from `before`: all clients have moved, and no region is out of service or still ramping up.
 bool has_map_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
 
 // Returns true if both maps send every client to the same region, including clients pinned to a region that

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "control-plane/log/log_copy.h"
+#include "control-plane/log/log_backup.h"
 
 struct sqlite3;
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "control-plane/log/log_copy.h"
+#include "control-plane/log/log_backup.h"
 #include "control-plane/log/log_store.h"
 #include "control-plane/store/sqlite_log_file.h"
 #include "lib/net/blocking_thread.h"

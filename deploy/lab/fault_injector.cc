@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <iterator>
 
+#include "deploy/lab/command_tokenizer.h"
 #include "deploy/lab/server_check.h"
-#include "deploy/lab/words.h"
 
 namespace meridian::lab {
 namespace {

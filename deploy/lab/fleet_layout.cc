@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "config/region_hosts.h"
-#include "config/site_settings.h"
+#include "config/regional_host_names.h"
+#include "config/site_overrides.h"
 #include "config/values.h"
 #include "deploy/lab/bgp.h"
 #include "deploy/lab/network.h"

@@ -40,7 +40,7 @@ enum class ServiceRole : std::uint8_t {
 struct LabService {
   ServiceRole service_role;
   std::string name;           // unique name, such as "eu-west-1" or "berlin-subnet"
-  std::size_t network_index;  // the service's network, as an index into LabLayout::names
+  std::size_t network_index;  // the service's network, as an index into LabLayout::network_names
   unsigned host;              // host number: the last component of its IP addresses
   std::string kind;           // resolver type, or "v4" or "v6" for a kErrors service
 

@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
+#include "deploy/lab/command_tokenizer.h"
 #include "deploy/lab/packet.h"
-#include "deploy/lab/words.h"
 #include "lib/base/check.h"
 #include "lib/base/clock.h"
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "deploy/lab/address_family_outage.h"
+#include "deploy/lab/bgp_route_table.h"
 #include "deploy/lab/brownout_injector.h"
 #include "deploy/lab/emulated_link.h"
-#include "deploy/lab/learned_routes.h"
 #include "deploy/lab/network.h"
 #include "lib/base/mutex.h"
 

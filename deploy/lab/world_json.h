@@ -9,8 +9,8 @@
 
 namespace meridian::lab {
 
-// Returns the contents of DIR/world.json, which describes for other tools what runs where. `entrance_of`
-// returns a network's namespace file for setns(2), and `pid_of` a service's process ID.
+// Returns the contents of DIR/world.json, which describes for other tools what runs where.
+// `namespace_path_for` returns a network's namespace file for setns(2), and `pid_of` a service's process ID.
 std::string format_world_json(const LabLayout& layout, const LabPaths& folders,
                               const std::function<std::string(std::size_t place)>& namespace_path_for,
                               const std::function<pid_t(const LabService&)>& pid_of);

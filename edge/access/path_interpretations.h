@@ -45,7 +45,7 @@ std::string_view strip_cgi_path_info(std::string_view reading, std::span<const s
 // Returns the variants of a path pattern (decoded, lower-cased, cleaned) that match the normalized versions
 // of its paths. "/admin/*" also yields "/admin".
 std::vector<std::string> normalize_path_pattern(std::string_view pattern);
-// Like normalized_patterns(), but also covers subpaths, because many servers route "/admin.php/x" to
+// Like normalize_path_pattern(), but also covers subpaths, because many servers route "/admin.php/x" to
 // "/admin.php".
 std::vector<std::string> patterns_with_subpaths(std::string_view pattern);
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "config/announced.h"
-#include "edge/announce/address_lease.h"
+#include "edge/announce/announced_address_lease.h"
 #include "edge/announce/desired_announcements.h"
 #include "edge/announce/tun_device.h"
 #include "lib/base/logger.h"
@@ -32,8 +32,8 @@ class RouteAnnouncer {
 
   // Shares the devices with the old process, which serves until this process is ready.
   void share_devices_with_old_process() { sharing_ = TunDevice::Sharing::kWithPredecessor; }
-  // Sets the workers whose liveness keeps the announced addresses from expiring (see AddressLease). Call
-  // before announce().
+  // Sets the workers whose liveness keeps the announced addresses from expiring (see AnnouncedAddressLease).
+  // Call before announce().
   void watch_workers(std::vector<AnnouncedAddressLease::Worker> workers) { workers_ = std::move(workers); }
   // Stops renewing the addresses. Call before the workers stop.
   void stop_renewing_addresses();

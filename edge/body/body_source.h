@@ -83,14 +83,15 @@ struct ClientStall {
   std::size_t queued_bytes = 0;
   bool is_finished = false;  // the whole response is queued
   bool has_several_ranges = false;
-  std::uint64_t resume_offset = 0;  // body offset at which the reader continues after ReleaseAction::kRewind
+  std::uint64_t resume_offset =
+      0;  // body offset at which the reader continues after StallReleaseAction::kRewind
 
   // Returns true after a stall of 8 seconds. Only then may data be released that might have to be fetched
   // again.
   bool is_long_stall() const { return duration_ms >= 8000; }
 };
 
-// The result of BodySource::release(), as an instruction for the reader.
+// The result of BodySource::release_for_stalled_client(), as an instruction for the reader.
 enum class StallReleaseAction : std::uint8_t {
   kKeep,    // the source keeps its memory; the queue stays as it is
   kRewind,  // the reader discards the queued bytes and rereads them later

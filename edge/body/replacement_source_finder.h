@@ -8,7 +8,7 @@
 #include "config/edge_config.h"
 #include "edge/body/body_identity.h"
 #include "edge/body/body_source.h"
-#include "edge/body/slice_source.h"
+#include "edge/body/sliced_body_source.h"
 #include "edge/fill/fill_subscription.h"
 #include "edge/fill/loop_context.h"
 #include "lib/net/event_loop.h"

@@ -6,7 +6,7 @@
 
 #include "config/edge_config.h"
 #include "edge/certificates/crl_expiry.h"
-#include "edge/certificates/on_demand_authorizer.h"
+#include "edge/certificates/on_demand_certificate_authorizer.h"
 #include "edge/control/control_thread.h"
 #include "lib/acme/renewal_controller.h"
 #include "lib/base/logger.h"

@@ -10,7 +10,7 @@
 #include "config/edge_config.h"
 #include "edge/certificates/certificate_progress_reporter.h"
 #include "edge/certificates/certificate_source.h"
-#include "edge/certificates/on_demand_authorizer.h"
+#include "edge/certificates/on_demand_certificate_authorizer.h"
 #include "edge/control/control_servers.h"
 
 namespace meridian::edge {

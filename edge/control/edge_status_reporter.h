@@ -10,7 +10,7 @@
 
 #include "edge/control/control_servers.h"
 #include "edge/control/control_state.h"
-#include "edge/control/pending_site_counts.h"
+#include "edge/control/unreported_site_counts.h"
 #include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/report.h"

@@ -8,8 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// A query expires after this time without a refresh from its node, or after kReportsOfLife report intervals
-// if that is longer.
+// A query expires after this time without a refresh from its node, or after kExpiryReportIntervals report
+// intervals if that is longer.
 constexpr std::int64_t kMinLifeMs = 10'000;
 constexpr std::int64_t kExpiryReportIntervals = 3;
 // Interval between two results of one query; shorter if the results have few lines.

@@ -7,7 +7,7 @@
 
 #include "edge/fill/cache_body_writer.h"
 #include "edge/fill/early_hints_learner.h"
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/origin_request.h"
 #include "edge/fill/response_rules.h"
 

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/fill_memory_reservation.h"
 #include "edge/fill/slow_reader_budget.h"
 #include "edge/fill/ssd_body_writer.h"
-#include "edge/store/slice_tee.h"
+#include "edge/store/slice_cache_writer.h"
 #include "edge/tiers/object.h"
 #include "lib/base/bytes.h"
 #include "lib/base/page_file.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "edge/fill/early_hints_table.h"
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/response_rules.h"
 #include "lib/http/message.h"
 
@@ -23,7 +23,7 @@ class EarlyHintsLearner {
  public:
   // The page and the visitor of the request that started the fetch.
   struct PageVisit {
-    std::string name;  // page identifier; see PageHints
+    std::string name;  // page identifier; see PageEarlyHints
     std::string key;
     std::uint64_t visitor = 0;
     bool is_anonymous = false;  // true if the request carries nothing that identifies the user to the origin

@@ -108,8 +108,8 @@ FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std
   // Read the state under the lock. The producer appends the last piece before it ends the body, so no piece
   // is missed.
   const BodyState body = state();
-  // Once the body is complete, the producer no longer calls should_pause(), so the slow-reader budget must be
-  // enforced here.
+  // Once the body is complete, the producer no longer calls should_pause_producer(), so the slow-reader
+  // budget must be enforced here.
   if (budget_ && body == BodyState::kComplete) drop_slow_readers();
   ReadResult progress;
   if (cursor.is_dropped || cursor.offset < first_offset_) {

@@ -46,7 +46,7 @@ class FanoutBuffer {
     // State of the body as this reader sees it after the returned pieces.
     BodyState state = BodyState::kStreaming;
     bool has_more = false;       // more pieces are available now
-    bool is_in_backing = false;  // the next bytes are no longer in memory; read them from backing()
+    bool is_in_backing = false;  // the next bytes are no longer in memory; read them from backing_store()
     bool is_dropped = false;  // the reader was dropped as too slow and must fetch the rest of the body itself
     bool should_wake_producer = false;
   };
@@ -78,7 +78,7 @@ class FanoutBuffer {
 
   // Returns true if all bytes appended so far are in memory and stay there.
   bool is_retaining_whole_body() const;
-  // Returns all pieces of the body appended so far. Requires is_retaining().
+  // Returns all pieces of the body appended so far. Requires is_retaining_whole_body().
   std::vector<SharedBytes> retained_pieces() const;
 
   // Returns true if a new reader can start at `offset`.

@@ -45,7 +45,7 @@ struct ClientRequest {
   std::shared_ptr<upstream::PinnedConnectionPool> pinned = {};
   std::string identity_lines = {};       // header lines that identify the client to the origin
   std::string proxied_client = {};       // client address from a trusted proxy; see http::ForwardedClientInfo
-  std::string_view address_header = {};  // points into the configuration; see http::ForwardPolicy
+  std::string_view address_header = {};  // points into the configuration; see http::ForwardingHeaderPolicy
 };
 
 // Callbacks to the request that started a fetch. Called on their shared event loop.

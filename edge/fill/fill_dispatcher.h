@@ -13,8 +13,8 @@ namespace meridian::edge {
 // A request that reads a fill. Called on the request's own loop.
 class FillReader {
  public:
-  // Called when the fill has a response head, more body data, or has ended. Fill::view() returns the new
-  // state.
+  // Called when the fill has a response head, more body data, or has ended. Fill::current_status() returns
+  // the new state.
   virtual void on_fill_progress() = 0;
 
  protected:
@@ -34,7 +34,7 @@ class FillProducer {
 
 // Tracks which requests of one worker read which fills, and notifies them. A fill wakes each worker once,
 // regardless of its number of readers: by a direct call on the producer's worker, by post() on others. Used
-// on its own event loop only, except for wake().
+// on its own event loop only, except for schedule_dispatch().
 class FillDispatcher {
  public:
   explicit FillDispatcher(EventLoop& loop) : loop_(loop) {}

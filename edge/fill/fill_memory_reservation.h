@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "lib/stats/metrics.h"
 
 namespace meridian::edge {

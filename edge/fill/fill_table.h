@@ -16,7 +16,7 @@
 
 namespace meridian::edge {
 
-// Default predicate for join_or_start(): accepts every running fill.
+// Default predicate for join_or_create_fill(): accepts every running fill.
 struct AcceptAnyFill {
   bool operator()(const Fill&) const { return true; }
 };

@@ -15,7 +15,7 @@
 #include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/fill_table.h"
 #include "edge/fill/running_fetches.h"
-#include "edge/fill/streaming_variant.h"
+#include "edge/fill/streaming_compressor.h"
 #include "edge/limits/shed_level.h"
 #include "edge/sites/client_location_cache.h"
 #include "edge/sites/site_view.h"
@@ -105,7 +105,8 @@ class LoopContext {
   Tracer* tracer() const { return tracer_; }
   void attach(Tracer& tracer) { tracer_ = &tracer; }
   const std::shared_ptr<SiteView>& current_site_view() const { return sites_.view(); }
-  // name() returns the edge's name for Via and CDN-Loop; cache_name() returns its name for Cache-Status.
+  // name() returns the edge's name for Via and CDN-Loop; cache_status_name() returns its name for
+  // Cache-Status.
   const std::string& name() const { return current_site_view()->table->config().name; }
   const std::string& cache_status_name() const {
     return current_site_view()->peers ? current_site_view()->peers->table().self_name() : name();

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "edge/encodings/variant_headers.h"
 #include "edge/fill/rerouting_fetch.h"
-#include "edge/peers/shield_monitor.h"
+#include "edge/peers/shield_health_monitor.h"
 #include "edge/store/purge_check.h"
 #include "lib/http/cache_control.h"
 #include "lib/http/cookies.h"

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/fetch_requester.h"
-#include "edge/fill/fetch_scope.h"
 #include "edge/peers/peer_fetch.h"
 #include "lib/http/message.h"
 #include "lib/http/range_check.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "edge/store/stored_object.h"
 #include "lib/http/conditional.h"
 #include "lib/http/cookies.h"

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <utility>
 
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/peers/peer_fetch.h"
 #include "edge/peers/peer_route.h"
-#include "origin/upstream/reachability.h"
+#include "origin/upstream/group_reachability.h"
 #include "origin/upstream/upstream.h"
 
 namespace meridian::edge {

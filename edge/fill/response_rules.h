@@ -5,7 +5,7 @@
 #include <span>
 #include <string>
 
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/origin_request.h"
 #include "edge/store/stored_head.h"
 #include "lib/http/message.h"

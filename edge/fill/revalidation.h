@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/response_rules.h"
 #include "edge/tiers/object.h"
 #include "lib/http/message.h"

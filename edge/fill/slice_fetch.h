@@ -5,16 +5,16 @@
 #include <optional>
 #include <vector>
 
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/fetch_requester.h"
-#include "edge/fill/fetch_scope.h"
 #include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/fill_memory_reservation.h"
 #include "edge/fill/origin_request.h"
 #include "edge/fill/response_rules.h"
 #include "edge/fill/revalidation.h"
 #include "edge/fill/running_fetches.h"
+#include "edge/store/slice_cache_writer.h"
 #include "edge/store/slice_plan.h"
-#include "edge/store/slice_tee.h"
 #include "lib/net/event_loop.h"
 #include "origin/upstream/upstream.h"
 

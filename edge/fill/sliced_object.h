@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/fill/fill.h"
 #include "edge/tiers/object.h"
 #include "lib/http/message.h"

@@ -5,7 +5,7 @@
 #include <memory>
 #include <optional>
 
-#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fetch_context.h"
 #include "edge/store/store.h"
 #include "edge/tiers/ssd/ssd_fill.h"
 #include "lib/base/bytes.h"

@@ -28,7 +28,7 @@ class FleetSubscriptions {
   struct Callbacks {
     std::function<void()> on_config;            // called when desired_config() has changed
     std::function<void()> on_steering;          // called when steered_regions() may have changed
-    std::function<void()> on_fleet_update;      // called when fleet_update() has changed
+    std::function<void()> on_fleet_update;      // called when fleet_announce_state() has changed
     std::function<void()> on_draining_regions;  // called when draining_regions() has changed
     std::function<void()> on_credentials;  // called when the certificate for peer connections was replaced
   };

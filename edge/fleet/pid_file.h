@@ -11,8 +11,8 @@ namespace meridian::edge {
 // that the previous process crashed, and reports it. Nothing else depends on the file.
 class PidFile {
  public:
-  // `is_upgrade` is true if the previous process still runs. That process keeps the file until claim(),
-  // because the upgrade may fail.
+  // `is_upgrade` is true if the previous process still runs. That process keeps the file until
+  // write_own_pid(), because the upgrade may fail.
   PidFile(std::string file, bool is_upgrade) : file_(std::move(file)) {
     follows_crash_ = !is_upgrade && pid_in_file() != 0;
     if (!is_upgrade) write_own_pid();

@@ -26,7 +26,7 @@ class RateLimitTable {
   struct Query {
     std::uint64_t key = 0;
     wire::RateLimitQuota quota;
-    double share = 1;        // usable fraction of the quota; see KeyRateCounter::advance()
+    double share = 1;        // usable fraction of the quota; see KeyRateCounter::advance_time()
     bool is_shared = false;  // if true, the count is sent to the other edges of the region
   };
   struct Decision {

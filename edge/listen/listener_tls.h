@@ -9,7 +9,7 @@
 #include "config/edge_config.h"
 #include "edge/sites/site_table.h"
 #include "lib/base/result.h"
-#include "lib/net/sni_context.h"
+#include "lib/net/sni_tls_context.h"
 #include "lib/net/tls.h"
 
 namespace meridian::edge {

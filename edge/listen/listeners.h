@@ -13,7 +13,7 @@
 #include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/net/listener.h"
-#include "lib/net/sni_context.h"
+#include "lib/net/sni_tls_context.h"
 #include "lib/net/tls.h"
 #include "lib/stats/registry.h"
 

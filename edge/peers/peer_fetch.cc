@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "edge/peers/peer_request_attempt.h"
-#include "edge/peers/shield_monitor.h"
+#include "edge/peers/shield_health_monitor.h"
 #include "lib/base/check.h"
 #include "lib/base/logger.h"
 

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "edge/peers/digest_verifier.h"
+#include "edge/peers/body_digest_verifier.h"
 #include "edge/peers/peer_route.h"
-#include "edge/peers/worker_peers.h"
+#include "edge/peers/worker_peer_connections.h"
 #include "lib/http/message.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/metrics.h"
@@ -79,7 +79,7 @@ class PeerFetch final : public upstream::Fetch {
   const PeerResponseInfo* peer_response() const { return peer_response_ ? &*peer_response_ : nullptr; }
 
   // Valid from on_error() on, for the last edge tried: refusal() returns its reason if it refused the
-  // request; is_unprocessed() returns true if the request certainly had no effect at the origin.
+  // request; is_request_unprocessed() returns true if the request certainly had no effect at the origin.
   std::optional<wire::PeerRefusalReason> refusal_reason() const { return refusal_; }
   bool is_request_unprocessed() const { return is_unprocessed_; }
 

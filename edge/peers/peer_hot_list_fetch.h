@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "edge/peers/worker_peers.h"
+#include "edge/peers/worker_peer_connections.h"
 #include "lib/http/message.h"
 #include "lib/net/event_loop.h"
 #include "origin/upstream/upstream.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "edge/peers/peer_fetch.h"
-#include "edge/peers/worker_peers.h"
+#include "edge/peers/worker_peer_connections.h"
 
 namespace meridian::edge {
 namespace {

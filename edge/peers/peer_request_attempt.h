@@ -16,7 +16,7 @@ class WorkerPeerConnections;
 
 // One attempt of a PeerFetch: a request to an edge or to the origin. An attempt that loses a hedged race may
 // continue until its edge responds or times out. Otherwise a frozen edge would never count as failed. Owned
-// by its PeerFetch and then by the WorkerPeers. Used on one event loop only.
+// by its PeerFetch and then by the WorkerPeerConnections. Used on one event loop only.
 class PeerRequestAttempt final : public upstream::FetchHandler {
  public:
   // For an attempt to the origin, `step.role` is kNone.

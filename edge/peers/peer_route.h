@@ -81,7 +81,7 @@ struct PeerRoute {
   std::span<const PeerRouteStep> active_steps() const { return {steps.data(), size}; }
 };
 
-// Returns the edges to try for a key. `state_of` is called for the candidate edges.
+// Returns the edges to try for a key. `get_edge_status` is called for the candidate edges.
 PeerRoute choose_peer_route_for_key(const RouteQuery& query,
                                     const std::function<PeerEdgeStatus(std::uint16_t)>& get_edge_status);
 // Returns the edges of other regions through which to fetch if this edge cannot reach the origin. Regions are

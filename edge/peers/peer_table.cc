@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "edge/peers/shield_monitor.h"
+#include "edge/peers/shield_health_monitor.h"
 #include "lib/http/http1.h"
 #include "lib/wire/join.h"
 

@@ -37,7 +37,7 @@ struct PeerEdge {
   std::shared_ptr<const RegionAvailability> availability = {};
   // The time at which the edge gave up its keys because it is draining; see wire::RendezvousMember.
   std::int64_t until_ms = 0;
-  // Monotonic time until which the edge gets no requests; see PeerTable::suspend().
+  // Monotonic time until which the edge gets no requests; see PeerTable::suspend_edge().
   std::shared_ptr<std::atomic<std::int64_t>> suspended_until_ms = {};
   // Drain state of the peer's region; nullptr if that is this edge's region or drains are not tracked.
   std::shared_ptr<const RegionAvailability> drain = {};

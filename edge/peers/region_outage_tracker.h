@@ -51,8 +51,8 @@ class RegionAvailability {
     is_unavailable_.store(false, std::memory_order_relaxed);
   }
   void mark_uncertain(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
-  // Clears the mark set by mark_uncertain(), if it was set before `heard_ms`, the time up to which the health
-  // verdicts are known.
+  // Clears the mark set by mark_uncertain(), if it was set before `confirmed_ms`, the time up to which the
+  // health verdicts are known.
   void clear_uncertainty(std::int64_t confirmed_ms) {
     std::int64_t doubted_ms = doubted_ms_.load(std::memory_order_relaxed);
     if (doubted_ms < confirmed_ms)
@@ -89,12 +89,13 @@ class RegionOutageTracker final : public ControlSubscriber {
     return find_or_create(region);
   }
 
-  // Like find(), but the returned object reports the region as unavailable while an operator drains it.
+  // Like region_availability(), but the returned object reports the region as unavailable while an operator
+  // drains it.
   std::shared_ptr<const RegionAvailability> region_drain_state(const std::string& region) EXCLUDES(mutex_);
 
   // Records that this edge was offline, so its region may have been declared dead meanwhile. Thread-safe.
   void mark_verdicts_uncertain() EXCLUDES(mutex_);
-  // Records that this edge had all of the fleet's verdicts at `heard_ms`. Thread-safe.
+  // Records that this edge had all of the fleet's verdicts at `confirmed_ms`. Thread-safe.
   void mark_verdicts_current(std::int64_t confirmed_ms) EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;

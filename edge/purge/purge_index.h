@@ -41,7 +41,7 @@ struct PurgeCheckResult {
 struct PurgeableObjectInfo {
   std::string_view key;        // the primary cache key: "scheme://host[:port]/path[?query]"
   std::uint64_t key_hash = 0;  // hash_of_key() of `key`
-  std::uint32_t site = 0;      // hash of the site's name; see site_number()
+  std::uint32_t site = 0;      // hash of the site's name; see site_id_from_name()
   TagHashes tags = {};
 };
 
@@ -157,8 +157,8 @@ class PurgeIndex {
   void record_dropped_object(std::uint64_t seq, std::uint64_t bytes);
   void record_revalidation(std::uint64_t seq) { count_purge_hit(seq); }
 
-  // The number of cached objects that a purge has affected so far. hits() returns these, unordered, for the
-  // last kRecent purges that affected any.
+  // The number of cached objects that a purge has affected so far. recent_purge_hit_counts() returns these,
+  // unordered, for the last kRecent purges that affected any.
   struct PurgeHitCount {
     std::uint64_t seq = 0;
     std::uint64_t objects = 0;

@@ -41,8 +41,8 @@ std::uint64_t tag_hash(std::string_view tag);
 inline std::uint64_t mask_tag_source_bit(std::uint64_t word) { return word | 1U; }
 inline TagField tag_source_header(std::uint64_t word) { return static_cast<TagField>(word & 1U); }
 
-// Collects the tags of a response. Invalid tags (wire::is_purge_tag) are left out, because no purge can name
-// them.
+// Collects the tags of a response. Invalid tags (wire::is_valid_purge_tag) are left out, because no purge can
+// name them.
 class TagList {
  public:
   explicit TagList(std::size_t max_tags) : max_tags_(max_tags) {}

@@ -21,7 +21,7 @@ namespace meridian::edge {
 namespace {
 
 // Allows only WebSocket (RFC 6455) and the protocols in the site's `upgrades`. Every protocol that the client
-// offers must be allowed. HTTP/1.0 has no Upgrade (RFC 9110 section 7.8).
+// offers must be allowed. HTTP/1.0 has no UpgradedConnection (RFC 9110 section 7.8).
 bool wants_upgrade(const http::RequestHead& request, const config::SiteConfig& site) {
   const http::FieldList& fields = request.fields;
   if (!fields.has(http::FieldId::kUpgrade) || request.version == http::Version::kHttp10 ||

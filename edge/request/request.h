@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "edge/fill/loop_context.h"
-#include "edge/peers/digest_sender.h"
+#include "edge/peers/body_digest_sender.h"
 #include "edge/request/admission/access_check.h"
 #include "edge/request/admission/limit_check.h"
 #include "edge/request/admission/region_redirect.h"

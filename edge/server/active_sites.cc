@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "config/check.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "edge/origins/client_certificates.h"
 
 namespace meridian::edge {

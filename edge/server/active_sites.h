@@ -33,7 +33,7 @@ class ActiveSites {
   // Activates a table that was rebuilt without loading a configuration.
   void replace(std::shared_ptr<const SiteTable> table);
 
-  // update_origin_probes() and update_key_sources() apply the active configuration to their background
+  // update_origin_probes() and update_access_key_sources() apply the active configuration to their background
   // threads.
   void update_origin_probes() { origin_prober_.configure(config()); }
   void update_access_key_sources() { keys_.apply_config(config()); }

@@ -132,7 +132,7 @@ void CacheStack::watch_predecessor_removals(PredecessorProcess& predecessor) {
 }
 
 // Removes a key that the previous process has removed or replaced. A worker may be reading it from SSD at
-// this moment, so the steps follow the order that ColdTierLookup::still_valid() relies on.
+// this moment, so the steps follow the order that ColdTierLookup::is_still_valid() relies on.
 void CacheStack::apply_predecessor_removal(std::string_view key) {
   const std::uint64_t primary_hash = primary_key_hash(key);
   fills_.invalidate(primary_hash);

@@ -13,7 +13,7 @@
 #include "edge/server/purge_state.h"
 #include "edge/store/cold_tiers.h"
 #include "edge/store/hot_object_lister.h"
-#include "edge/store/purge_sweep.h"
+#include "edge/store/purge_sweeper.h"
 #include "edge/store/ssd_copier.h"
 #include "edge/store/ssd_tier_controller.h"
 #include "edge/tiers/miss_ratio_curve.h"
@@ -37,7 +37,7 @@ class CacheStack {
     HotObjectLister::RestrictedSitesCallback region_bound_sites;
   };
   // Fails if the list of memcached servers is invalid. The SSD tier stays closed until open_ssd() or
-  // take_ssd_from(); a disk that is unavailable is no error, and requests are served without it.
+  // take_over_ssd_tier(); a disk that is unavailable is no error, and requests are served without it.
   [[nodiscard]] static Result<std::unique_ptr<CacheStack>> create(EventLoop& main_loop,
                                                                   const config::CacheConfig& config,
                                                                   PurgeState& purges,

@@ -5,7 +5,7 @@
 
 #include "config/geo_sources.h"
 #include "config/geo_warnings.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "lib/base/clock.h"
 
 namespace meridian::edge {

@@ -5,7 +5,7 @@
 
 #include "edge/purge/local_purges.h"
 #include "edge/purge/purge_index.h"
-#include "edge/sites/key_scheme_history.h"
+#include "edge/sites/cache_key_scheme_history.h"
 #include "edge/sites/site_table.h"
 #include "lib/base/logger.h"
 

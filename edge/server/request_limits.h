@@ -11,7 +11,7 @@
 namespace meridian::edge {
 
 // The process-wide state that decides whether requests are admitted: rate limit counters and overload state.
-// Main thread only; the workers use rates() and overload(). Outlives the workers.
+// Main thread only; the workers use rate_limit_counters() and resource_monitor(). Outlives the workers.
 class RequestLimits {
  public:
   // The RAM tier of `cache` shrinks when the process is short of memory.

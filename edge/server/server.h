@@ -11,19 +11,19 @@
 #include "edge/certificates/certificate_thread.h"
 #include "edge/fleet/fleet_agent.h"
 #include "edge/fleet/fleet_subscriptions.h"
-#include "edge/fleet/steering_relay.h"
+#include "edge/fleet/steering_updater.h"
 #include "edge/listen/inherited_sockets.h"
 #include "edge/listen/listeners.h"
 #include "edge/server/active_sites.h"
 #include "edge/server/cache_stack.h"
 #include "edge/server/config_loader.h"
-#include "edge/server/drain.h"
 #include "edge/server/geo_databases.h"
+#include "edge/server/graceful_shutdown.h"
 #include "edge/server/memory_trimmer.h"
 #include "edge/server/purge_state.h"
 #include "edge/server/request_limits.h"
 #include "edge/server/request_telemetry.h"
-#include "edge/server/restart_check.h"
+#include "edge/server/restart_required_check.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/worker/worker_pool.h"
 #include "lib/base/logger.h"
@@ -57,7 +57,7 @@ class Server {
   // Announces the service addresses, if any are configured. Call it again if another process may have changed
   // the network devices.
   [[nodiscard]] Result<void> announce_addresses();
-  // Starts a graceful shutdown; see Drain.
+  // Starts a graceful shutdown; see GracefulShutdown.
   void drain(std::function<void()> done) { drain_->begin(std::move(done)); }
   bool is_draining() const { return drain_->has_begun(); }
 

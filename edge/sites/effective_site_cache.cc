@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "edge/access/path_interpretations.h"
 
 namespace meridian::edge {

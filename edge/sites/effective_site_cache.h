@@ -20,7 +20,7 @@ namespace meridian::edge {
 class EffectiveSiteCache {
  public:
   // Origin groups with unchanged options keep their state from `previous`, which may be nullptr. For
-  // `health`, see SiteTable::get_or_build().
+  // `health`, see SiteTable::get_or_build_site().
   EffectiveSiteCache(std::shared_ptr<const OutboundAddressRules> reach, const EffectiveSiteCache* previous,
                      std::shared_ptr<upstream::ServerHealthRegistry> health);
 
@@ -34,7 +34,7 @@ class EffectiveSiteCache {
                                                                       const RuleSet::Match& match);
   // Returns the states of the site's own origins and of the origins named by its rules.
   std::vector<upstream::TargetStateSnapshot> origin_target_states(const Site& site) const EXCLUDES(mutex_);
-  // Like target_states(), but merges targets that have the same URL.
+  // Like origin_target_states(), but merges targets that have the same URL.
   std::vector<upstream::TargetStateSnapshot> origin_states_by_url(const Site& site) const {
     return site.rules ? merge_by_url(origin_target_states(site)) : origin_target_states(site);
   }

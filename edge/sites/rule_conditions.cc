@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/values.h"
 #include "edge/access/query_and_cookies.h"
 #include "edge/sites/query_match.h"

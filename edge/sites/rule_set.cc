@@ -4,7 +4,7 @@
 #include <array>
 
 #include "config/flattening.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "lib/base/hash.h"
 
 namespace meridian::edge {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/sites/guarded_paths.h"
-#include "edge/sites/path_patterns.h"
+#include "edge/sites/path_pattern_matcher.h"
+#include "edge/sites/protected_path_matcher.h"
 #include "edge/sites/rule_conditions.h"
 
 namespace meridian::edge {

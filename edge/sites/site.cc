@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "edge/purge/purge_hash.h"
 #include "lib/http/url_parts.h"
 

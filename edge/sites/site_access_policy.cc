@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "config/flattening.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "edge/access/query_and_cookies.h"
 #include "lib/base/hash.h"
 #include "lib/http/chars.h"

@@ -9,7 +9,7 @@
 #include "config/edge_config.h"
 #include "edge/access/path_interpretations.h"
 #include "edge/access/requirement.h"
-#include "edge/sites/guarded_paths.h"
+#include "edge/sites/protected_path_matcher.h"
 #include "edge/sites/rule_set.h"
 #include "lib/base/result.h"
 
@@ -20,7 +20,7 @@ namespace meridian::edge {
 class SiteAccessPolicy {
  public:
   // Builds the policy. Returns nullptr if the site has no access requirements. `rules` may be nullptr.
-  // `reach` restricts the addresses of key servers; see make_requirement().
+  // `reach` restricts the addresses of key servers; see make_access_requirement().
   [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
       const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
       const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry);

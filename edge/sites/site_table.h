@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "config/region_hosts.h"
+#include "config/regional_host_names.h"
 #include "edge/peers/peer_table.h"
 #include "edge/sites/effective_site_cache.h"
 #include "edge/sites/site.h"

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "edge/peers/worker_peers.h"
+#include "edge/peers/worker_peer_connections.h"
 #include "edge/sites/site_table.h"
 #include "lib/http/hop_by_hop.h"
 #include "lib/http/server.h"

@@ -38,9 +38,9 @@ class HotObjectLister {
   HotObjectLister(const HotObjectLister&) = delete;
   HotObjectLister& operator=(const HotObjectLister&) = delete;
 
-  // The serialized list of hot objects (see wire::HotObject). request_list() passes it to `done` on `loop`,
-  // which must outlive this object. request_list() is thread-safe, and callers within a few seconds get the
-  // same list.
+  // The serialized list of hot objects (see wire::HotObject). request_hot_list() passes it to `done` on
+  // `loop`, which must outlive this object. request_hot_list() is thread-safe, and callers within a few
+  // seconds get the same list.
   using Text = std::shared_ptr<const std::string>;
   using Done = std::function<void(const Text&)>;
   void request_hot_list(EventLoop& loop, Done done);

@@ -46,7 +46,7 @@ class SsdCopier {
   SsdCopier& operator=(const SsdCopier&) = delete;
 
   // Copies the remaining objects within `max_ms`. Calls `done` once, never synchronously. Copying then stops
-  // until resume() or drain() is called. A call during a drain completes with that drain.
+  // until resume() or copy_all_remaining() is called. A call during a drain completes with that drain.
   void copy_all_remaining(std::int64_t max_ms, std::function<void()> done);
   // Resumes background copying after a cancelled shutdown.
   void resume();

@@ -17,8 +17,8 @@ namespace meridian::edge {
 // destroyed before the loop and the tiers.
 class SsdTierController {
  public:
-  // `is_open` is called once the workers may use the tier. Only the write budget in `config` can change after
-  // startup. Call open() or open_after_handover() next.
+  // `on_opened` is called once the workers may use the tier. Only the write budget in `config` can change
+  // after startup. Call open() or open_after_handover() next.
   SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
                     std::function<void()> on_opened);
   void open();

@@ -140,7 +140,7 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
 }
 
 // Reads the last record appended to the head. A BodyEncodingInfo record shares its type byte with
-// `vouched_seq` but has a different size, so that older releases skip it.
+// `purge_checked_seq` but has a different size, so that older releases skip it.
 std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
   RecordType what{};
   std::string_view bytes;

@@ -57,7 +57,7 @@ inline EdgeOnlyFieldsView parse_edge_only_fields(const Object& object) {
 }
 
 // Merges the edge-only metadata of two ranges of one body into `to`: the union of the tags and the lower
-// `vouched_seq`.
+// `purge_checked_seq`.
 void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to);
 
 // Appends the header that passes a response's tag hashes to a peer: hexadecimal words, followed by "more" if

@@ -78,8 +78,8 @@ struct CacheLookupResult {
 
 // Finds the cached response for a request in RAM or among the cold-tier results in `cold_results`. On input,
 // `variant` is the key to look up if the request target is spelled in a non-canonical way
-// (http::TargetKey::spelled), else empty. If variants exist, it is set to the key of the variant that the
-// newest Vary selects.
+// (http::UrlCacheKey::key_with_raw_target), else empty. If variants exist, it is set to the key of the
+// variant that the newest Vary selects.
 CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>> cold_results,
                                   std::string_view key, std::uint64_t hash, const http::FieldList& request,
                                   const http::VaryPolicy& policy, std::int64_t now_s, std::string& variant);

@@ -38,7 +38,7 @@ class VariantListCache {
 
   static constexpr std::size_t kLongBytes = 4096;
   std::array<IndexedList, 8> indexed_lists_;
-  std::size_t next_ = 0;  // index of the next entry in `long_` to replace
+  std::size_t next_ = 0;  // index of the next entry in `indexed_lists_` to replace
   std::uint64_t full_scan_count_ = 0;
 };
 

@@ -124,13 +124,13 @@ class RamTier final : public Tier {
   const unsigned shard_bits_;
   const std::unique_ptr<ObjectShard[]> shards_;
   std::atomic<std::uint64_t> max_object_bytes_{0};
-  // Capacity of the tier; written only while `writers_` is locked.
+  // Capacity of the tier; written only while `writer_mutex_` is locked.
   std::atomic<std::uint64_t> capacity_bytes_{0};
 
   // Guards the eviction order and the byte totals. Held for one insertion or removal. Acquired before any
   // shard lock.
   mutable Mutex writer_mutex_;
-  // Eviction policy; its entry ids come from id_of().
+  // Eviction policy; its entry ids come from make_entry_id().
   std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writer_mutex_);
   std::uint64_t object_bytes_ GUARDED_BY(writer_mutex_) = 0;
   std::uint64_t index_bytes_ GUARDED_BY(writer_mutex_) = 0;

@@ -3,7 +3,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "edge/sites/failing_sites.h"
+#include "edge/sites/failing_site_detector.h"
 #include "lib/wire/edge_condition.h"
 
 namespace meridian::edge {

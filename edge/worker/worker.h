@@ -25,7 +25,7 @@
 #include "lib/http/server.h"
 #include "lib/net/listener.h"
 #include "lib/net/proxy_header_reader.h"
-#include "lib/net/sni_context.h"
+#include "lib/net/sni_tls_context.h"
 
 namespace meridian::edge {
 
@@ -111,7 +111,7 @@ class Worker final : public http::ConnectionHost,
   void answer_health_check(http::Exchange& exchange);
   void close_largest_connections();
   std::size_t max_reserved_connections() const;
-  // Implementation of RejectionListener.
+  // Implementation of ConnectionRejectionListener.
   void on_rejected(std::string_view reason, const SocketAddress& peer) override;
   // Implementation of DescriptorReserve.
   int first_reserved_fd() const override;

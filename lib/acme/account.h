@@ -24,7 +24,7 @@ class Account {
   // Handle of a pending request. Destroying the handle cancels the request.
   using RequestHandle = std::shared_ptr<Done>;
 
-  // Places a certificate order for the host `name`. `replaces` is the renewal_id() of the current
+  // Places a certificate order for the host `name`. `replaces` is the certificate_renewal_id() of the current
   // certificate, or empty. `due_ms` is the renewal time; the call fails without ordering if that time has
   // passed only because the local clock is far ahead of the CA's.
   [[nodiscard]] RequestHandle new_order(std::string name, std::string replaces, std::int64_t due_ms,

@@ -52,7 +52,7 @@ class LineWriter {
   Mutex mutex_;
   CondVar wake_;
   std::string pending_lines_ GUARDED_BY(mutex_);
-  // If a reopen is pending, the offset in `waiting_` of the first line that goes to the new file.
+  // If a reopen is pending, the offset in `pending_lines_` of the first line that goes to the new file.
   std::optional<std::size_t> reopen_at_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::atomic<std::uint64_t> dropped_{0};

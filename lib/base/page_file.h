@@ -40,8 +40,8 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   // references it.
   std::size_t page_bytes() const { return page_bytes_; }
 
-  // Reserves a range of `bytes` (at most kRunMaxBytes), which uses no memory until written. Returns null if
-  // the address space or a process limit is exhausted, or if huge pages were enabled after the file was
+  // Reserves a range of `bytes` (at most kExtentMaxBytes), which uses no memory until written. Returns null
+  // if the address space or a process limit is exhausted, or if huge pages were enabled after the file was
   // created.
   Ref<PageExtent> reserve(std::size_t bytes);
 

@@ -26,7 +26,7 @@ class QuickRandom {
     state_[1] = a ^ b ^ (a >> 17U) ^ (b >> 26U);
     return state_[1] + b;
   }
-  // Writes kDigits random lowercase hex digits.
+  // Writes kHexDigitCount random lowercase hex digits.
   void write_hex_digits(char* to) {
     const std::uint64_t bits = next_u64();
     write_eight_hex_digits(bits, to);

@@ -28,8 +28,8 @@ struct Area {
   Country country;
 };
 
-// An index into areas(), valid only within this release. Text formats and other programs use the area name
-// instead.
+// An index into all_areas(), valid only within this release. Text formats and other programs use the area
+// name instead.
 using AreaId = std::uint16_t;
 
 // Returns all areas, sorted by name. Every country has at least one. The last area is for addresses of

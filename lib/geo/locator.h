@@ -19,8 +19,8 @@ class Locator {
   // contradicts the country found so far.
   explicit Locator(std::vector<std::shared_ptr<const LocationTable>> layers) : layers_(std::move(layers)) {}
 
-  // Looks up an address. An IPv6 address that embeds an IPv4 address (see embedded_v4()) is looked up as
-  // IPv4, ignoring any data for its IPv6 network.
+  // Looks up an address. An IPv6 address that embeds an IPv4 address (see extract_embedded_ipv4()) is looked
+  // up as IPv4, ignoring any data for its IPv6 network.
   LocatedNetwork find(const SocketAddress& address) const;
   // Callback of for_each_network(), which covers the whole address space of `family` (AF_INET or AF_INET6) in
   // ascending order.

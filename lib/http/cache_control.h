@@ -69,7 +69,7 @@ std::optional<CacheControl> parse_targeted_cache_control(std::string_view value)
 // Parses a request's Cache-Control, falling back to Pragma: no-cache if it is absent (RFC 9111 section 5.4).
 CacheControl parse_request_directives(const FieldList& fields);
 
-// The fields that request_directives() reads.
+// The fields that parse_request_directives() reads.
 inline constexpr FieldIdSet kRequestDirectiveFields = {FieldId::kCacheControl, FieldId::kPragma};
 
 }  // namespace meridian::http

@@ -106,7 +106,7 @@ class Client {
   const Limits limits_;
   UnresponsiveAddresses unanswered_;
   std::vector<IdleConnection> idle_;
-  // Incremented by discard_connections(); connections opened before that are not pooled.
+  // Incremented by discard_pooled_connections(); connections opened before that are not pooled.
   std::uint64_t generation_ = 0;
 };
 

@@ -36,7 +36,7 @@ std::optional<EntityTag> parse_etag(std::string_view text) {
   return tag && text.empty() ? tag : std::nullopt;
 }
 
-// Splits the list itself instead of using for_each_member(), because a backslash is not an escape in an
+// Splits the list itself instead of using for_each_list_member(), because a backslash is not an escape in an
 // entity tag.
 bool etag_list_contains(std::string_view list, std::string_view etag, EtagComparison comparison) {
   const std::optional<EntityTag> own = parse_etag(etag);

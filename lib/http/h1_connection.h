@@ -127,7 +127,7 @@ class H1Connection final : public ServerConnection,
   void on_timer();
 
   // The connection's state machine. Functions that return a StepResult or bool may invoke callbacks: after
-  // kGone or false, the connection may be destroyed and must not be accessed.
+  // kConnectionClosed or false, the connection may be destroyed and must not be accessed.
   void run_state_machine();
   StepResult advance_state_machine();
   bool flush_and_update_events();
@@ -212,7 +212,7 @@ class H1Connection final : public ServerConnection,
   bool want_write_ = false;
   std::size_t parsed_bytes_ = 0;  // bytes of an incomplete request head that were already parsed
   std::size_t lingered_bytes_ = 0;
-  std::uint64_t received_bytes_ = 0;  // bytes received but not yet reported by take_bytes_received()
+  std::uint64_t received_bytes_ = 0;  // bytes received but not yet reported by collect_received_byte_count()
   std::uint64_t requests_ = 0;
   TransferRateMeter upload_rate_;    // measures the upload rate of request bodies
   TransferRateMeter download_rate_;  // measures the rate at which the client reads responses

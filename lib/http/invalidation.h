@@ -15,7 +15,7 @@ bool should_invalidate_cache(Method method, int status);
 
 // Returns the distinct cache keys to invalidate: the target's, and those of Location, Content-Location and a
 // WebDAV Destination if they have the same scheme, host and port. Each key stands for all its variants and
-// spellings. Empty if invalidates_cache() is false.
+// spellings. Empty if should_invalidate_cache() is false.
 std::vector<std::string> cache_keys_to_invalidate(const RequestHead& request, const ResponseHead& response,
                                                   const UriPolicy& policy);
 

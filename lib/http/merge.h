@@ -29,7 +29,7 @@ bool is_304_for_stored_response(const FieldList& not_modified, const Validators&
 // The effect of a 200 response to HEAD on the stored GET response (RFC 9111 section 4.3.5).
 enum class HeadResponseEffect : std::uint8_t {
   kNone,        // leave the stored response unchanged
-  kUpdate,      // same representation: update the headers with merge_fields()
+  kUpdate,      // same representation: update the headers with merge_updated_headers()
   kInvalidate,  // the representation has changed: invalidate the stored response
 };
 HeadResponseEffect evaluate_head_response(const ResponseHead& head_response, const Validators& stored,

@@ -34,8 +34,8 @@ class OutputQueue {
   // Returns true if the queue is small enough for a batched send: one short copied part, optionally followed
   // by one referenced buffer that would not be sent with sendfile().
   bool fits_batched_send(std::size_t min_file_bytes) const;
-  // front() returns the bytes for a batched send. record_sent() applies the result of that send, and returns
-  // the same status as flush().
+  // batched_message() returns the bytes for a batched send. record_sent() applies the result of that send,
+  // and returns the same status as flush().
   BatchedSend::Message batched_message() const;
   IoResult::Kind record_sent(const IoResult& result);
 

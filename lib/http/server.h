@@ -70,7 +70,7 @@ class ExchangeHandler {
   // Called when the queued data falls below the low-water mark, so that more may be sent.
   virtual void on_drained() = 0;
   // Called when the client has read none of the queued data for `stalled_ms`: first after one second, then
-  // each time that duration doubles. See Exchange::withdraw_body_bytes().
+  // each time that duration doubles. See Exchange::withdraw_unsent_body().
   virtual void on_stalled(std::int64_t stalled_ms) { static_cast<void>(stalled_ms); }
   // Called when the exchange ends; the handler must not use it afterwards. `completed` is true if the whole
   // response was passed to the kernel, or is queued to be sent with the response to a pipelined request.

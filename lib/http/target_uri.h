@@ -37,7 +37,8 @@ struct UriPolicy {
 enum class UriError : std::uint8_t { kNone, kScheme, kHost, kNul, kControl, kFragment, kNotAPath };
 std::string_view bad_message_name(UriError error);
 
-// Extracts the client's original path and query, which are sent to the origin, from TargetKey::spelled.
+// Extracts the client's original path and query, which are sent to the origin, from
+// UrlCacheKey::key_with_raw_target.
 std::string_view extract_original_target(std::string_view spelled);
 
 // A cache key and the offsets of its parts. Reusing the object reuses its strings' memory.
@@ -83,7 +84,7 @@ bool has_traversal_above_root(std::string_view target);
 bool extract_host(std::string_view authority, std::string& host);
 
 // An http(s) URI reference, such as a Location or Content-Location value, resolved against a request's target
-// (RFC 3986 section 5.2). resolve_reference() returns false if the reference is malformed or not http(s).
+// (RFC 3986 section 5.2). resolve_uri_reference() returns false if the reference is malformed or not http(s).
 struct ResolvedUri {
   std::string scheme;
   std::string authority;

@@ -79,8 +79,8 @@ class CertificateStore {
     std::function<void()> wake;
   };
   enum class WaitResult : std::uint8_t { kBegun, kRefused, kTooMany };
-  // Registers a waiting handshake. After kBegun, the caller must call end_wait(), whether or not it was
-  // woken.
+  // Registers a waiting handshake. After kBegun, the caller must call end_certificate_wait(), whether or not
+  // it was woken.
   WaitResult begin_certificate_wait(const std::string& host, const WaitingHandshake& waiter);
   void end_certificate_wait(const std::string& host, const WaitingHandshake& waiter);
 

@@ -63,7 +63,7 @@ bool add_names(X509* certificate, const std::vector<std::string>& names) {
 }
 
 // Adds the X.509 extensions of a CA certificate. The path length allows a chain of successor CAs, each signed
-// by the previous one; see cross_sign().
+// by the previous one; see cross_sign_ca().
 bool add_ca_extensions(X509* certificate, X509* issuer) {
   return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE,pathlen:8") &&
          add_extension(certificate, issuer, NID_key_usage, "critical,keyCertSign,cRLSign") &&

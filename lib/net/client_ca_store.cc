@@ -137,7 +137,7 @@ PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_agai
 }
 
 // Verifies the client's chain against a reloaded CA store, so that a connection survives the addition of a
-// CRL or a CA. A failure yields kNotAsked, because the client may have another certificate for these CAs.
+// CRL or a CA. A failure yields kNotRequested, because the client may have another certificate for these CAs.
 PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_chain_again(
     const ClientCaStore& ca) const {
   X509* const certificate = SSL_get0_peer_certificate(connection_);

@@ -22,8 +22,8 @@ std::int64_t verification_expiry_ms(SSL_SESSION* session);
 // Returns the intermediate certificates of the last verified chain.
 std::vector<X509Ptr> verified_intermediates(SSL_SESSION* session);
 
-// OpenSSL verification callback. Always lets the handshake continue; PresentedCertificate reports the result
-// afterwards.
+// OpenSSL verification callback. Always lets the handshake continue; PresentedClientCertificate reports the
+// result afterwards.
 int client_verify_callback(X509_STORE_CTX* context, void*);
 // OpenSSL ticket callback. If the handshake requests a client certificate, resumes only sessions whose
 // verification is still valid, because a client that had no certificate may have one now.

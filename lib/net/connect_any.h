@@ -31,8 +31,8 @@ class UnresponsiveAddresses {
   std::vector<Entry> entries_ GUARDED_BY(mutex_);
 };
 
-// Delay before connect_any() tries the next address in parallel (RFC 8305 section 5), so that an unresponsive
-// address does not hold up the others.
+// Delay before connect_to_any_address() tries the next address in parallel (RFC 8305 section 5), so that an
+// unresponsive address does not hold up the others.
 inline constexpr std::int64_t kAttemptDelayMs = 250;
 inline constexpr std::size_t kMaxParallelAttempts = 4;
 // Connects to whichever of a server's addresses accepts first. `options.timeout_ms` covers all attempts. On

@@ -16,8 +16,8 @@ class TlsServerContext;
 class ListenSocket {
  public:
   // Whether other sockets may already be bound to the port. With SO_REUSEPORT the kernel would spread
-  // connections across them, even to other programs of the same user, so kFree first checks that the port is
-  // unused.
+  // connections across them, even to other programs of the same user, so kExclusive first checks that the
+  // port is unused.
   enum class PortSharing : std::uint8_t { kExclusive, kShared };
   static constexpr int kBacklog = 4096;
   [[nodiscard]] static Result<ListenSocket> open(const SocketAddress& address, int backlog = kBacklog,

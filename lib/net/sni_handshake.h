@@ -7,11 +7,11 @@
 #include <string>
 #include <string_view>
 
-#include "lib/net/sni_context.h"
+#include "lib/net/sni_tls_context.h"
 
 namespace meridian {
 
-// The handshake logic of one SniContext connection: selects the server certificates, waits for one if
+// The handshake logic of one SniTlsContext connection: selects the server certificates, waits for one if
 // necessary, decides whether to request a client certificate, and restricts session resumption. Owned by the
 // stream; runs on its loop.
 class SniHandshake {
@@ -25,7 +25,7 @@ class SniHandshake {
 
   // Installs the OpenSSL callbacks that dispatch to each connection's SniHandshake.
   static void install_callbacks(SSL_CTX* context);
-  // Binds this object to `ssl`. `go_on` resumes a suspended handshake, and may destroy this object.
+  // Binds this object to `ssl`. `resume` resumes a suspended handshake, and may destroy this object.
   void attach(SSL* ssl, std::function<void()> resume);
   // Stops waiting for a certificate. Call when the suspended handshake resumes or is abandoned.
   void end_certificate_wait();

@@ -60,7 +60,7 @@ struct TlsInfo {
   std::string_view client_serial;
   std::int64_t client_until_ms = 0;  // certificate expiry as Unix time
 
-  // The client's response to the certificate request, or nullptr if none was requested. SniContext
+  // The client's response to the certificate request, or nullptr if none was requested. SniTlsContext
   // connections set this instead of the client fields above.
   const PresentedClientCertificate* client_certificate = nullptr;
 };

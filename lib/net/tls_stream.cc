@@ -279,8 +279,8 @@ void TlsStream::fill_tls_info() const {
   info_.cipher = SSL_get_cipher_name(ssl);
   info_.resumed = SSL_session_reused(ssl) == 1;
   if (sni_ != nullptr) info_.client_certificate = sni_->client_certificate();
-  // Never set `client_verified` on SniContext connections: a site's client must not be mistaken for an edge
-  // or an operator.
+  // Never set `client_verified` on SniTlsContext connections: a site's client must not be mistaken for an
+  // edge or an operator.
   info_.client_verified =
       sni_ == nullptr && SSL_is_server(ssl) == 1 && (SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0 &&
       SSL_get0_peer_certificate(ssl) != nullptr && SSL_get_verify_result(ssl) == X509_V_OK;

@@ -29,7 +29,7 @@ class TlsStream final : public Stream, private FdHandler {
   // Records the handshake's outcome in `handshakes`, which the context owns.
   void set_handshake_counters(TlsServerContext::HandshakeCounters& handshakes) { handshakes_ = &handshakes; }
   // Attaches the SniHandshake that selects the certificates and may suspend the handshake. Only for
-  // SniContext connections.
+  // SniTlsContext connections.
   void set_sni_handshake(std::unique_ptr<SniHandshake> handshake);
   // Starts the handshake without waiting for data from the peer. Used on the client side.
   void start() { continue_handshake(); }

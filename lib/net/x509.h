@@ -68,8 +68,8 @@ bool set_subject_common_name(X509* certificate, std::string_view common_name);
 std::string subject_common_name(const X509_NAME* name);
 // Returns the serial number in lower-case hex, without leading zeros.
 std::string certificate_serial_hex(const X509* certificate);
-// fingerprint_of() returns the SHA-256 of a whole certificate, and public_key_digest() that of a public key,
-// both in hex.
+// certificate_fingerprint() returns the SHA-256 of a whole certificate, and public_key_digest() that of a
+// public key, both in hex.
 std::string certificate_fingerprint(const X509* certificate);
 std::string public_key_digest(EVP_PKEY* key);
 // Lower-cases ASCII letters only, as is right for host names.

@@ -20,7 +20,7 @@ namespace meridian::probe {
 
 // Exchanges region health observations with neighbouring nodes over UDP, twice a second and on every change.
 // Each address has one vote, so a neighbour cannot forge others' votes. A message is accepted if it is
-// authentic, newer than the previous one, and no older than kMaxClockMs. Runs on one loop.
+// authentic, newer than the previous one, and no older than kMaxClockSkewMs. Runs on one loop.
 class NeighbourGossip final : FdHandler {
  public:
   static constexpr std::int64_t kBroadcastIntervalMs = 500;

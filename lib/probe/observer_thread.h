@@ -73,7 +73,7 @@ class ObserverThread {
   std::thread thread_;
 };
 
-// Extracts the Observation from each region's status.
+// Extracts the HealthObservation from each region's status.
 std::vector<wire::HealthObservation> extract_observations(
     const std::vector<RegionObserver::RegionStatus>& seen);
 

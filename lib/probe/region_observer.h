@@ -13,7 +13,7 @@
 #include "lib/net/event_loop.h"
 #include "lib/probe/observed_edges.h"
 #include "lib/probe/region_prober.h"
-#include "lib/probe/site_fault_detector.h"
+#include "lib/probe/site_fault_monitor.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::probe {

@@ -16,8 +16,8 @@ namespace meridian::signing {
 [[nodiscard]] Expected<AccessGrant, SignatureError> verify_akamai_token(std::string_view token,
                                                                         std::string_view target,
                                                                         const Keys& keys);
-// Returns true if the Akamai token has an `acl` field, in which case verify_akamai() does not depend on the
-// request target.
+// Returns true if the Akamai token has an `acl` field, in which case verify_akamai_token() does not depend on
+// the request target.
 bool has_akamai_acl(std::string_view token);
 
 [[nodiscard]] Result<std::string> sign_akamai_token(const SigningRequest& request, const Key& secret);

@@ -14,7 +14,7 @@
 //
 //   counters.add(stats::kRequests, stats::CacheResult::kHit, stats::status_class(200));
 //   counters.add_n(stats::kBytesOut, bytes);
-//   counters.change(stats::kConnections, +1, stats::Transport::kTls);
+//   counters.adjust_gauge(stats::kConnections, +1, stats::Transport::kTls);
 //   counters.observe(stats::kRequestDuration, microseconds, stats::CacheResult::kHit);
 //
 // A wrong or missing label does not compile. Labels of a registered set are written stats::label<T>(value).

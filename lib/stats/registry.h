@@ -27,16 +27,16 @@ class Registry {
   // first scrape.
   virtual void register_labels(LabelSet set, std::span<const std::string_view> values) = 0;
 
-  // A handle for a callback that runs at each scrape, on the thread that calls read_sources(). Destroying the
-  // handle waits for a running scrape and unregisters the callback. Callbacks block that thread's event loop,
-  // so they must be fast.
+  // A handle for a callback that runs at each scrape, on the thread that calls run_source_callbacks().
+  // Destroying the handle waits for a running scrape and unregisters the callback. Callbacks block that
+  // thread's event loop, so they must be fast.
   class SourceHandle {
    public:
     virtual ~SourceHandle() = default;
   };
   [[nodiscard]] virtual std::unique_ptr<SourceHandle> add_source(std::function<void(MetricSink&)> read) = 0;
 
-  // A scrape has three steps: read_sources() runs the source callbacks on their thread;
+  // A scrape has three steps: run_source_callbacks() runs the source callbacks on their thread;
   // read_thread_counters() adds the per-thread counters and process metrics, on any thread; and to_text()
   // formats the result.
   virtual MetricsSnapshot run_source_callbacks() = 0;

@@ -41,7 +41,7 @@ class CollectedMetricValues final : public MetricSink {
 
   struct Series {
     SourcedMetric metric;
-    // Offset of the series' concatenated label values in `labels_`; see next_label().
+    // Offset of the series' concatenated label values in `labels_`; see pop_label_value().
     std::uint32_t labels_at;
     std::uint32_t labels_size;
     std::uint32_t counts_at;  // offset into `counts_`, for histograms

@@ -39,7 +39,8 @@ struct SteeringShare {
 
 // Maps clients to regions, for each geographic area and site class (the sites with the same
 // RegionConstraint). Each client network hashes to a fixed position within its area, so a map change moves as
-// few clients as possible. Immutable and thread-safe. Built by control::steering::next_steering_map().
+// few clients as possible. Immutable and thread-safe. Built by
+// control::steering::compute_next_steering_map().
 class SteeringMap {
  public:
   static constexpr unsigned kParts = 100;
@@ -47,8 +48,8 @@ class SteeringMap {
 
   struct Region {
     std::string name;
-    // `is_out` is true while the region is excluded as ill or dead. After recovery the region gets no clients
-    // before the time `back_ms`, and then ramps up gradually.
+    // `is_excluded` is true while the region is excluded as ill or dead. After recovery the region gets no
+    // clients before the time `back_ms`, and then ramps up gradually.
     bool is_excluded = false;
     std::int64_t back_ms = 0;
     bool operator==(const Region&) const = default;

@@ -19,7 +19,7 @@ class JsonObjectReader {
   JsonObjectReader(const Json& object, std::string path);
 
   bool has(std::string_view name) const { return object_.find(name) != nullptr; }
-  // text() and number() read a required member. They return "" or 0 after an error.
+  // read_string() and read_number() read a required member. They return "" or 0 after an error.
   std::string read_string(std::string_view name, std::size_t min_bytes, std::size_t max_bytes);
   std::uint64_t read_number(std::string_view name, std::uint64_t limit = UINT64_MAX);
   // Reads a required timestamp in milliseconds since the Unix epoch.
@@ -27,8 +27,8 @@ class JsonObjectReader {
   bool read_bool(std::string_view name);
   const Json* read_object(std::string_view name) { return require_member(name, Json::Kind::kObject); }
   const Json* read_array(std::string_view name, std::size_t limit);
-  // text_or(), number_or() and boolean_or() read an optional member. They return `fallback` if the member is
-  // absent.
+  // read_string_or(), read_number_or() and read_bool_or() read an optional member. They return `fallback` if
+  // the member is absent.
   std::string read_string_or(std::string_view name, std::string fallback, std::size_t max_bytes);
   std::uint64_t read_number_or(std::string_view name, std::uint64_t fallback,
                                std::uint64_t limit = UINT64_MAX);

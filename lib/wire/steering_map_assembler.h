@@ -36,7 +36,7 @@ class SteeringMapAssembler {
 
   // Writes the members "text", "pieces" and "parts" into an open JSON object, omitting those that are unset.
   void write_json_members(JsonWriter& to) const;
-  // Parses the members written by write_members(), ignoring any others.
+  // Parses the members written by write_json_members(), ignoring any others.
   [[nodiscard]] static Result<SteeringMapAssembler> parse(const Json& json);
 
  private:

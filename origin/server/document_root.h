@@ -11,7 +11,7 @@
 namespace meridian::origin {
 
 // Identifies one version of a file. Equal stamps imply equal content, as far as the file system can detect;
-// see entity_tag() for the exception.
+// see make_file_etag() for the exception.
 struct FileVersionStamp {
   std::uint64_t size = 0;
   std::int64_t mtime_s = 0;

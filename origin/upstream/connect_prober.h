@@ -11,7 +11,7 @@
 namespace meridian::upstream {
 
 // Repeatedly connects to all targets of a group until a target accepts, and records the results in the
-// group's Reachability. Sends no requests. Used on one event loop; destroying it cancels.
+// group's GroupReachability. Sends no requests. Used on one event loop; destroying it cancels.
 class ConnectProber {
  public:
   // `core` must outlive the prober.

@@ -17,7 +17,7 @@ inline NetworkPathFault classify_connect_error(const Error& error) {
 }
 
 // Opens one connection to a target: resolves its name, then connects to the first address that accepts
-// (connect_any), all within one deadline. Used on one event loop; destroying it cancels.
+// (connect_to_any_address), all within one deadline. Used on one event loop; destroying it cancels.
 class Connector {
  public:
   using Done = std::function<void(Result<std::unique_ptr<Stream>>)>;

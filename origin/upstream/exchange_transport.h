@@ -64,7 +64,7 @@ class ExchangeTransport {
     ExchangeTimeouts timeouts;
     // Maximum number of 1xx responses before the final response. More indicate an attack or a bug.
     unsigned interim_responses = 32;
-    // HTTP/2 only: `takes_trailers` is true if the client accepts trailers; `call` is set for a gRPC call.
+    // HTTP/2 only: `accepts_trailers` is true if the client accepts trailers; `call` is set for a gRPC call.
     // See Request.
     bool accepts_trailers = false;
     std::optional<GrpcCall> call = {};

@@ -26,7 +26,7 @@ class H2ResponseBuffer {
 
   explicit H2ResponseBuffer(const http::HeadLimits& limits) : limits_(limits) {}
 
-  // Adds a header or trailer field. Call end_fields() after the last field.
+  // Adds a header or trailer field. Call end_header_block() after the last field.
   [[nodiscard]] FieldError add_field(std::string_view name, std::string_view value);
   void end_header_block(bool is_last);
   void add_body(std::string_view bytes);

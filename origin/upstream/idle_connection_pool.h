@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "origin/upstream/connection.h"
+#include "origin/upstream/http1_origin_connection.h"
 
 namespace meridian::upstream {
 

@@ -31,7 +31,7 @@ class OutgoingRequest {
 
   enum class AddBodyResult : std::uint8_t { kAccepted, kExceedsLength };
   // Frames and queues body bytes, or writes them to `stream` without copying if the queue is empty. Returns
-  // kTooMuch if the body exceeds its declared length.
+  // kExceedsLength if the body exceeds its declared length.
   [[nodiscard]] AddBodyResult add_body(std::string_view bytes, Stream* stream);
   // Ends the body. Returns false if it is shorter than its declared length.
   [[nodiscard]] bool finish(std::string_view trailer_block);

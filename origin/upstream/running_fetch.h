@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "lib/base/free_list_allocated.h"
+#include "origin/upstream/attempt_phase_timer.h"
 #include "origin/upstream/attempt_reporter.h"
-#include "origin/upstream/connection.h"
 #include "origin/upstream/connector.h"
+#include "origin/upstream/http1_origin_connection.h"
 #include "origin/upstream/outgoing_request.h"
-#include "origin/upstream/phase_clock.h"
 #include "origin/upstream/pinned_connection_pool.h"
 #include "origin/upstream/slow_client_detector.h"
 #include "origin/upstream/stall_detector.h"

@@ -30,7 +30,7 @@ struct UpstreamTargetOptions {
   // True for a backup, which is used only when the other targets are unavailable or return 502, 503 or 504.
   bool backup = false;
   // The origin's budget: maximum requests per second and maximum connections from all edges together; see
-  // set_budget_share(). 0 means no limit.
+  // set_origin_budget_share(). 0 means no limit.
   unsigned requests_per_s = 0;
   unsigned connections = 0;
   http::HeadLimits limits = {};
@@ -137,10 +137,10 @@ struct GrpcCall {
 };
 
 struct Request {
-  // Method, path and headers to send; copied before start() returns. Host, Connection, Expect and framing
-  // headers are dropped, because the upstream client controls them.
+  // Method, path and headers to send; copied before start_fetch() returns. Host, Connection, Expect and
+  // framing headers are dropped, because the upstream client controls them.
   const http::RequestHead* head = nullptr;
-  // Additional header lines (see http::append_field), sent verbatim; copied before start() returns.
+  // Additional header lines (see http::append_field), sent verbatim; copied before start_fetch() returns.
   std::string_view block;
   std::string_view authority;  // Host header to send; empty means the target's host
   bool has_body = false;
@@ -199,8 +199,8 @@ struct FetchInfo {
   PhaseDurations phases;      // phase durations of the last attempt
 };
 
-// Receives the events of a fetch on the event loop that started it, never from inside start(). on_done(),
-// on_error() and on_upgraded() are final. A handler may destroy its Fetch inside any callback.
+// Receives the events of a fetch on the event loop that started it, never from inside start_fetch().
+// on_done(), on_error() and on_upgraded() are final. A handler may destroy its Fetch inside any callback.
 class FetchHandler {
  public:
   // Called for a 1xx response other than 100 and 101.

@@ -46,8 +46,8 @@ class WorkerGroupState {
   };
   // Selects a target, avoiding those in `tried` if possible. Prefers healthy primaries, then healthy backups,
   // then any target that its breaker allows, and as a last resort any target. Recently recovered targets get
-  // only part of the traffic (SharedTarget::slow_start_share()). Targets that fail health checks are skipped,
-  // unless all do. Returns nullopt only in a group without `last_resort`.
+  // only part of the traffic (SharedTargetState::slow_start_traffic_share()). Targets that fail health checks
+  // are skipped, unless all do. Returns nullopt only in a group without `last_resort`.
   std::optional<TargetChoice> choose_target(const SelectionInput& input,
                                             const std::vector<std::size_t>& tried);
 

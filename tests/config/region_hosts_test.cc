@@ -1,9 +1,8 @@
-#include "config/region_hosts.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "config/fleet_config.h"
+#include "config/regional_host_names.h"
 
 namespace meridian::config {
 namespace {

@@ -4,7 +4,7 @@
 #include "config/edge_config.h"
 #include "config/fleet_access.h"
 #include "config/fleet_config.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/values.h"
 #include "config/warnings.h"
 

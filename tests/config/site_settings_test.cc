@@ -1,10 +1,9 @@
-#include "config/site_settings.h"
-
 #include <gtest/gtest.h>
 
 #include <utility>
 
 #include "config/check.h"
+#include "config/site_overrides.h"
 
 namespace meridian::config {
 namespace {

@@ -6,7 +6,7 @@
 #include <random>
 
 #include "config/fleet_config.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/yaml_tree.h"
 #include "deploy/lab/configurations.h"
 #include "deploy/lab/fault_kinds.h"

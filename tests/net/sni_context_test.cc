@@ -1,10 +1,9 @@
-#include "lib/net/sni_context.h"
-
 #include <array>
 #include <random>
 #include <sstream>
 #include <thread>
 
+#include "lib/net/sni_tls_context.h"
 #include "tests/net/tls_harness.h"
 
 namespace meridian {

@@ -3,7 +3,7 @@
 
 #include "config/certificate_expiry.h"
 #include "config/check.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "control-plane/cli/doctor/file_checks.h"
 #include "lib/base/bounded_file.h"
 #include "lib/net/certificate_index.h"

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "config/check.h"
-#include "config/site_settings.h"
+#include "config/site_overrides.h"
 #include "config/values.h"
 #include "control-plane/cli/doctor/check_context.h"
 #include "lib/base/bounded_file.h"

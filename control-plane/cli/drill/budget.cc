@@ -75,7 +75,8 @@ BudgetCheck check_error_rate(const DrillAnalyzer& analyzer, const Group& group, 
                       found + " of " + format_count_with_noun(figures.failure_rate_denominator(), "request") +
                           " failed, allowed: " + percent(allowed)};
   finding.is_exceeded = share > allowed;
-  // Rule of three: with no failures, proof needs at least 3 / `allowed` requests. See format_share().
+  // Rule of three: with no failures, proof needs at least 3 / `allowed` requests. See
+  // format_ratio_as_percent().
   finding.is_unproven = figures.failed_requests() == 0 && 3 > allowed * static_cast<double>(figures.sent);
   return finding;
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/cli/drill/descriptor.h"
+#include "control-plane/cli/drill/owned_descriptor.h"
 #include "lib/base/result.h"
 
 namespace meridian::drill {

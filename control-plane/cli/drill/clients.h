@@ -9,7 +9,7 @@
 namespace meridian::drill {
 
 // The simulated offsets of a client's DNS cache refresh within the TTL: both extremes and the quartiles. See
-// Client::cache_phase.
+// SimulatedClient::cache_phase.
 inline constexpr std::array kCachePhases = {0.0, 0.25, 0.5, 0.75, 1.0};
 
 // Returns the simulated clients of a drill, ordered by location, kind and resolver. Each location has

@@ -11,7 +11,7 @@ namespace {
 
 std::string per_second(double load) { return format_count(static_cast<std::uint64_t>(std::ceil(load))); }
 
-// Finds the causes of one drill's failures from its evidence. Implements diagnose().
+// Finds the causes of one drill's failures from its evidence. Implements diagnose_failures().
 class CauseFinder {
  public:
   CauseFinder(const LabDeployment& setup, const FaultEvidence& seen)

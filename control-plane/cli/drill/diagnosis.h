@@ -31,7 +31,7 @@ struct FaultEvidence {
 
   // Time of the last failed request among clients that ignore the DNS TTL.
   std::int64_t stale_last_failure_us = 0;
-  // `last_end` and `fails_elsewhere` describe only the last few seconds in which requests failed.
+  // `last_outcome` and `fails_elsewhere` describe only the last few seconds in which requests failed.
   RequestOutcome last_outcome = RequestOutcome::kGood;  // the most frequent kind of failure
   bool fails_elsewhere = false;  // true if most failed requests went to regions without the fault
 

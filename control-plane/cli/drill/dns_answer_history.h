@@ -13,8 +13,8 @@ namespace meridian::drill {
 // Records the DNS answers for one name at one location over time, to simulate resolver caches. Does no I/O.
 //
 // When an answer changes, real resolver caches expire at random moments within the next TTL. Here each client
-// keeps the old answer for a fixed fraction of the TTL (Client::cache_phase), so that results do not depend
-// on when the fault began.
+// keeps the old answer for a fixed fraction of the TTL (SimulatedClient::cache_phase), so that results do not
+// depend on when the fault began.
 class DnsAnswerHistory {
  public:
   using Addresses = std::vector<SocketAddress>;

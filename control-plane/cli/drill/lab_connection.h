@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "control-plane/cli/drill/descriptor.h"
+#include "control-plane/cli/drill/owned_descriptor.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
 

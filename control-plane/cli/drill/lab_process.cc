@@ -8,7 +8,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "control-plane/cli/drill/descriptor.h"
+#include "control-plane/cli/drill/owned_descriptor.h"
 #include "lib/geo/database.h"
 
 namespace meridian::drill {

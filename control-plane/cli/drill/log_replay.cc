@@ -2,8 +2,8 @@
 
 #include <fstream>
 
+#include "control-plane/cli/drill/client_location_matcher.h"
 #include "control-plane/cli/drill/number_format.h"
-#include "control-plane/cli/drill/place_finder.h"
 #include "lib/geo/database.h"
 #include "lib/geo/locator.h"
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "control-plane/cli/drill/traffic_mix.h"
+#include "control-plane/cli/drill/traffic_replay_builder.h"
 
 namespace meridian::drill {
 

@@ -29,9 +29,9 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
   struct Handlers {
     std::function<void(OriginRequestCount)> count;  // receives an origin's request count; `at_us` is not set
 
-    // Callbacks that receive an edge's name, each at most once and only after expect_failure(). `failure`
-    // reports the first edge whose health probes of the faulty region fail. `announcement` reports the first
-    // edge that announces additional addresses by BGP.
+    // Callbacks that receive an edge's name, each at most once and only after start_failure_reporting().
+    // `failure` reports the first edge whose health probes of the faulty region fail. `announcement` reports
+    // the first edge that announces additional addresses by BGP.
     std::function<void(const std::string&edge)> failure, announcement;
   };
   // Polls the region with index `region`; `watched` is the index of the faulty region. `world` must outlive

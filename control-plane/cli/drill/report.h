@@ -66,7 +66,7 @@ struct ReportData {
   std::vector<BudgetCheck> budget_checks;  // results of the budget checks
   std::vector<std::string> notes;          // limitations and failures of the drill itself
 
-  // Causes of the failures; only for lab drills, and not set by make_report().
+  // Causes of the failures; only for lab drills, and not set by make_drill_report().
   std::optional<Diagnosis> diagnosis;
 
   std::string region() const { return topology->regions[record->region].name; }

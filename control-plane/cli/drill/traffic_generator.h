@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "control-plane/cli/drill/client_group.h"
-#include "control-plane/cli/drill/descriptor.h"
 #include "control-plane/cli/drill/dns_answer_poller.h"
 #include "control-plane/cli/drill/netns_thread.h"
+#include "control-plane/cli/drill/owned_descriptor.h"
 
 namespace meridian::drill {
 
@@ -23,7 +23,7 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
   struct Handlers {
     // Receives new samples a few times per second.
     std::function<void(std::vector<RequestSample>)> on_samples;
-    std::function<void()> on_end;  // called after finish(), once all requests have completed
+    std::function<void()> on_end;  // called after stop_sending(), once all requests have completed
   };
   // `clients` lists all clients of the drill; only those at `place` are used. Arguments passed by reference
   // must outlive this object.

@@ -36,7 +36,7 @@ class LimitCheck {
   // Checks the limits that are keyed by token claims, once those are verified.
   bool admit_by_token_claims() { return request_state_.rate_limits().empty() || check_claim_limits(); }
 
-  // Returns true if admit_fetch() has anything to check.
+  // Returns true if admit_origin_fetch() has anything to check.
   bool has_fetch_limits() const {
     return !has_fetched_ && (!request_state_.rate_limits().empty() || context_.shed_level().misses > 0);
   }

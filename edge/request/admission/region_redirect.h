@@ -7,7 +7,7 @@
 namespace meridian::edge {
 
 // Redirects clients that DNS has sent to the wrong region to the site's host name in their own region
-// (config/region_hosts.h). A request for a regional host name is always served, so that no client is
+// (config/regional_host_names.h). A request for a regional host name is always served, so that no client is
 // redirected twice, even if edges disagree on its region.
 class RegionRedirect final {
  public:

@@ -58,8 +58,8 @@ class RequestSender {
   // Returns the request's trace, or nullptr if none has been started.
   const Trace* trace() const { return trace_.get(); }
   Trace* trace() { return trace_.get(); }
-  // Starts the request's trace; requires a tracer. `is_drawn` is true if random sampling selected the
-  // request.
+  // Starts the request's trace; requires a tracer. `is_sampled_randomly` is true if random sampling selected
+  // the request.
   Trace& begin_trace(bool is_sampled_randomly);
   // Returns true if the request has a traceparent header from a trusted sender: another edge that traces, or
   // a trusted proxy. Untrusted clients cannot decide what is traced.

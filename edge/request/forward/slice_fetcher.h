@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "edge/body/slice_source.h"
+#include "edge/body/sliced_body_source.h"
 #include "edge/request/forward/request_collapser.h"
 #include "edge/request/peer/peer_request_service.h"
 #include "edge/request/request_state.h"

@@ -42,7 +42,7 @@ class PeerRequestService {
   // Returns false if this edge is used as a relay and knows that it cannot reach the origin either.
   bool may_fetch_from_origin() const { return !caller_.is_relayed() || may_reach_origin(); }
   // Returns false if waiting could deadlock: the fill's upstream edge might be waiting for the requesting
-  // edge. See CollapseHints.
+  // edge. See RequestCollapsingHints.
   bool can_wait_without_deadlock(const Fill& fill) const {
     return caller_.peer_request_header() == nullptr ||
            static_cast<std::uint8_t>(caller_.peer_request_header()->role) < fill.hints().upstream_role();

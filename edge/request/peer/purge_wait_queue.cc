@@ -44,7 +44,7 @@ void PurgeWaitQueue::on_purges_applied() {
 void PurgeWaitQueue::resume_due_requests() {
   const std::int64_t now_ms = loop_.now_ms();
   // Set `has_waiters_` before reading the applied sequence number, so that a concurrent purge cannot miss the
-  // waiters; see wait().
+  // waiters; see wait_for_purge().
   has_waiters_.store(true, std::memory_order_seq_cst);
   const auto first_due = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiter& each) {
     return each.seq > purges_.applied_seq() && each.until_ms > now_ms;

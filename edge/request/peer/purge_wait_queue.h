@@ -14,7 +14,7 @@ namespace meridian::edge {
 class Request;
 
 // Holds peer requests that wait briefly until this edge has applied a purge that the requesting edge already
-// has. Belongs to one worker; used on its event loop, except for on_applied().
+// has. Belongs to one worker; used on its event loop, except for on_purges_applied().
 class PurgeWaitQueue final : public PurgeIndex::Watcher {
  public:
   PurgeWaitQueue(EventLoop& loop, PurgeIndex& purges);

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "edge/body/body_writer.h"
-#include "edge/body/encoding_source.h"
-#include "edge/body/resuming_source.h"
+#include "edge/body/compressing_body_source.h"
+#include "edge/body/resuming_body_source.h"
 #include "edge/request/request_state.h"
 #include "edge/request/response/response_sender.h"
 #include "edge/request/step.h"
@@ -27,7 +27,7 @@ class ResponseDelivery final : private BodyListener {
                           ResumingBodySource::Kind kind);
   Step send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
                          Ref<const Object> part);
-  // Like send_object(), but the body comes from the subscribed fill.
+  // Like send_cached_object(), but the body comes from the subscribed fill.
   Step send_from_fill(const ResponseSender::Head& head);
   Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingCompressor> variant);
 

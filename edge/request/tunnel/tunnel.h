@@ -60,7 +60,8 @@ class Tunnel {
   Direction up_, down_;
   Timer idle_;
   Timer drain_poll_;
-  std::optional<std::uint64_t> delivered_bytes_;  // bytes delivered as of the last call to drain()
+  std::optional<std::uint64_t>
+      delivered_bytes_;  // bytes delivered as of the last call to drain_after_failure()
   Ended ended_;
   bool has_ended_ = false;
   CancellationSource cancellation_;

@@ -24,7 +24,8 @@ MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, Se
       fail_soon_(loop, [this] { fail_pending_requests(); }) {}
 
 MemcachedConnection::~MemcachedConnection() {
-  // Destroyed from a callback in fail_all(): detach the remaining lookups, which may be destroyed next.
+  // Destroyed from a callback in fail_pending_requests(): detach the remaining lookups, which may be
+  // destroyed next.
   if (failing_ != nullptr) {
     for (PendingRequest& request : *failing_) {
       if (request.lookup != nullptr) request.lookup->detach_from_request();

@@ -52,7 +52,7 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
   BufferPool(const BufferPool&) = delete;
   BufferPool& operator=(const BufferPool&) = delete;
 
-  // Returns a buffer of at least `bytes`, up to PageClass::kMaxPages pages. Returns an empty Ref if the
+  // Returns a buffer of at least `bytes`, up to PageSizeClass::kMaxPages pages. Returns an empty Ref if the
   // pool's limit is reached.
   Ref<AlignedBuffer> acquire(std::uint64_t bytes) EXCLUDES(mutex_);
   std::uint64_t used_bytes() const EXCLUDES(mutex_);

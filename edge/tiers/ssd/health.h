@@ -86,7 +86,7 @@ class DiskHealth {
   FailureStreak writes_;
   std::atomic<bool> never_write_{false};
   std::atomic<bool> handed_over_{false};
-  // Guards `reason_`. Held while it is copied.
+  // Guards `failure_reason_`. Held while it is copied.
   mutable Mutex mutex_;
   std::string failure_reason_ GUARDED_BY(mutex_);
 };

@@ -38,8 +38,8 @@ class RecordIndex {
   void put_if_newer(std::uint64_t hash, RecordLocation place,
                     const std::function<bool(RecordLocation, RecordLocation)>& is_newer);
   std::optional<RecordLocation> erase(std::uint64_t hash);
-  // erase_at() and relocate() change the index entry only if it still points to `offset`, and return true if
-  // it did.
+  // erase_if_at_offset() and relocate() change the index entry only if it still points to `offset`, and
+  // return true if it did.
   bool erase_if_at_offset(std::uint64_t hash, std::uint64_t offset);
   bool relocate(std::uint64_t hash, std::uint64_t offset, RecordLocation to);
   // Removes all entries with offsets in [first, last). Checks every entry. Returns the number of removed

@@ -105,7 +105,7 @@ class SegmentLog {
   void finish_for_handover(std::function<void(bool)> done) EXCLUDES(mutex_);
   // Resumes appending after finish_for_handover(). The file must not have changed since.
   void resume_writing() EXCLUDES(mutex_);
-  // Enables writing for a log created with Limits::held. Until then the log never writes to disk.
+  // Enables writing for a log created with Limits::defer_writes. Until then the log never writes to disk.
   void begin_writing() EXCLUDES(mutex_);
 
   // Bytes at a file offset that are still in a write buffer and not yet on disk.

@@ -57,8 +57,8 @@ RecordLocation::Kind to_index_kind(RecordKind kind);
 // The full address of a record. Its checksum is valid only at this address.
 struct RecordAddress {
   std::uint64_t identity = 0;    // random id of the cache file
-  std::uint64_t generation = 0;  // the segment's generation, from SegmentHead
-  std::uint64_t salt = 0;        // the segment's salt, from SegmentHead
+  std::uint64_t generation = 0;  // the segment's generation, from SegmentHeader
+  std::uint64_t salt = 0;        // the segment's salt, from SegmentHeader
   std::uint64_t offset = 0;      // byte offset in the file
 };
 

@@ -5,7 +5,7 @@
 
 namespace meridian::ssd {
 
-// Direct I/O transfers multiples of kPage; records are aligned to kUnit.
+// Direct I/O transfers multiples of kPageBytes; records are aligned to kRecordAlignment.
 inline constexpr std::uint64_t kPageBytes = 4096;
 inline constexpr std::uint64_t kRecordAlignment = 64;
 

@@ -71,7 +71,7 @@ constexpr std::uint64_t sealed_generation_page_offset(std::uint64_t generation) 
 // The entry of one record in the table of contents.
 struct TocEntry {
   std::uint64_t index_hash = 0;
-  std::uint32_t offset_units = 0;  // offset within the segment, in multiples of kUnit
+  std::uint32_t offset_units = 0;  // offset within the segment, in multiples of kRecordAlignment
   std::uint32_t units_and_kind = 0;
 
   TocEntry() = default;

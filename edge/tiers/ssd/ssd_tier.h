@@ -50,11 +50,11 @@ struct SsdOptions {
 
   // Number of threads that recover the index; 0 derives it from the number of cores.
   unsigned recovery_threads = 0;
-  // Maximum concurrent disk reads per worker; BusyPolicy applies to further reads.
+  // Maximum concurrent disk reads per worker; BusyReadPolicy applies to further reads.
   unsigned reads_per_worker = 128;
   unsigned waiting_reads = 4096;  // maximum queued reads per worker
   std::int64_t read_timeout_ms = 1000;
-  std::int64_t stall_timeout_ms = 30'000;  // timeout of reads with BusyPolicy::kWait
+  std::int64_t stall_timeout_ms = 30'000;  // timeout of reads with BusyReadPolicy::kWait
 
   // The admission policy (nullptr admits everything) and the write budget in bytes per day (0 means
   // unlimited).
@@ -110,8 +110,8 @@ class SsdTier {
   // Flushes the tier and calls `done` on one of its threads. The argument is true if all earlier removals and
   // writes are durable, except for objects that are no longer indexed or were affected by a failed sync.
   void flush(std::function<void(bool)> done);
-  // For writes that bypass the admission policy: budget_pressure() returns the used fraction of the write
-  // budget, and charge_write_budget() deducts from the budget.
+  // For writes that bypass the admission policy: used_budget_fraction() returns the used fraction of the
+  // write budget, and charge_write_budget() deducts from the budget.
   double used_budget_fraction() EXCLUDES(admission_mutex_);
   void charge_write_budget(std::uint64_t bytes) EXCLUDES(admission_mutex_);
   // Sets the write budget; 0 means unlimited.
@@ -139,10 +139,10 @@ class SsdTier {
   // that identifies this range to the policy. Returns true only if all chunks were stored.
   bool put_chunks_if_admitted(const SsdChunkedObject& object, std::uint64_t begin,
                               std::span<const SharedBytes> body, std::uint64_t unit, bool reused);
-  // Like offer_chunks(), but bypasses the admission policy.
+  // Like put_chunks_if_admitted(), but bypasses the admission policy.
   bool put_chunks(const SsdChunkedObject& object, std::uint64_t begin, std::span<const SharedBytes> body);
-  // may_have() and may_have_chunk() check only the in-memory index. They return false if the object or chunk
-  // is certainly not stored. `hash` is the hash of the cache key.
+  // may_contain() and may_contain_chunk() check only the in-memory index. They return false if the object or
+  // chunk is certainly not stored. `hash` is the hash of the cache key.
   bool may_contain(std::uint64_t hash) const;
   bool may_contain_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const;
 
@@ -151,12 +151,12 @@ class SsdTier {
   // before, if the flush fails or the tier is still held. The handover functions may be called on any thread,
   // one at a time.
   bool stop_writing_for_handover();
-  // Releases the file lock for another process. Call after stop_writing().
+  // Releases the file lock for another process. Call after stop_writing_for_handover().
   void release_file_lock() { file_->unlock(); }
-  // Reverses stop_writing(). The other process must not have written anything. Returns false while it still
-  // holds the file lock.
+  // Reverses stop_writing_for_handover(). The other process must not have written anything. Returns false
+  // while it still holds the file lock.
   bool reclaim_after_handover();
-  // Enables writing on a tier opened with SsdOptions::held.
+  // Enables writing on a tier opened with SsdOptions::defer_writes.
   void begin_writing();
 
   // The following state accessors are thread-safe.
@@ -238,8 +238,8 @@ class SsdTier {
   std::unique_ptr<ssd::ReadThreadPool>
       read_pool_;  // fallback read threads; started with the tier, so that a reader never waits for them
 
-  // Temporary tier for chunks that arrived after stop_writing(). Never closed, because responses in progress
-  // may need them.
+  // Temporary tier for chunks that arrived after stop_writing_for_handover(). Never closed, because responses
+  // in progress may need them.
   std::unique_ptr<SsdTier> owned_overflow_;
   std::atomic<SsdTier*> overflow_{nullptr};
 };

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "lib/http/h2/connection_context.h"
-#include "lib/http/h2/write_progress.h"
+#include "lib/http/h2/write_progress_tracker.h"
 
 namespace meridian::http::h2 {
 
@@ -43,7 +43,7 @@ class ClientSocket {
 
   ConnectionContext& context_;
   WriteProgressTracker progress_;
-  std::uint64_t written_bytes_ = 0;  // bytes written since the last update_after_writes()
+  std::uint64_t written_bytes_ = 0;  // bytes written since the last update_progress_and_events()
   std::uint64_t seen_body_bytes_ = 0;
   std::size_t unacked_bytes_sample_ = 0;
   std::size_t dropped_bytes_ = 0;

@@ -58,8 +58,8 @@ struct ConnectionContext {
   HeaderMemoryBudget header_memory = {};
   std::unique_ptr<ConnectionData> data = {};
   std::size_t waiting_body_readers = 0;  // number of handlers waiting for request body data
-  std::uint64_t received_bytes = 0;      // bytes received but not yet reported by take_bytes_received()
-  std::uint64_t body_bytes = 0;          // total response body bytes put into DATA frames
+  std::uint64_t received_bytes = 0;  // bytes received but not yet reported by collect_received_byte_count()
+  std::uint64_t body_bytes = 0;      // total response body bytes put into DATA frames
 };
 
 }  // namespace meridian::http::h2

@@ -7,7 +7,7 @@
 
 #include "lib/http/h2/connection_context.h"
 #include "lib/http/h2/priority.h"
-#include "lib/http/h2/write_progress.h"
+#include "lib/http/h2/write_progress_tracker.h"
 #include "lib/http/output_queue.h"
 
 namespace meridian::http::h2 {
@@ -31,7 +31,7 @@ class ResponseSender final : private BodySource {
   [[nodiscard]] bool finish(std::string_view trailer_block);
   // Submits the pending response head and body data to nghttp2.
   void submit_pending_frames();
-  // Implements Exchange::withdraw_body_bytes() for this stream.
+  // Implements Exchange::withdraw_unsent_body() for this stream.
   std::size_t withdraw_unsent_body(std::size_t bytes);
   void record_frame_sent(const nghttp2_frame& frame);
 
@@ -63,7 +63,7 @@ class ResponseSender final : private BodySource {
   ConnectionContext& context_;
   const std::int32_t stream_id_;
   OutputQueue queue_;
-  std::string head_;  // response headers, buffered until submit_pending()
+  std::string head_;  // response headers, buffered until submit_pending_frames()
   std::string trailers_;
   std::optional<std::uint64_t> length_;  // declared Content-Length
   std::uint64_t added_bytes_ = 0;

@@ -13,7 +13,7 @@
 namespace meridian::http::h2 {
 
 // The Exchange of one HTTP/2 stream. Frames and handler calls only change its state and schedule it. Only
-// run_one_step() calls the handler, never from inside nghttp2. Owned by its connection.
+// run_next_action() calls the handler, never from inside nghttp2. Owned by its connection.
 class ServerExchange final : public Exchange {
  public:
   ServerExchange(ConnectionContext& context, std::int32_t stream_id);

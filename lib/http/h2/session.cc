@@ -133,7 +133,8 @@ struct Session::Callbacks {
   }
 };
 
-// The callbacks of Validation::kOwn. The listener sees the same events as with the library's checks.
+// The callbacks of MessageValidationMode::kOwn. The listener sees the same events as with the library's
+// checks.
 struct Session::ValidatingCallbacks : Callbacks {
   using Kind = MessageValidator::Kind;
 

@@ -105,7 +105,7 @@ class Session {
 
   SessionListener& listener_;
   nghttp2_session* session_ = nullptr;
-  // Validation state by stream id; empty with Validation::kLibrary.
+  // Validation state by stream id; empty with MessageValidationMode::kLibrary.
   std::unordered_map<std::int32_t, IncomingMessage> incoming_;
   std::string output_;
   std::size_t written_ = 0;

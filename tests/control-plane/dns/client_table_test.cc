@@ -11,7 +11,7 @@ namespace {
 
 using Placed = ClientPrefixTable::LookupResult;
 
-// The address that a network of network_number() begins with.
+// The address that a network of client_network_number() begins with.
 dns::IpBytes first_of(std::uint64_t network, unsigned width) {
   dns::IpBytes ip;
   ip.size = width == kV4Bits ? 4 : 16;

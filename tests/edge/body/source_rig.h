@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "edge/body/encoding_source.h"
-#include "edge/body/resuming_source.h"
+#include "edge/body/compressing_body_source.h"
+#include "edge/body/resuming_body_source.h"
 #include "tests/contract/body_source_contract.h"
 
 namespace meridian::edge::test {
@@ -101,7 +101,7 @@ class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
   void unsubscribe_from_shared_fetch() override { subscription.leave(); }
   void prefetch(const Ref<const Object>&, const ByteSpan&) override {}
 
-  // RemainderSupplier
+  // RemainingBodySupplier
   const config::EdgeConfig& config() const override { return config_; }
   std::string primary_cache_key() const override { return key_; }
   void restart_lookup() override {}

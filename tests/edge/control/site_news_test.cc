@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "edge/control/pending_site_counts.h"
+#include "edge/control/unreported_site_counts.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
-#include "edge/health/observed_edge_tracker.h"
 #include "edge/health/origin_reachability.h"
+#include "edge/health/probed_edge_tracker.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,10 +1,9 @@
-#include "edge/sites/path_patterns.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <random>
 
+#include "edge/sites/path_pattern_matcher.h"
 #include "lib/http/pattern.h"
 
 namespace meridian::edge {

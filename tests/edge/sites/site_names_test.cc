@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "config/check.h"
-#include "edge/sites/key_scheme_history.h"
+#include "edge/sites/cache_key_scheme_history.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,8 +1,7 @@
-#include "edge/store/purge_sweep.h"
-
 #include <gtest/gtest.h>
 
 #include "edge/store/purge_check.h"
+#include "edge/store/purge_sweeper.h"
 #include "edge/store/stored_head.h"
 
 namespace meridian::edge {

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "control-plane/health/local_health_verdicts.h"
-#include "lib/health/startup_check.h"
-#include "lib/health/unreached_regions.h"
+#include "lib/health/startup_health_check.h"
+#include "lib/health/unreached_region_policy.h"
 #include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 

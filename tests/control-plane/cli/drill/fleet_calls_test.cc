@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "control-plane/cli/drill/fleet_world.h"
+#include "control-plane/cli/drill/fleet_topology.h"
 
 namespace meridian::drill {
 namespace {

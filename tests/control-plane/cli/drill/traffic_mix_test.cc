@@ -1,10 +1,9 @@
-#include "control-plane/cli/drill/traffic_mix.h"
-
 #include <gtest/gtest.h>
 
 #include <random>
 
-#include "control-plane/cli/drill/place_finder.h"
+#include "control-plane/cli/drill/client_location_matcher.h"
+#include "control-plane/cli/drill/traffic_replay_builder.h"
 #include "tests/control-plane/cli/drill/records.h"
 
 namespace meridian::drill {

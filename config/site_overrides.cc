@@ -1,0 +1,156 @@
+#include "config/site_overrides.h"
+
+#include <algorithm>
+
+#include "config/flattening.h"
+#include "config/tables.h"
+#include "lib/http/message.h"
+
+namespace meridian::config {
+namespace {
+
+// Visits a site's keys in table order and calls member() for each key that the settings override. A list or
+// optional mapping counts as one key.
+template <class Derived>
+class SettingsVisitor {
+ public:
+  explicit SettingsVisitor(const SiteOverrides& settings) : settings_(settings) {}
+
+  template <class Kind>
+  void param(std::string_view key, typename Kind::Value& member, Kind, const ValueConstraints&,
+             std::string_view) {
+    visit_if_overridden(key, member);
+  }
+  template <class Struct>
+  void block(std::string_view key, Struct& member, std::string_view) {
+    const std::size_t length = path_.size();
+    path_.append(key).append(".");
+    visit(static_cast<Derived&>(*this), member);
+    path_.resize(length);
+  }
+  template <class Struct>
+  void optional_block(std::string_view key, std::optional<Struct>& member, std::string_view) {
+    visit_if_overridden(key, member);
+  }
+  template <class Struct>
+  void blocks(std::string_view key, std::vector<Struct>& member, std::size_t, std::size_t, std::string_view) {
+    visit_if_overridden(key, member);
+  }
+
+ private:
+  template <class Member>
+  void visit_if_overridden(std::string_view key, Member& member) {
+    if (settings_.has(path_ + std::string(key))) static_cast<Derived&>(*this).member(member);
+  }
+
+  const SiteOverrides& settings_;
+  std::string path_;
+};
+
+// Collects pointers to the overridden members. Target visits the same members in the same order, which makes
+// its cast from void* safe.
+class Source final : public SettingsVisitor<Source> {
+ public:
+  using SettingsVisitor::SettingsVisitor;
+  void member(const auto& member) { members_.push_back(&member); }
+  const std::vector<const void*>& members() const { return members_; }
+
+ private:
+  std::vector<const void*> members_;
+};
+
+class Target final : public SettingsVisitor<Target> {
+ public:
+  Target(const SiteOverrides& settings, const std::vector<const void*>& from)
+      : SettingsVisitor(settings), from_(from) {}
+
+  template <class Member>
+  void member(Member& to) {
+    const auto& value = *static_cast<const Member*>(from_[next_++]);
+    if constexpr (std::is_same_v<Member, HeaderValues::Value>)
+      merge(value, to);
+    else
+      to = value;
+  }
+
+ private:
+  static void merge(const HeaderValues::Value& from, HeaderValues::Value& to) {
+    for (const HeaderValue& header : from) {
+      std::erase_if(
+          to, [&](const HeaderValue& old) { return http::equals_ignoring_case(old.name, header.name); });
+      to.push_back(header);
+    }
+  }
+
+  const std::vector<const void*>& from_;
+  std::size_t next_ = 0;
+};
+
+}  // namespace
+
+FlatConfig flatten_site_settings(const SiteOverrides& settings) {
+  FlatConfig values = flatten_config(settings.values);
+  std::erase_if(values, [&](const auto& each) {
+    const std::string_view key = std::string_view(each.first).substr(0, each.first.find('['));
+    return std::none_of(settings.keys.begin(), settings.keys.end(), [&](const std::string& set) {
+      return key == set || (key.starts_with(set) && key[set.size()] == '.');
+    });
+  });
+  return values;
+}
+
+bool has_conditions(const RuleConditionConfig& condition) {
+  return condition.scheme != SchemeCondition::kAny || !condition.hosts.empty() ||
+         !condition.methods.empty() || !condition.headers.empty() || !condition.cookies.empty() ||
+         !condition.query.empty() || !condition.networks.empty() || needs_client_location(condition);
+}
+
+bool needs_client_location(const RuleConditionConfig& condition) {
+  return !condition.countries.empty() || !condition.continents.empty() || !condition.systems.empty();
+}
+
+bool needs_client_location(const SiteConfig& site) {
+  const auto by_itself = [](const SiteConfig& values) {
+    return values.client_geo || (values.require && !values.require->countries.empty());
+  };
+  return by_itself(site) || has_region_redirects(site) ||
+         std::any_of(site.rules.begin(), site.rules.end(), [&](const RuleConfig& rule) {
+           return needs_client_location(rule.when) || needs_client_location(rule.unless) ||
+                  by_itself(rule.settings->values);
+         });
+}
+
+bool allows_all_regions(const SiteConfig& site) {
+  return !site.serve_from || (site.serve_from->regions.empty() && site.serve_from->countries.empty());
+}
+
+bool has_region_redirects(const SiteConfig& site) {
+  return site.region_redirect.enabled ||
+         std::any_of(site.rules.begin(), site.rules.end(),
+                     [](const RuleConfig& rule) { return rule.settings->values.region_redirect.enabled; });
+}
+
+std::shared_ptr<const SiteOverrides> empty_site_settings() {
+  static const auto kNone = std::make_shared<const SiteOverrides>();
+  return kNone;
+}
+
+bool SiteOverrides::has(std::string_view key) const {
+  return std::binary_search(keys.begin(), keys.end(), key, std::less<>());
+}
+
+void apply(const SiteOverrides& settings, SiteConfig& to) {
+  SiteConfig values = settings.values;
+  Source source(settings);
+  visit(source, values);
+  Target target(settings, source.members());
+  visit(target, to);
+}
+
+SiteConfig apply_rules_to_site(const SiteConfig& site, const std::vector<const RuleConfig*>& rules) {
+  SiteConfig made = site;
+  for (const RuleConfig* rule : rules) apply(*rule->settings, made);
+  return made;
+}
+
+}  // namespace meridian::config

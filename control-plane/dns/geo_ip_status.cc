@@ -1,0 +1,45 @@
+#include "control-plane/dns/geo_ip_status.h"
+
+#include <algorithm>
+
+#include "config/geo_warnings.h"
+
+namespace meridian::name_server {
+
+const geo::DatabaseReloader::WatchedFile* GeoIpStatus::first_unloaded_file() const {
+  for (const geo::DatabaseReloader::WatchedFile& file : reloader_.files()) {
+    if (!file.database.table) return &file;
+  }
+  return nullptr;
+}
+
+void GeoIpStatus::update(const config::FleetZoneConfig* zone_config) {
+  if (first_unloaded_file() != nullptr && !std::exchange(has_incomplete_zone_, true))
+    logger_.warning(
+        "the node answers queries, but is not ready until it has read every file of `geo.databases`");
+  const std::optional<geo::DataCoverage> coverage = reloader_.coverage();
+  if (zone_config == nullptr || !coverage) return;
+  std::vector<std::string> warnings = config::steering_geo_warnings(zone_config->fleet, geo_, *coverage);
+  for (const std::string& warning : warnings) {
+    if (std::find(logged_.begin(), logged_.end(), warning) == logged_.end()) logger_.warning(warning);
+  }
+  logged_ = std::move(warnings);
+}
+
+std::string GeoIpStatus::not_ready_reason(bool is_indexed) {
+  if (const geo::DatabaseReloader::WatchedFile* const file = first_unloaded_file())
+    return "a GeoIP database is missing: " + file->load_error;
+  if (is_indexed) has_incomplete_zone_ = false;
+  return has_incomplete_zone_ ? "the GeoIP data are being indexed" : "";
+}
+
+void GeoIpStatus::report_metrics(stats::MetricSink& to) const {
+  using stats::SourcedMetric;
+  for (const geo::DatabaseReloader::WatchedFile& file : reloader_.files()) {
+    to.set(SourcedMetric::kDnsGeoLoaded, file.database.table ? 1 : 0, {file.path});
+    to.set(SourcedMetric::kDnsGeoCurrent, file.load_error.empty() ? 1 : 0, {file.path});
+    to.set(SourcedMetric::kDnsGeoBuilt, static_cast<double>(file.database.built_s), {file.path});
+  }
+}
+
+}  // namespace meridian::name_server

@@ -1,0 +1,95 @@
+#include "edge/announce/announced_address_lease.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace meridian::edge {
+
+AnnouncedAddressLease::AnnouncedAddressLease(const std::vector<Worker>& workers, Logger logger)
+    : logger_(std::move(logger)) {
+  for (const Worker& worker : workers) watched_.push_back({worker});
+  thread_ = std::thread([this] { run(); });
+}
+
+AnnouncedAddressLease::~AnnouncedAddressLease() {
+  {
+    MutexLock lock(mutex_);
+    is_stopping_ = true;
+  }
+  wake_.notify_one();
+  thread_.join();
+}
+
+void AnnouncedAddressLease::set_addresses(std::vector<LeasedAddresses> leased) {
+  MutexLock lock(mutex_);
+  leased_ = std::move(leased);
+}
+
+void AnnouncedAddressLease::make_permanent() {
+  MutexLock lock(mutex_);
+  if (const Result<void> renewed = renew_addresses(kPermanent, false); !renewed)
+    logger_.error(renewed.error().context);
+  leased_.clear();
+}
+
+// Returns true if each worker has run since the last call.
+bool AnnouncedAddressLease::check_workers_alive() {
+  bool all_run = true;
+  for (WorkerLiveness& each : watched_) {
+    const std::uint64_t progress = each.worker.progress();
+    const bool has_progressed = std::exchange(each.progress, progress) != progress;
+    if (each.has_answered->exchange(false))
+      each.worker.loop->post([has_answered = each.has_answered] { has_answered->store(true); });
+    else if (!has_progressed)
+      all_run = false;
+  }
+  return all_run;
+}
+
+// Renews the addresses. Unless `restores` is true, skips missing addresses, which the new process or another
+// program has removed.
+Result<void> AnnouncedAddressLease::renew_addresses(unsigned lifetime_s, bool restores) {
+  for (const LeasedAddresses& leased : leased_) {
+    if (leased.addresses.empty()) continue;
+    const Result<std::vector<DeviceAddress>> present =
+        restores ? Result<std::vector<DeviceAddress>>(leased.addresses)
+                 : list_device_addresses(leased.device);
+    if (!present) return Failure(present.error());
+    for (const DeviceAddress& address : leased.addresses) {
+      if (std::find(present->begin(), present->end(), address) == present->end()) continue;
+      if (Result<void> added = add_device_address(leased.device, address, lifetime_s); !added) return added;
+    }
+  }
+  return {};
+}
+
+void AnnouncedAddressLease::run() {
+  constexpr std::int64_t kLifetimeMs = std::int64_t{kLifetimeS} * 1000;
+  const Clock& clock = system_clock();
+  std::int64_t renewed_ms = clock.mono_ms();
+  bool has_lapsed = false;
+  std::string trouble;
+  MutexLock lock(mutex_);
+  while (!is_stopping_) {
+    wake_.wait_for(mutex_, std::chrono::milliseconds(kRenewMs));
+    const std::int64_t now_ms = clock.mono_ms();
+    const std::int64_t age_ms = now_ms - renewed_ms;
+    if (age_ms >= kLifetimeMs && !std::exchange(has_lapsed, true))
+      logger_.error("the edge or one of its workers has hung, so the announced addresses have expired");
+    if (!check_workers_alive()) continue;
+    // Renew the addresses. If they were close to expiry, also re-add any that are missing, because the kernel
+    // may remove them slightly early.
+    const Result<void> renewed = renew_addresses(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
+    if (!renewed) {
+      if (std::exchange(trouble, renewed.error().context) != renewed.error().context) logger_.error(trouble);
+      continue;
+    }
+    trouble.clear();
+    renewed_ms = now_ms;
+    if (std::exchange(has_lapsed, false))
+      logger_.info("all workers run again: announcing the addresses again");
+  }
+}
+
+}  // namespace meridian::edge

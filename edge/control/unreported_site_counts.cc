@@ -1,0 +1,58 @@
+#include "edge/control/unreported_site_counts.h"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+
+namespace meridian::edge {
+namespace {
+
+// Maximum number of removed sites whose last totals are remembered. Must exceed the number of removed sites
+// whose counters the edge retains.
+constexpr std::size_t kMaxRemovedSites = 1024;
+
+}  // namespace
+
+void UnreportedSiteCounts::sample_totals(const std::vector<wire::SiteTraffic>& totals, std::int64_t now_ms) {
+  for (const wire::SiteTraffic& total : totals) {
+    wire::SiteCounts& before = seen_[total.site];
+    wire::SiteCounts delta = total.counts;
+    // A lower total means that the counters were reset, because the site was removed for a long time.
+    if (before.requests <= delta.requests) delta -= before;
+    before = total.counts;
+    if (delta.requests == 0) continue;
+    unreported_.try_emplace(total.site, Unreported{{}, sampled_ms_}).first->second.counts += delta;
+  }
+  // Retain the totals of recently removed sites, because a site restored by a rollback continues its counts.
+  if (seen_.size() > totals.size() + kMaxRemovedSites) {
+    std::set<std::string_view> here;
+    for (const wire::SiteTraffic& total : totals) here.insert(total.site);
+    std::erase_if(seen_, [&](const auto& each) { return !here.contains(each.first); });
+  }
+  sampled_ms_ = now_ms;
+}
+
+void UnreportedSiteCounts::add_to_report(wire::EdgeStatusReport& report, const CountFunction& count,
+                                         std::int64_t now_ms) {
+  sent_.clear();
+  if (count == nullptr) return;
+  if (now_ms - sampled_ms_ >= kSampleIntervalMs) sample_totals(count(), now_ms);
+  // Omit the site counts if the report already has per-area data, because both together could exceed its size
+  // limit.
+  if (!report.areas.empty()) return;
+  auto at = unreported_.upper_bound(last_);
+  for (std::size_t left = std::min(unreported_.size(), wire::kMaxReportedSites); left > 0; --left, ++at) {
+    if (at == unreported_.end()) at = unreported_.begin();
+    const auto& [site, untold] = *at;
+    report.sites.push_back({site, static_cast<std::uint64_t>(now_ms - untold.since_ms), untold.counts});
+    sent_.push_back(site);
+  }
+  if (!sent_.empty()) last_ = sent_.back();
+}
+
+void UnreportedSiteCounts::on_report_accepted() {
+  for (const std::string& site : std::exchange(sent_, {})) unreported_.erase(site);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,63 @@
+#include "edge/fill/fetch_context.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "edge/store/stored_object.h"
+#include "lib/http/reuse.h"
+
+namespace meridian::edge {
+
+FetchContext::FetchContext(LoopContext& loop_context, std::shared_ptr<const SiteView> site_view,
+                           std::size_t site_at, FetchPlan&& fetch_plan, std::shared_ptr<Fill> its_fill)
+    : context(loop_context),
+      view(std::move(site_view)),
+      site_index(site_at),
+      plan(std::move(fetch_plan)),
+      fill(std::move(its_fill)),
+      generation(context.fills().invalidation_count(plan.hash)) {}
+
+stats::Tier FetchContext::tier() const {
+  if (peer == nullptr) return stats::Tier::kOrigin;
+  return peer->is_same_region ? stats::Tier::kPeer : stats::Tier::kShield;
+}
+
+bool FetchContext::is_still_storable() const {
+  return context.fills().invalidation_count(plan.hash) == generation && !was_purged_meanwhile();
+}
+
+bool FetchContext::was_purged_meanwhile() const {
+  const TagHashes tags = edge_fields ? edge_fields->tag_hashes() : TagHashes::unknown();
+  return context.purges().newest_matching_purge_seq({plan.key, plan.hash, site().id, tags},
+                                                    fill->start_purge_seq()) != 0;
+}
+
+PurgeLogPosition FetchContext::purge_log_position() const {
+  const std::uint64_t began = fill->start_purge_seq();
+  return {peer == nullptr ? began : peer->fill.fill_seq, began};
+}
+
+std::uint64_t FetchContext::revalidated_purge_seq() const {
+  return std::min(purge_log_position().fill_seq, fill->start_purge_seq());
+}
+
+void FetchContext::close_to_new_requests() {
+  if (!plan.collapse_key.empty())
+    context.fills().unregister_fill(hash_of_key(plan.collapse_key), plan.collapse_key, *fill);
+}
+
+void FetchContext::count_not_stored(http::NotStoredReason reason) {
+  context.counters().add(stats::kNotStored, stats::label<stats::NotStoredReason>(reason));
+}
+
+void FetchContext::cap_hot_copy_ttl(ObjectMeta& meta) const {
+  if (!is_hot_copy()) return;
+  const std::int64_t max_s =
+      stored_freshness(meta).current_age_s(context.now_s()) + view->peers->table().config().hot_copy_s;
+  if (std::int64_t{meta.lifetime_s} <= max_s) return;
+  meta.lifetime_s = static_cast<std::uint32_t>(max_s);
+  meta.stale_revalidate_s = 0;
+  meta.flags |= http::kStoredHasStaleRevalidate;
+}
+
+}  // namespace meridian::edge

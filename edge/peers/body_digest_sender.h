@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lib/http/server.h"
+#include "lib/wire/body_records.h"
+
+namespace meridian::edge {
+
+// Wraps the exchange of a peer edge that has requested body digests, and sends the response body as
+// checksummed records (lib/wire/body_records.h). The request handler sees an ordinary exchange.
+//
+// Records need chunked framing, and chunks cannot be reclaimed from a stalled connection. So the body is
+// buffered in this class, where withdraw_unsent_body() can reach it, and the connection holds only the next
+// records.
+//
+// Used on the exchange's event loop. Reusable for successive exchanges.
+class BodyDigestSender final : public http::Exchange, private http::ExchangeHandler {
+ public:
+  BodyDigestSender() = default;
+  BodyDigestSender(const BodyDigestSender&) = delete;
+  BodyDigestSender& operator=(const BodyDigestSender&) = delete;
+
+  // Returns the exchange that `handler` must use from now on: this object, or `exchange` itself if the
+  // request needs no digests or is already wrapped. Call this before the response's head is sent.
+  http::Exchange& wrap_exchange(http::Exchange& exchange, http::ExchangeHandler& handler);
+
+  void set_handler(http::ExchangeHandler* handler) override { handler_ = handler; }
+  void send_head(const http::OutgoingResponseHead& start) override;
+  void send_body(SharedBytes bytes) override;
+  void finish(std::string_view trailer_block) override;
+  std::size_t queued_bytes() const override { return pending_bytes_ + inner_->queued_bytes(); }
+  void notify_when_drained_to(std::size_t queued) override;
+  std::size_t withdraw_unsent_body(std::size_t bytes) override;
+  void abort() override;
+  void truncate_response() override;
+
+  const http::RequestHead& request() const override { return inner_->request(); }
+  EventLoop& loop() override { return inner_->loop(); }
+  const SocketAddress& peer_address() const override { return inner_->peer_address(); }
+  const SocketAddress& local_address() const override { return inner_->local_address(); }
+  const TlsInfo* tls() const override { return inner_->tls(); }
+  std::unique_ptr<http::ConnectionData>& connection_data() override { return inner_->connection_data(); }
+  bool has_request_body() const override { return inner_->has_request_body(); }
+  std::optional<std::uint64_t> request_content_length() const override {
+    return inner_->request_content_length();
+  }
+  void read_body() override { inner_->read_body(); }
+  void set_body_timeout(std::int64_t ms) override { inner_->set_body_timeout(ms); }
+  void send_1xx_response(int status, std::string_view block) override {
+    inner_->send_1xx_response(status, block);
+  }
+  void close_after_response() override { inner_->close_after_response(); }
+  Tunnel upgrade(const http::OutgoingResponseHead& start) override { return inner_->upgrade(start); }
+  std::uint64_t bytes_sent() const override { return inner_->bytes_sent(); }
+  std::uint64_t body_bytes_sent() const override { return inner_->body_bytes_sent(); }
+  std::uint64_t collect_received_byte_count() override { return inner_->collect_received_byte_count(); }
+  std::int64_t started_ms() const override { return inner_->started_ms(); }
+
+ private:
+  void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override;
+  void on_drained() override;
+  void on_stalled(std::int64_t still_ms) override;
+  void on_closed(bool completed) override;
+
+  void flush();
+  void send_record(SharedBytes payload);
+  void request_drain_notification();
+  void discard();
+
+  http::Exchange* inner_ = nullptr;
+  http::ExchangeHandler* handler_ = nullptr;
+  std::optional<wire::BodyRecordEncoder> encoder_;  // set while the body is sent as records
+  std::deque<SharedBytes> pending_;                 // body bytes not yet put into a record
+  std::size_t pending_bytes_ = 0;
+  bool can_withdraw_bytes_ = false;
+  std::optional<std::size_t> low_water_;  // the handler waits until at most this many bytes are queued
+  std::optional<std::string> trailers_;   // set from finish() until the final record is sent
+};
+
+}  // namespace meridian::edge

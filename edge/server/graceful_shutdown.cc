@@ -1,0 +1,60 @@
+#include "edge/server/graceful_shutdown.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::edge {
+namespace {
+
+// How long a replaced process still accepts requests on its keep-alive connections.
+constexpr std::int64_t kUpgradeGraceMs = 5000;
+
+}  // namespace
+
+GracefulShutdown::GracefulShutdown(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer,
+                                   Listeners& listeners, WorkerPool& workers, CacheStack& cache)
+    : sites_(sites),
+      announcer_(announcer),
+      listeners_(listeners),
+      workers_(workers),
+      cache_(cache),
+      timeout_(main_loop, [this] { on_timeout(); }) {}
+
+void GracefulShutdown::begin(std::function<void()> done) {
+  if (has_begun_.exchange(true)) return;
+  done_ = std::move(done);
+  if (!is_replaced_) workers_.set_stopping();
+  announcer_.withdraw_gracefully([this] { close_listeners(); });
+}
+
+void GracefulShutdown::close_listeners() {
+  const config::EdgeConfig& config = sites_.config();
+  cache_.stop_opening_ssd();
+  timeout_.arm(config.drain_timeout_ms);
+  // After an upgrade, keep serving keep-alive connections for a grace period. Load balancers are not
+  // notified, and some do not retry a request that is lost when such a connection closes.
+  const std::int64_t grace_ms =
+      is_replaced_ ? std::min<std::int64_t>(kUpgradeGraceMs, config.drain_timeout_ms / 4) : 0;
+  pending_tasks_ = 2;
+  // The sockets close as soon as the last worker has released them, so that new clients are refused instead
+  // of waiting in the backlog.
+  workers_.drain(listeners_.release(), grace_ms, [this] { on_task_done(); });
+  cache_.flush_to_ssd(ssd_copy_limit_ms(config), [this] { on_task_done(); });
+}
+
+void GracefulShutdown::on_task_done() {
+  if (--pending_tasks_ > 0) return;
+  timeout_.cancel();
+  finish();
+}
+
+void GracefulShutdown::on_timeout() {
+  workers_.abort_drain();
+  finish();
+}
+
+void GracefulShutdown::finish() {
+  if (done_) std::exchange(done_, nullptr)();
+}
+
+}  // namespace meridian::edge

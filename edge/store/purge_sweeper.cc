@@ -1,0 +1,96 @@
+#include "edge/store/purge_sweeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "edge/store/purge_check.h"
+#include "edge/store/stored_head.h"
+#include "edge/store/stored_object.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr std::int64_t kTickMs = 20;
+constexpr std::uint64_t kTicksPerS = 1000 / kTickMs;
+// Polling interval while no sweep is needed.
+constexpr std::int64_t kIdleMs = 500;
+// Sweep again after this long: old objects that kept a purge in the index may have been evicted by then.
+constexpr std::int64_t kSweepAgainMs = 60'000;
+
+}  // namespace
+
+PurgeSweeper::PurgeSweeper(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges,
+                           Options options, QueryOldestFetch query_oldest_fetch)
+    : loop_(loop),
+      ram_(ram),
+      cold_(cold),
+      purges_(purges),
+      options_(options),
+      query_oldest_fetch_(std::move(query_oldest_fetch)),
+      timer_(loop, [this] { tick(); }) {
+  timer_.arm(kIdleMs);
+}
+
+PurgeSweeper::~PurgeSweeper() { cancellation_.cancel(); }
+
+void PurgeSweeper::tick() {
+  const bool has_new = purges_.newest_purge_seq() > std::max(walked_seq_, purges_.purge_floor_seq());
+  const bool has_old = purges_.record_count() > 0 && loop_.now_ms() - walked_ms_ >= kSweepAgainMs;
+  if (!is_scanning_ && !query_pending_ && (has_new || has_old)) begin_scan();
+  if (is_scanning_) scan_batch();
+  timer_.arm(is_scanning_ ? kTickMs : kIdleMs);
+}
+
+// Starts a scan. Only the objects and fetches that exist now can predate the current purges.
+void PurgeSweeper::begin_scan() {
+  walked_seq_ = purges_.newest_purge_seq();
+  min_fill_seq_ = std::min(purges_.applied_seq(), min_ssd_fill_seq());
+  query_pending_ = true;
+  query_oldest_fetch_([this, token = cancellation_.token()](std::uint64_t running) {
+    if (token.is_cancelled()) return;
+    min_fill_seq_ = std::min(min_fill_seq_, running);
+    query_pending_ = false;
+    is_scanning_ = true;
+    timer_.arm(0);
+  });
+}
+
+void PurgeSweeper::scan_batch() {
+  const std::uint64_t most = std::max<std::uint64_t>(options_.objects_per_s / kTicksPerS, 1);
+  for (std::uint64_t looked = 0; looked < most && is_scanning_;) {
+    batch_.clear();
+    is_scanning_ = ram_.scan_step(scan_cursor_, batch_);
+    looked += batch_.size() + 1;
+    for (const Ref<const Object>& object : batch_) remove_if_purged(*object);
+  }
+  batch_.clear();
+  if (!is_scanning_) end_scan();
+}
+
+void PurgeSweeper::remove_if_purged(const Object& object) {
+  const PurgeCheckResult purge_check = check_purges(purges_, object);
+  if (purge_check.status == PurgeStatus::kHardPurged)
+    return remove_purged(ram_, &cold_, purges_, object, purge_check);
+  // Ignore the age of slices and encoded variants, which are purged through their response, and of Vary
+  // variant lists, which are never served.
+  if (is_slice(object.meta()) || is_marker(object.meta())) return;
+  std::uint64_t seq = object.meta().fill_seq;
+  if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).purge_checked_seq);
+  min_fill_seq_ = std::min(min_fill_seq_, seq);
+}
+
+// Ends the scan, and evicts the purges that no object predates. Checks SSD again, so that an object that
+// moved between SSD and RAM during the scan is seen in at least one tier.
+void PurgeSweeper::end_scan() {
+  ++completed_scans_;
+  walked_ms_ = loop_.now_ms();
+  min_fill_seq_ = std::min(min_fill_seq_, min_ssd_fill_seq());
+  if (min_fill_seq_ > purges_.purge_floor_seq()) purges_.mark_purges_unknown_up_to(min_fill_seq_);
+}
+
+std::uint64_t PurgeSweeper::min_ssd_fill_seq() const {
+  if (!options_.has_ssd) return UINT64_MAX;
+  return cold_.ssd() == nullptr ? 0 : cold_.ssd()->min_fill_seq();
+}
+
+}  // namespace meridian::edge

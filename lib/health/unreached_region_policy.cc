@@ -1,0 +1,30 @@
+#include "lib/health/unreached_region_policy.h"
+
+#include <algorithm>
+
+namespace meridian::health {
+
+std::vector<wire::HealthObservation> UnreachedRegionPolicy::observations_to_report(
+    std::vector<wire::HealthObservation> reached, std::span<const wire::HealthObservation> unreached,
+    std::span<const wire::HealthObservation> neighbours, std::int64_t now_ms) {
+  const auto answers = [](const wire::HealthObservation& each) {
+    return each.state != wire::RegionHealthState::kDead;
+  };
+  const bool reaches_any = std::any_of(reached.begin(), reached.end(), answers);
+  for (const wire::HealthObservation& own : unreached) {
+    const bool is_disputed = std::any_of(neighbours.begin(), neighbours.end(), [&](const auto& each) {
+      return each.region == own.region && each.state < own.state;
+    });
+    if (is_disputed) {
+      const std::int64_t since_ms = disputed_since_ms_.try_emplace(own.region, now_ms).first->second;
+      if (now_ms - since_ms >= kFirewallMs) firewalled_.insert(own.region);
+      continue;
+    }
+    disputed_since_ms_.erase(own.region);
+    if (reaches_any && expected_.contains(own.region) && !firewalled_.contains(own.region))
+      reached.push_back(own);
+  }
+  return reached;
+}
+
+}  // namespace meridian::health

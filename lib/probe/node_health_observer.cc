@@ -1,0 +1,146 @@
+#include "lib/probe/node_health_observer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::probe {
+namespace {
+
+// Time without messages after which a neighbour's probes are reassigned to other nodes. Until then, a region
+// may be without up to four of its five observers.
+constexpr std::int64_t kNeighbourExpiryMs = 60'000;
+// A neighbour counts as reachable if its last message is at most this old.
+constexpr std::int64_t kReachableWithinMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
+
+bool has_failure(const std::vector<RegionObserver::RegionStatus>& seen) {
+  return std::any_of(seen.begin(), seen.end(), [](const RegionObserver::RegionStatus& each) {
+    return each.is_in_doubt || each.observation.state == wire::RegionHealthState::kDead;
+  });
+}
+
+}  // namespace
+
+Result<std::unique_ptr<NodeObserver>> NodeObserver::create(Options options, Dependencies parts) {
+  std::unique_ptr<NodeObserver> observer(new NodeObserver(std::move(options), std::move(parts)));
+  NodeObserver* const self = observer.get();
+  self->rebalance_probes();
+  if (!self->options_.neighbours) return observer;
+  const NeighbourGossip::Options& given = *self->options_.neighbours;
+  if (auto opened = self->open_gossip_socket(given.listen, given.cipher); !opened)
+    return Failure(opened.error());
+  self->set_neighbours(given.addresses);
+  return observer;
+}
+
+Result<void> NodeObserver::open_gossip_socket(const SocketAddress& listen, const MessageCipher& cipher) {
+  gossip_.reset();
+  const auto local_view = [this] {
+    rebalance_probes();
+    return build_local_health_view();
+  };
+  auto neighbours = NeighbourGossip::open({options_.self, listen, {}, cipher},
+                                          {.loop = parts_.loop,
+                                           .local_view = local_view,
+                                           .on_message = [this] { on_neighbour_update(); },
+                                           .logger = parts_.logger});
+  if (!neighbours) return Failure(neighbours.error());
+  gossip_ = *std::move(neighbours);
+  return {};
+}
+
+void NodeObserver::set_neighbours(const std::vector<SocketAddress>& addresses) {
+  if (gossip_ != nullptr) gossip_->set_neighbour_addresses(addresses);
+}
+
+std::set<std::string> NodeObserver::reached_regions() const {
+  std::set<std::string> regions;
+  for (const RegionObserver::RegionStatus& each :
+       thread_.region_statuses().value_or(std::vector<RegionObserver::RegionStatus>())) {
+    if (each.was_reached) regions.insert(each.observation.region);
+  }
+  return regions;
+}
+
+NodeObserver::NodeObserver(Options options, Dependencies parts)
+    : options_(std::move(options)),
+      parts_(std::move(parts)),
+      origins_(parts_.loop, [this] { parts_.on_update(); }),
+      thread_({.program = options_.program,
+               .self = options_.self.name,
+               .lost_requests = nullptr,
+               .changed =
+                   [this, token = cancellation_.token()] {
+                     parts_.loop.post([this, token] {
+                       if (token.is_cancelled()) return;
+                       if (gossip_ != nullptr) gossip_->broadcast_observations();
+                       parts_.on_update();
+                     });
+                   },
+               .logger = parts_.logger}) {}
+
+NodeObserver::~NodeObserver() { thread_.stop(); }
+
+void NodeObserver::on_neighbour_update() {
+  rebalance_probes();
+  parts_.on_update();
+}
+
+void NodeObserver::rebalance_probes() {
+  std::vector<health::ObserverCandidate> nodes = {options_.self};
+  if (gossip_ != nullptr) {
+    for (const NeighbourGossip::NeighbourReport& each : gossip_->latest_reports()) {
+      if (each.age_ms <= kNeighbourExpiryMs) nodes.push_back(each.member);
+    }
+  }
+  if (nodes == nodes_) return;
+  nodes_ = std::move(nodes);
+  thread_.set_observer_nodes(nodes_);
+}
+
+void NodeObserver::configure(std::optional<ObserverThread::Settings> settings,
+                             std::vector<std::string> origins) {
+  if (settings) origins_.set_origins(std::move(origins), settings->address_rules);
+  thread_.configure(std::move(settings));
+}
+
+wire::HealthView NodeObserver::build_local_health_view() {
+  wire::HealthView local_view;
+  local_view.next_report_within_ms = NeighbourGossip::kBroadcastIntervalMs;
+  local_view.nodes = 1;
+  std::vector<wire::HealthObservation> of_neighbours;
+  if (gossip_ != nullptr) {
+    for (const NeighbourGossip::NeighbourReport& each : gossip_->latest_reports()) {
+      if (each.age_ms > kReachableWithinMs) continue;
+      if (each.member.region != options_.self.region) ++local_view.nodes;
+      of_neighbours.insert(of_neighbours.end(), each.view.regions.begin(), each.view.regions.end());
+    }
+  }
+  const auto seen = thread_.region_statuses();
+  if (!seen) return local_view;
+  std::vector<wire::HealthObservation> reached, unreached;
+  bool reaches_region = false;
+  for (const RegionObserver::RegionStatus& each : *seen) {
+    (each.was_reached ? reached : unreached).push_back(each.observation);
+    // Only a stably healthy region proves connectivity: a partitioned node loses regions one by one, so a
+    // region in doubt may be next.
+    reaches_region =
+        reaches_region || (each.observation.region != options_.self.region &&
+                           each.observation.state == wire::RegionHealthState::kUp && !each.is_in_doubt);
+  }
+  local_view.regions = unreached_.observations_to_report(std::move(reached), unreached, of_neighbours,
+                                                         parts_.loop.clock().mono_ms());
+  if (local_view.nodes == 1 && has_failure(*seen)) origins_.check_if_due();
+  if (origins_.is_any_origin_reachable() || (options_.trusts_regions && reaches_region))
+    local_view.reaches_origin = true;
+  return local_view;
+}
+
+std::vector<NodeObserver::NodeReport> NodeObserver::collect_health_reports() {
+  std::vector<NodeReport> reports = {{options_.self, build_local_health_view(), 0}};
+  if (gossip_ == nullptr) return reports;
+  for (NeighbourGossip::NeighbourReport& each : gossip_->latest_reports())
+    reports.push_back({std::move(each.member), std::move(each.view), each.age_ms});
+  return reports;
+}
+
+}  // namespace meridian::probe

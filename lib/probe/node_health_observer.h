@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "lib/base/cancellation.h"
+#include "lib/base/logger.h"
+#include "lib/health/unreached_region_policy.h"
+#include "lib/probe/neighbour_gossip.h"
+#include "lib/probe/observer_thread.h"
+#include "lib/probe/origin_reachability_check.h"
+
+namespace meridian::probe {
+
+// Runs the health observer of a control node or name server: probes regions as edges do, and exchanges the
+// results with neighbouring nodes. Runs on the program's main loop.
+class NodeObserver {
+ public:
+  struct Options {
+    std::string program;  // program name, such as "meridian-dns"
+    health::ObserverCandidate self;
+    std::optional<NeighbourGossip::Options> neighbours;  // nullopt if the node observes without neighbours
+
+    // If true, a probe response from another region counts as proof that this node is not partitioned from
+    // the network, as reaching an origin does.
+    bool trusts_regions = false;
+  };
+  struct Dependencies {
+    EventLoop& loop;
+    std::function<void()> on_update;  // called when this node or a neighbour has new observations
+    Logger logger;
+  };
+  [[nodiscard]] static Result<std::unique_ptr<NodeObserver>> create(Options options, Dependencies parts);
+  ~NodeObserver();
+  NodeObserver(const NodeObserver&) = delete;
+  NodeObserver& operator=(const NodeObserver&) = delete;
+
+  // Applies new probe settings (see ObserverThread) and the origins used for connectivity checks (see
+  // OriginReachabilityCheck).
+  void configure(std::optional<ObserverThread::Settings> settings, std::vector<std::string> origins);
+  void set_edges(std::vector<ObservedEdge> edges) { thread_.set_edges(std::move(edges)); }
+
+  // Replaces the gossip socket with a new socket that has no neighbours yet. On failure, no socket remains
+  // open.
+  [[nodiscard]] Result<void> open_gossip_socket(const SocketAddress& listen, const MessageCipher& cipher);
+  void set_neighbours(const std::vector<SocketAddress>& addresses);
+  void close_gossip_socket() { gossip_.reset(); }
+
+  // Sets the regions that are expected to respond; see health::UnreachedRegionPolicy.
+  void set_expected_regions(std::set<std::string> regions) {
+    unreached_.set_expected_regions(std::move(regions));
+  }
+  // Returns the regions that have responded to this node since it started.
+  std::set<std::string> reached_regions() const;
+
+  // The observations of one node.
+  struct NodeReport {
+    health::ObserverCandidate member;
+    wire::HealthView view;
+    std::int64_t age_ms = 0;  // time since this node's last message
+  };
+  // Returns the observations of this node (first) and its neighbours. Call frequently: while probes fail and
+  // no neighbour in another region is reachable, this also checks origins to detect a network partition.
+  std::vector<NodeReport> collect_health_reports();
+  const NeighbourGossip* gossip() const { return gossip_.get(); }
+
+ private:
+  NodeObserver(Options options, Dependencies parts);
+  wire::HealthView build_local_health_view();
+  void on_neighbour_update();
+  void rebalance_probes();
+
+  const Options options_;
+  const Dependencies parts_;
+  std::vector<health::ObserverCandidate> nodes_;  // nodes among which the probing is divided
+  CancellationSource cancellation_;
+  health::UnreachedRegionPolicy unreached_;
+  OriginReachabilityCheck origins_;
+  ObserverThread thread_;
+  std::unique_ptr<NeighbourGossip> gossip_;
+};
+
+}  // namespace meridian::probe
