@@ -33,7 +33,7 @@ class EdgeReports {
   };
   explicit EdgeReports(const Limits& limits) : limits_(limits) {}
 
-  // Per-edge limits: kMaxSteps on the stored ProgressRecords, kMaxHits on the stored counts of purged
+  // Per-edge limits: kMaxSteps on the stored progress records, kMaxHits on the stored counts of purged
   // objects.
   static constexpr std::size_t kMaxSteps = 512;
   static constexpr std::size_t kMaxHits = 512;

@@ -23,7 +23,7 @@ std::vector<SharedBytes> pieces_of(const Object& object) {
 }  // namespace
 
 // The variant's key starts with the response's key and a line feed, because purges match the text before the
-// first line feed; see also part_key().
+// first line feed.
 void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
                          std::string& to) {
   to.assign(response.key()).append("\n\nform ").append(coding::coding_name(name.coding));

@@ -25,7 +25,7 @@ struct FillHead {
   bool sliced = false;        // the body is stored as slices, which other requests find in the store
   bool is_cacheable = false;  // true if a shared cache may store the response, whether or not this edge does
   stats::Tier tier = stats::Tier::kOrigin;  // the tier that supplied the response
-  std::string_view reason = {};             // why the response is not stored, as a NotStored token
+  std::string_view reason = {};             // why the response is not stored, as a NotStoredReason token
   std::string vary;                         // canonical header names from Vary; empty if there is no Vary
   std::string variant;                      // cache key of this variant, if the response has a Vary header
   std::string trailer_block;                // trailer fields, known only once the body is complete

@@ -20,7 +20,7 @@ namespace meridian::edge {
 class EffectiveSiteCache {
  public:
   // Origin groups with unchanged options keep their state from `previous`, which may be nullptr. For
-  // `health`, see SiteTable::get_or_build_site().
+  // `health`, see get_or_build_site().
   EffectiveSiteCache(std::shared_ptr<const OutboundAddressRules> reach, const EffectiveSiteCache* previous,
                      std::shared_ptr<upstream::ServerHealthRegistry> health);
 

@@ -90,7 +90,7 @@ void append_slice_request_headers(const ByteSpan& requested, std::string_view va
 namespace {
 
 // Separates a slice's numbers from its object's key. Cannot collide with other keys: a primary key contains
-// no line feed, and no Vary name is empty. See also part_key().
+// no line feed, and no Vary name is empty.
 constexpr std::string_view kSliceKeySeparator = "\n\nslice ";
 constexpr int kHex = 16;
 

@@ -188,7 +188,7 @@ inline const std::vector<std::string_view> kSystemHeaders = {
 // Classes, by folder and name, whose member functions are still defined in more than one source file. Remove
 // an entry when its class has been split, and add none.
 inline const std::vector<std::string_view> kClassesInSeveralFiles = {
-    "config/MappingReader",
+    "config/YamlMappingReader",
     "control-plane/Program",
     "control-plane/api/EdgeRoutes",
     "control-plane/log/Membership",
@@ -196,7 +196,6 @@ inline const std::vector<std::string_view> kClassesInSeveralFiles = {
     "control-plane/store/EtcdStore",
     "edge/store/Store",
     "edge/tiers/Object",
-    "edge/tiers/ssd/Index",
     "edge/tiers/ssd/SegmentLog",
     "edge/tiers/ssd/SsdReader",
     "edge/tiers/ssd/SsdTier",

@@ -13,7 +13,7 @@ namespace {
 std::string course(const std::array<std::optional<double>, kPhases>& of, double factor) {
   std::string text;
   for (const std::optional<double>& each : of)
-    text.append(text.empty() ? "" : " → ").append(each ? format_two_significant_digits(*each * factor) : "-");
+    text.append(text.empty() ? "" : " → ") += each ? format_two_significant_digits(*each * factor) : "-";
   return text;
 }
 
