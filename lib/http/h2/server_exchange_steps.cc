@@ -114,6 +114,12 @@ void ServerExchange::dispatch_request() {
   has_body_ = !is_websocket() && fields_.length() != 0U &&
               (!request_body_.has_ended() || request_body_.has_received_data());
   expects_continue_ = has_body_ && fields_.expects_continue();
+  // nghttp2 reads the Priority header only as a part of its own message validation.
+  if (!priority_ && fields_.has_priority_header() &&
+      Session::default_validation_mode() == Session::MessageValidationMode::kOwn) {
+    if (const Field* const field = request().fields.find("priority"))
+      priority_ = parse_priority(field->value);
+  }
   if (priority_ || fields_.has_priority_header()) response_sender_.set_client_priority(priority_);
   context_.host.on_request(*this);
 }
