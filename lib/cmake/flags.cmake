@@ -84,12 +84,6 @@ if(MERIDIAN_SANITIZE)
 elseif(MERIDIAN_QUICK_COMPILE)
   # With -O1 g++ 12 warns of uninitialized values in an std::optional that has been checked.
   set(cold_options -O1 -g0 $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-  # Cold code gains from inlining. These passes of -O1 take a sixth of the time, and gain it little.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    list(APPEND cold_options -fno-tree-pta -fno-tree-dominator-opts -fno-tree-loop-optimize -fno-tree-dse -fno-tree-bit-ccp -fno-tree-sink
-      -fno-tree-reassoc -fno-thread-jumps -fno-forward-propagate -fno-dse -fno-move-loop-invariants -fno-shrink-wrap -fno-ipa-modref
-      -fno-inline-functions-called-once -fira-region=one)
-  endif()
 endif()
 
 # Tests spend their time in the libraries, which are optimised; optimising the tests too would double their build.
