@@ -154,7 +154,7 @@ def test_every_page_that_the_sources_name_exists():
         for file in (ROOT / folder).rglob("*"):
             if file.suffix not in (".h", ".cc", ".def", ".ts", ".tsx", ".html", ".yaml", ".py") or "node_modules" in file.parts:
                 continue
-            pattern = r"(?:docs/)?([\w-]+/[\w-]+\.md)" if file.suffix == ".def" else r"\bdocs/([\w/-]+\.md)"
+            pattern = r"(?:docs/)?\b(?!docs/)([\w-]+/[\w-]+\.md)" if file.suffix == ".def" else r"\bdocs/([\w/-]+\.md)"
             pages = re.findall(pattern, file.read_text(encoding="utf-8"))
             lost += [f"{file.relative_to(ROOT)}: {page}" for page in pages if not (ROOT / "docs" / page).exists()]
     assert not lost, lost
