@@ -265,7 +265,8 @@ access:
   # data: /var/lib/meridian/access
 # Name of the region that this edge belongs to.
 # region: eu-west
-# The other edges of this region, with which this edge shares cached responses. See internals/peer-protocol.md.
+# The other edges of this region, with which this edge shares cached responses. See
+# internals/peer-protocol.md.
 # peers:
 #   # Name of this edge in `members`.
 #   self: edge-1
@@ -509,8 +510,8 @@ sites:
         # site is available, or has all of its requests back (`upstream.slow_start`). A GET or HEAD
         # that the other origins answer with 502, 503 or 504 is repeated at a backup.
         backup: false
-    # Redirects to https, and HSTS. See serve/https.md. In a fleet, add it only when every edge runs a
-    # release that knows it.
+    # Redirects to https, and HSTS. See serve/https.md. In a fleet, add it only when every edge runs
+    # a release that knows it.
     https:
       # Whether the edge redirects requests over plain HTTP to https, by 308. Purges and the
       # challenges of ACME are not redirected.
@@ -526,8 +527,8 @@ sites:
       # Whether browsers' makers may put the host on their built-in lists. Needs `hsts_subdomains`,
       # and `hsts` of 365d or more.
       hsts_preload: false
-    # Admits clients by their TLS certificates. See serve/https.md. In a fleet, add it only when every
-    # edge runs a release that knows it.
+    # Admits clients by their TLS certificates. See serve/https.md. In a fleet, add it only when
+    # every edge runs a release that knows it.
     client_certificate:
       # PEM file with the authorities that sign clients' certificates. With it, the edge asks the
       # site's clients for a certificate in the TLS handshake. A rule cannot set it.
@@ -549,7 +550,8 @@ sites:
     # asking the origin. Empty: every region asks the origin.
     # shield: us-east
     # The edge probes the site's origins, and skips those that are down. `{}` turns it on with the
-    # defaults. See serve/origins.md. In a fleet, add it only when every edge runs a release that knows it.
+    # defaults. See serve/origins.md. In a fleet, add it only when every edge runs a release that
+    # knows it.
     # health_check:
     #   # Path that the edge requests from each origin, by GET. The path of the origin's url is put
     #   # in front of it, as for every request.
@@ -828,11 +830,11 @@ sites:
     # forwarded. Off: the edge answers such a request without the upgrade.
     upgrade: true
     # Whether the origins serve gRPC. The edge then speaks HTTP/2 to them, keeps the deadlines of
-    # calls, and lets calls be silent. See serve/protocols.md. In a fleet, add it only when every edge runs a
-    # release that knows it.
+    # calls, and lets calls be silent. See serve/protocols.md. In a fleet, add it only when every
+    # edge runs a release that knows it.
     grpc: false
-    # Which clients get 103 Early Hints. See serve/protocols.md. In a fleet, add it only when every edge
-    # runs a release that knows it.
+    # Which clients get 103 Early Hints. See serve/protocols.md. In a fleet, add it only when every
+    # edge runs a release that knows it.
     early_hints:
       # Clients that get the origin's own 103. `browsers`: requests over HTTP/2 with
       # `Sec-Fetch-Mode: navigate`. Some HTTP/1.1 clients take a 103 for the final response.
@@ -961,8 +963,8 @@ sites:
     #     cache:
     #       enabled: false
     # Whether the edge compresses text for clients, with brotli, zstd or gzip. The origin is then
-    # asked for uncompressed responses. See serve/compression.md. In a fleet, add it only when every edge
-    # runs a release that knows it.
+    # asked for uncompressed responses. See serve/compression.md. In a fleet, add it only when every
+    # edge runs a release that knows it.
     compress: false
     # Paths that are releases of one file, such as `/assets/app-*.js`. A browser that has one of
     # them gets only the difference to the next (RFC 9842). Needs `compress`. Mostly set by a rule.
@@ -1044,7 +1046,8 @@ sites:
     #   # it. Turn this on only if your app answers OPTIONS without content. `network` and `country`
     #   # still apply.
     #   pass_preflights: false
-    # Whether the origin gets the header Client-Geo, which says where the client is. See operate/geoip.md.
+    # Whether the origin gets the header Client-Geo, which says where the client is. See
+    # operate/geoip.md.
     client_geo: false
     # Whether the site has metrics of its own wherever it stands in the list. See `metrics.sites`.
     # In a fleet, add it only when every edge runs a release that knows it.
@@ -1080,8 +1083,8 @@ sites:
       # neither the cache nor the origin is asked first.
       min_body: 0
     # Rate limits: requests beyond one of them get 429. One limit needs no list around it. The
-    # `limit` of a rule replaces the site's. See serve/rate-limits.md. In a fleet, add it only when every
-    # edge runs a release that knows it.
+    # `limit` of a rule replaces the site's. See serve/rate-limits.md. In a fleet, add it only when
+    # every edge runs a release that knows it.
     # limit:
     #     # Requests that may pass in a period, such as `100/1m`. Without `burst`, no span of that
     #     # length has more.
@@ -1111,8 +1114,8 @@ sites:
     #     # same name share their counts. Default: the rate, and the counts are not shared.
     #     # name: api
     # Whether an overloaded edge may refuse these requests. Turn it off in a rule, for the few paths
-    # that must always be answered. See operate/capacity.md. In a fleet, add it only when every edge runs a
-    # release that knows it.
+    # that must always be answered. See operate/capacity.md. In a fleet, add it only when every edge
+    # runs a release that knows it.
     shed: true
 # The metrics of single sites. See operate/monitoring.md.
 metrics:
