@@ -24,7 +24,7 @@ class FreeListAllocated {
 
  private:
 #ifdef MERIDIAN_SANITIZED
-  static constexpr std::size_t kMaxWaiting = 0;
+  static constexpr std::size_t kMaxFreeBlocks = 0;
 #else
   static constexpr std::size_t kMaxFreeBlocks = 32;
 #endif
