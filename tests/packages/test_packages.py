@@ -148,7 +148,7 @@ def test_services_do_their_jobs_as_one_fleet(machine: Machine) -> None:
         restart("meridian-origin", "listen: 127.0.0.1:8000\nroot: /srv/www\n")
         restart("meridian-control", f"listen: 127.0.0.1:7400\ndata: {control}\ntls: {{ own: true }}\n")
         meridian("login", "--server", "https://127.0.0.1:7400", "--token-file", f"{control}/admin.token", "--ca", f"{control}/ca.pem")
-        machine.write("/tmp/fleet.yaml", FLEET.replace("[shop.example.test],", "[www.example.test], cache: { default_ttl: 1h },"))
+        machine.write("/tmp/fleet.yaml", FLEET.replace("[shop.example.test],", "[www.example.test], cache: { default_ttl: { 200: 1h } },"))
         meridian("config", "apply", "/tmp/fleet.yaml")
         machine.must("sh", "-euc", f"MERIDIAN_LOGIN=/tmp/login.json meridian edge add eu-1 --region eu >{edge}/token; chown meridian-edge {edge}/token")
         restart("meridian-edge", f"""listen: [ {{ address: ":80" }} ]\nregion: eu\npeers: {{ self: eu-1 }}
