@@ -133,7 +133,7 @@ def test_services_do_their_jobs_as_one_fleet(machine: Machine) -> None:
     """The origin serves a file, which an edge caches for a control plane that purges it. The name server steers to the edge."""
     control, edge = "/var/lib/meridian-control/fleet", "/var/lib/meridian/fleet"
     machine.must("install", "-d", "-o", "meridian-control", control)
-    machine.must("install", "-d", "-o", "meridian-edge", edge)
+    machine.must("install", "-d", "-o", "meridian-edge", edge, f"{edge}/ssd")
     machine.must("install", "-d", "/srv/www")
 
     def restart(service: str, text: str) -> None:
@@ -147,19 +147,23 @@ def test_services_do_their_jobs_as_one_fleet(machine: Machine) -> None:
         machine.write("/srv/www/page.txt", "first")
         restart("meridian-origin", "listen: 127.0.0.1:8000\nroot: /srv/www\n")
         restart("meridian-control", f"listen: 127.0.0.1:7400\ndata: {control}\ntls: {{ own: true }}\n")
+        for name in ("admin.token", "ca.pem"):
+            until(lambda: machine.run("test", "-s", f"{control}/{name}").returncode == 0, f"the control plane's {name}")
         meridian("login", "--server", "https://127.0.0.1:7400", "--token-file", f"{control}/admin.token", "--ca", f"{control}/ca.pem")
         machine.write("/tmp/fleet.yaml", FLEET.replace("[shop.example.test],", "[www.example.test], cache: { default_ttl: { 200: 1h } },"))
-        meridian("config", "apply", "/tmp/fleet.yaml")
+        meridian("config", "apply", "/tmp/fleet.yaml", "--yes")
         machine.must("sh", "-euc", f"MERIDIAN_LOGIN=/tmp/login.json meridian edge add eu-1 --region eu >{edge}/token; chown meridian-edge {edge}/token")
         restart("meridian-edge", f"""listen: [ {{ address: ":80" }} ]\nregion: eu\npeers: {{ self: eu-1 }}
 cache: {{ ram: 32MiB, ssd: {{ path: {edge}/ssd, size: 256MiB }} }}
-control: {{ servers: ["https://127.0.0.1:7400"], data: {edge}, join_token: {edge}/token }}\n""")
+control: {{ servers: ["https://127.0.0.1:7400"], data: {edge}, join_token: {edge}/token }}
+allow_origins: [127.0.0.0/8]\n""")
         until(lambda: get(EDGE, "/page.txt") == (200, b"first"), "the file at the edge")
         machine.write("/srv/www/page.txt", "second")
         assert get(EDGE, "/page.txt") == (200, b"first")
-        meridian("purge", "--site", "shop", "--wait")
+        meridian("purge", "--url", "http://www.example.test/page.txt", "--wait")
         assert get(EDGE, "/page.txt") == (200, b"second")
-        assert machine.must("meridian-edge", "--version").split()[1] in meridian("edge", "list")
+        version = machine.must("meridian-edge", "--version").split()[1]
+        until(lambda: version in meridian("edge", "list"), "the edge's version in the list")
         answer = dns.query.udp(dns.message.make_query("shop.cdn.example.test", "A"), "127.0.0.1", timeout=60)
         assert [record.address for record in answer.answer[0]] == ["192.0.2.10"]
     finally:
