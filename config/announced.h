@@ -9,9 +9,11 @@
 #include "config/edge_config.h"
 #include "lib/net/address.h"
 
-// The preference with which the BIRD routing daemon announces an address over BGP. An edge selects it by
-// assigning the address to a specific network device. So the edge never talks to BIRD, and the kernel
-// withdraws the addresses of a dead process.
+// The preference with which the BIRD routing daemon announces an address over BGP.
+//
+// Each preference has its own network device, and BIRD announces the addresses that it finds on those
+// devices. An edge changes the preference by moving the address to another device, so it never talks to BIRD.
+// If the edge process dies, the kernel removes its addresses, which withdraws the routes.
 namespace meridian::config {
 
 enum class RoutePreference : std::uint8_t {

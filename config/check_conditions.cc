@@ -10,8 +10,8 @@
 namespace meridian::config {
 namespace {
 
-// Rule keys that were added after the first release. Only rules that set one of them are rejected when they
-// can never match, because first-release configurations with such rules must keep loading.
+// Rule keys that were added after the first release. A rule that can never match is an error only if it sets
+// one of these keys. The first release accepted such rules, and its configurations must keep loading.
 constexpr std::array<std::string_view, 5> kLaterKeys = {"require", "client_certificate", "limit", "compress",
                                                         "deltas"};
 

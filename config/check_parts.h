@@ -48,8 +48,9 @@ void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, co
 // (and are not checked).
 enum class FileLocation : std::uint8_t { kThisMachine, kOtherMachine };
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
-// Validates a site, either as configured or with one rule applied. `stars` is the minimum number of "*"
-// wildcards in the rule's path patterns, which limits the captures that a redirect may use.
+// Validates a site, either as configured or with one rule applied. `stars` is the number of "*" wildcards
+// that every path pattern of the rule has at least. A redirect can insert the text that a wildcard matched,
+// so it may refer to at most `stars` wildcards.
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
                 std::size_t stars, Diagnostics& problems);
 // Checks the site's `https` and `client_certificate` settings.
@@ -88,7 +89,8 @@ void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnost
 void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Diagnostics& problems);
 
 void check_place_configs(const std::vector<PlaceConfig>& places, Diagnostics& problems);
-// Checks `geo`, and that a source of client locations exists if the sites of this file need one.
+// Checks the `geo` block. Also reports an error if a site in the edge's own configuration file needs client
+// locations, but neither `geo.databases` nor `places` is set.
 void check_geo_config(const EdgeConfig& config, Diagnostics& problems);
 void check_memcached(const EdgeConfig& config, Diagnostics& problems);
 void check_bgp_announce_config(const EdgeConfig& config, Diagnostics& problems);

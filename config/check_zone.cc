@@ -42,8 +42,9 @@ class ZoneLayoutBuilder {
  private:
   // The configuration paths that define records for one DNS name; each is empty if there is none.
   struct NameDefinitions {
-    std::string addresses;       // the site or name server that supplies the name's addresses
-    std::string address_record;  // path of an A or AAAA record
+    // Configuration path of the site or name server whose addresses this name resolves to.
+    std::string addresses;
+    std::string address_record;  // configuration path of an A or AAAA record, such as "steering.records[2]"
     std::string alias;
     std::string record;  // path of a record other than a CNAME
     const SiteConfig* site = nullptr;
@@ -252,8 +253,8 @@ class ZoneLayoutBuilder {
     const Result<dns::Name> name = dns::Name::parse_owner_name(host, dns::Name());
     if (!name || find_enclosing_zone(name->wire_format()).empty()) return;
     const NameDefinitions& uses = definitions_for(*name);
-    // Skip the host if it is already steered for this site or has a CNAME, which usually points to the site's
-    // steered name.
+    // Skip the host if DNS already answers it with the region addresses of this site. Also skip it if it has
+    // a CNAME, which usually points to the site's own name in `steering.zone`.
     if (uses.site == &config_.sites[site] || !uses.alias.empty()) return;
     std::string winner = find_delegation_path(name->wire_format());
     if (winner.empty()) winner = uses.addresses.empty() ? uses.address_record : uses.addresses;
@@ -262,9 +263,9 @@ class ZoneLayoutBuilder {
         path, in_quotes(host) + " is not steered for this site, because " + winner + " takes precedence");
   }
 
-  // Returns true if a record value such as "shop.challenges.test" must be read as an absolute name although
-  // it lacks the final dot. Earlier releases accepted such values in CNAME and HTTPS records of
-  // `steering.records`.
+  // Returns true if a record's target, such as "shop.challenges.test", must be treated as an absolute name. A
+  // name without a final dot is normally relative to the zone. But earlier releases read it as absolute in
+  // CNAME and HTTPS records of `steering.records`, and those configurations must keep working.
   bool is_absolute_without_dot(const OwnedRecord& record, std::string_view text) const {
     const bool is_released_form = record.path.starts_with("steering.records") &&
                                   (record.type == dns::Type::kCname || record.type == dns::Type::kHttps);

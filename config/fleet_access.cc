@@ -12,7 +12,8 @@
 namespace meridian::config {
 namespace {
 
-// Returns each of the site's access requirements as a rule that sets nothing else.
+// Returns one rule for each `require` block of the site and of its rules. Each keeps the original paths and
+// conditions, and has `require` as its only setting.
 std::vector<RuleConfig> requirements_as_rules(const SiteConfig& site) {
   std::vector<RuleConfig> rules;
   const auto add = [&](RuleConfig rule, const RequireConfig& require) {
@@ -77,7 +78,8 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
 }
 
 // Replaces a JWT requirement that fetches its keys by URL with a requirement that denies every client. Used
-// for local sites, because an edge restricts the addresses that key URLs may reach only for fleet sites.
+// when a fleet requirement is copied to a site of the edge's own file. Such sites have no outbound address
+// restrictions, so the fleet's key URL could otherwise reach internal addresses (SSRF).
 void deny_instead_of_key_fetch(RuleConfig& rule) {
   auto settings = std::make_shared<SiteOverrides>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;

@@ -15,9 +15,9 @@ namespace meridian::config {
 [[nodiscard]] Result<void> check_access_files(const EdgeConfig& config, std::string_view fleet_config_text,
                                               const std::string& name);
 
-// Adds the access requirements of the fleet configuration `document`, as extra rules, to the sites in `to`
-// that serve the same hosts but lack them. Returns true if any was added, and false if none was or `document`
-// is invalid.
+// Copies the access requirements (`require`) of the sites in `fleet_config_text` to the sites in `to` that
+// serve the same hosts. Each missing requirement is added as an extra rule. Returns true if any rule was
+// added. Returns false if `fleet_config_text` is invalid.
 bool add_access_requirements(std::string_view fleet_config_text, EdgeConfig& to);
 
 }  // namespace meridian::config

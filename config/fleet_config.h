@@ -58,8 +58,8 @@ struct FleetMember {
   unsigned weight = 1;
   bool has_joined = false;  // the edge has a valid cluster certificate
 
-  // When the edge started and stopped owning keys (see wire::RendezvousMember). `until_ms` is set for a
-  // draining edge.
+  // When the edge started and stopped being responsible for a share of the cache keys (see
+  // wire::RendezvousMember). `until_ms` is set for a draining edge.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
   bool operator==(const FleetMember&) const = default;
@@ -72,11 +72,12 @@ struct FleetMember {
                                                              std::string_view fleet_config_text,
                                                              const std::string& name, const std::string& self,
                                                              const std::vector<FleetMember>& members);
-// Returns each region's client-facing addresses, which observers probe in addition to the region's edges.
-// Omits regions with a stand-in region, because the stand-in may answer at their addresses.
+// Returns each region's client-facing addresses, which health probes test in addition to the region's edges.
+// Omits regions that set `stand_in`. While such a region is dead, another region announces its addresses over
+// BGP and would answer the probes.
 std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet);
-// Returns the host names among each region's configured addresses. Observers probe them like the results of
-// probed_region_addresses().
+// Returns, for each region, the entries of its `addresses` setting that are host names instead of IP
+// addresses. Health probes test these names too.
 std::map<std::string, std::vector<std::string>> region_host_names(const FleetConfig& fleet);
 // Removes the peer settings of an edge that is not yet registered in the fleet. The edge keeps its name.
 void remove_peer_config(EdgeConfig& config);

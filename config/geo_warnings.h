@@ -28,7 +28,8 @@ std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig
                                                     const geo::DataCoverage& files);
 
 // Returns a warning for each country that has several regions but no GeoIP coordinates to choose between
-// them. `files` is nullptr if the caller does not know the databases; the warning is then conditional.
+// them. `files` is nullptr if the caller does not know which GeoIP databases are installed. The warning then
+// only says that a city database is needed.
 std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, const geo::DataCoverage* files);
 
 // Returns the GeoIP warnings for a name server: those of ambiguous_region_warnings(), or a single warning if

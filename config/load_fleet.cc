@@ -291,8 +291,9 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
       peers.draining_peers.push_back(
           {member.name, member.address, member.weight, member.since_ms, member.until_ms});
   }
-  // Remove regions without reachable edges. Keep such a region if it is a site's shield and another region
-  // has edges that can replace it.
+  // Remove regions without reachable edges. Keep an empty region that a site names as its shield, so that the
+  // site keeps its `shield` setting and another region can substitute for it. This needs at least one region
+  // with edges.
   const bool has_any = std::any_of(local.regions.begin(), local.regions.end(),
                                    [](const RegionConfig& region) { return !region.edges.empty(); });
   std::erase_if(local.regions, [&](const RegionConfig& region) {

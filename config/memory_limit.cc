@@ -12,7 +12,8 @@
 namespace meridian::config {
 namespace {
 
-// An oversized cache is reduced to this many quarters of the memory, leaving the rest for the process.
+// If `cache.ram` exceeds the available memory, the cache gets kCacheQuarters / 4 of that memory. The rest is
+// left for the process.
 constexpr std::uint64_t kCacheQuarters = 3;
 
 // Reads a limit from a cgroup file. Returns UINT64_MAX (no limit) for "max" or a missing file.

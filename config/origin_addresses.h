@@ -16,8 +16,8 @@ namespace meridian::config {
 // Returns an edge's origin address rules, from its own file. An edge that listens only on loopback may also
 // use loopback origins, since its clients can reach those anyway.
 std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfig& local);
-// Returns the origin address rules of a program that listens on `listen` and whose file allows the networks
-// `allowed`.
+// Returns the origin address rules of a program that listens on `listen`. `allowed` holds the networks from
+// `allow_origins` in the program's own configuration file.
 std::shared_ptr<const OutboundAddressRules> origin_address_rules(const SocketAddress& listen,
                                                                  const std::vector<Cidr>& allowed);
 

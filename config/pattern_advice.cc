@@ -210,8 +210,8 @@ std::string literal_alternative(std::string_view pattern, const PathFault& fault
     const std::string encoded = write_paths_or({with_replaced(pattern, ".*", "%2E*")}, purpose, "");
     if (!encoded.empty()) return " to match any text there, or percent-encode a literal dot: " + encoded;
   }
-  // Suggest percent-encoding only for access requirements, since only they decode reserved characters before
-  // comparing.
+  // Suggest percent-encoding only for the paths of access requirements (`require`). Other path patterns do
+  // not decode reserved characters before comparing, so the encoded form would not match.
   return purpose == PathPatternPurpose::kAccessControl
              ? "; if the path really has such a character, percent-encode it"
              : "";
@@ -301,8 +301,8 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Cond
     return advise(entry, "has more than one \"=\" or spaces between name and value",
                   write_instead(std::string(http::trim(name)).append("=").append(bare)));
   }
-  // Treat a word followed by ".*", such as "mobile.*", as a regular expression. "www.*" and "1.*" are
-  // ordinary wildcards.
+  // Treat a word followed by ".*", such as "mobile.*", as a regular expression. "www.*" and "1.*" are exempt,
+  // because a literal dot is normal in a host name or a version number.
   const std::string_view stem = value.substr(0, value.size() - std::min<std::size_t>(value.size(), 2));
   const bool is_word_regex = value.ends_with(".*") && stem != "www" && !stem.empty() &&
                              http::is_letter(stem.back()) &&
@@ -314,8 +314,8 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Cond
   // parameter.
   if (kind == ConditionEntryKind::kQuery && value.find('=', value.find('&')) != kNotFound)
     return advice_on_list(entry, "&");
-  // Commas are normal in header values and in the distinguished names of claims, so they do not suggest a
-  // list there.
+  // A comma usually suggests that several entries were written as one. But commas are normal in header
+  // values, and in JWT claim values such as "CN=a,O=b".
   const bool has_comma =
       kind == ConditionEntryKind::kHeader ? contains_any(value, {",X-", ", X-"}) : contains_any(value, {","});
   if (has_comma && kind != ConditionEntryKind::kClaim && contains_any(value, {"="}))
@@ -357,7 +357,8 @@ std::string lint_condition_entry(std::string_view entry, ConditionEntryKind kind
   if (std::string advice = advice_on_characters(entry); !advice.empty()) return advice;
   const std::string_view name = entry.substr(0, entry.find('='));
   if (name != entry && !name.ends_with('!')) {
-    // Prefer the warning about a colon in the name, which is the more basic mistake in "Cookie: a=b; c=d".
+    // Skip the warning about the value if the name contains a misplaced colon. In "Cookie: a=b; c=d" the real
+    // mistake is writing ":" instead of "=", which advice_on_name() reports below.
     std::string advice = advice_on_value(entry, entry.substr(name.size() + 1), kind);
     if (!advice.empty() && !separates_by_colon(name, kind)) return advice;
   }

@@ -9,9 +9,10 @@
 // correct form if there is one, and otherwise explains how the pattern is interpreted.
 namespace meridian::config {
 
-// What a path pattern is used for. The linter needs this for ambiguous patterns: "/.*" is common for denying
-// dotfiles and "/index.*" for caching, but in an access requirement (kAccessControl) both are probably
-// mistaken regular expressions.
+// What a path pattern is used for. The linter needs this to judge ambiguous patterns:
+// - "/.*" is a common way to deny dotfiles (kDeny).
+// - "/index.*" is common in cache settings (kOther).
+// - In an access requirement (kAccessControl), both are probably regular expressions written by mistake.
 enum class PathPatternPurpose : std::uint8_t { kAccessControl, kDeny, kOther };
 // Returns a warning for a suspicious path pattern, or "". `pattern` is the text as written, before
 // normalisation.

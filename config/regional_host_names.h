@@ -42,8 +42,9 @@ class RegionalHostNames {
   };
   using StringMap = std::unordered_map<std::string, std::string, Hash, std::equal_to<>>;
 
-  StringMap suffixes_;  // site host -> suffix after the region in its regional names
-  StringMap hosts_;     // suffix -> site host
+  // Maps a site's host to the text after the region in its per-region names: ".shop.test" for "eu.shop.test".
+  StringMap suffixes_;
+  StringMap hosts_;  // the inverse of `suffixes_`: maps ".shop.test" to the site's host "shop.test"
   std::unordered_set<std::string, Hash, std::equal_to<>> regions_;
   std::vector<std::size_t> lengths_;  // distinct lengths of the region names, longest first
 };

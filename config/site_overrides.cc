@@ -47,8 +47,8 @@ class SettingsVisitor {
   std::string path_;
 };
 
-// Collects pointers to the overridden members. Target visits the same members in the same order, which makes
-// its cast from void* safe.
+// Collects pointers to the overridden members. The class `Target` below visits the same members in the same
+// order, so it can safely cast each void* back to the member's type.
 class Source final : public SettingsVisitor<Source> {
  public:
   using SettingsVisitor::SettingsVisitor;

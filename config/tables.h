@@ -3,10 +3,14 @@
 #include "config/edge_config.h"
 #include "config/value_constraints.h"
 
-// Walks the parameter tables in config/params. A visitor provides param(key, member, kind, allowed, doc),
-// block(key, member, doc), optional_block(key, member, doc), blocks(key, member, min, max, doc) and
-// settings(member, doc); the last visits the site overrides of rules and defaults. The loader and the
-// reference page generator are such visitors; neither knows any parameter by name.
+// Walks the parameter tables in config/params. A visitor provides these functions:
+// - param(key, member, kind, allowed, doc) for a single value
+// - block(key, member, doc) for a nested mapping
+// - optional_block(key, member, doc) for a mapping that may be absent
+// - blocks(key, member, min, max, doc) for a list of mappings
+// - settings(member, doc) for the site settings that a rule or `site_defaults` overrides
+//
+// The loader and the reference page generator are such visitors. Neither knows any parameter by name.
 namespace meridian::config {
 
 #include "config/table_visits.def"

@@ -25,7 +25,8 @@ void warn_of_entries(const std::vector<std::string>& entries, ConditionEntryKind
       entries, path, [kind](std::string_view entry) { return lint_condition_entry(entry, kind); }, problems);
 }
 
-// Returns a warning text for an entry of a method list that check_rule_can_match() does not cover, or "".
+// Returns a warning if `method` is not a plain HTTP method name or has lower-case letters; otherwise "". Not
+// used for `when.method`, whose case check_rule_can_match() already checks.
 std::string advice_on_method_or_case(std::string_view method) {
   std::string advice = lint_method_name(method);
   if (advice.empty() &&

@@ -30,10 +30,14 @@ LimitExceeded too_many_values(FilePosition place) {
   return {place, "up to here the file has more values than allowed: " + std::to_string(kMaxValues)};
 }
 
-// Stream buffer that bounds the lookahead of yaml-cpp. The parser queues all tokens of a flow collection that
-// could still be a key before it reports the first, at over 100 bytes each. This class scans the text first
-// and limits the punctuation between two parser events. It cannot distinguish syntax from quoted text, so its
-// bounds are far above the exact limits of DocumentBounds.
+// Stream buffer that limits how far yaml-cpp reads ahead, to bound its memory use.
+//
+// A "[...]" or "{...}" collection may turn out to be a mapping key if ":" follows it. So the parser queues
+// all its tokens, at over 100 bytes each, before it reports the first event. This class scans the text as the
+// parser reads it, and limits the amount of punctuation between two events.
+//
+// The scan cannot tell syntax from quoted text, so its limits are far above the exact limits of
+// DocumentBounds.
 class LookaheadGuard final : public std::streambuf {
  public:
   explicit LookaheadGuard(std::string& text) : text_(text) {}
@@ -44,8 +48,8 @@ class LookaheadGuard final : public std::streambuf {
  private:
   static constexpr std::size_t kChunkBytes = 4096;
   static constexpr std::size_t kMaxOpenBrackets = 50'000;
-  // Maximum punctuation cost between two parser events. inspect() charges at most 6 per JSON value, or
-  // slightly more if its text contains punctuation.
+  // Limit on `cost_`, a weighted count of the punctuation characters read since the last parser event.
+  // inspect() adds at most 6 per JSON value, or slightly more if the value's text contains punctuation.
   static constexpr std::size_t kMaxCost = 7 * kMaxValues;
 
   int_type underflow() override {
@@ -121,8 +125,9 @@ class DocumentBounds final : public YAML::EventHandler {
     Size before;
   };
 
-  // Returns the bytes that a node's tag counts towards the size limit, since a %TAG directive copies its
-  // prefix into every node that uses it. Untagged nodes have "?" or "!" and count as 0.
+  // Returns the number of bytes that a node's YAML tag adds to the document size. Tags must be counted,
+  // because a %TAG directive can define a long prefix that is copied into every node that uses it. Untagged
+  // nodes have the tag "?" or "!" and count as 0.
   static std::size_t tag_bytes(const std::string& tag) { return tag.size() > 1 ? tag.size() : 0; }
   void add(const YAML::Mark& mark, const Size& more) {
     input_.reset();
@@ -166,7 +171,8 @@ struct ExpandedSize {
 void add_expanded_size(const YAML::Node& node, ExpandedSize& to) {
   constexpr std::size_t kValueBytes = 32, kListedMappingBytes = 256;
   // Use an explicit stack instead of recursion, because aliases can nest deeper than kMaxNesting.
-  std::vector<std::pair<YAML::Node, bool>> pending = {{node, false}};  // node, whether it is inside a rule
+  // Nodes still to visit. The bool is true if the node is inside a `rules` list.
+  std::vector<std::pair<YAML::Node, bool>> pending = {{node, false}};
   while (!pending.empty()) {
     const auto [next, in_rule] = pending.back();
     pending.pop_back();

@@ -19,8 +19,8 @@ inline constexpr std::size_t kMaxListMembers = 10'000;
 inline constexpr std::size_t kMaxKeys = 1'000;
 inline constexpr std::size_t kMaxRules = 100'000;  // maximum number of rules across all sites
 
-// Limits on the memory that copies may use. Every site holds a copy of `site_defaults`, and every rule is
-// validated on a temporary copy of its site.
+// Loading gives every site a copy of `site_defaults`, and validates every rule on a temporary copy of its
+// site. These constants limit the total size of each kind of copy.
 inline constexpr std::size_t kMaxExpandedDefaultsBytes = 64 * kMiB;
 inline constexpr std::size_t kMaxExpandedRulesBytes = 1024 * kMiB;
 

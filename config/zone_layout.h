@@ -9,7 +9,8 @@
 
 namespace meridian::config {
 
-// The DNS names of all zones in `steering`, with relative names resolved and precedence applied.
+// The DNS names and records of all zones in `steering`, with relative names made absolute. A site's host is
+// left out of `steered` if another record or a delegation already defines that name.
 struct DnsZoneLayout {
   struct SteeredName {
     dns::Name name;

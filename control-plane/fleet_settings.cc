@@ -58,8 +58,8 @@ void FleetSettingsReader::reload_if_changed(const ClusterState& state) {
                      });
 }
 
-// Logs a parse failure. The configuration was validated before, so a node of a newer release must have
-// accepted it.
+// Logs a parse failure. Every configuration is validated before it enters the cluster log. If this node
+// cannot parse one, a node with a newer release must have accepted it.
 void FleetSettingsReader::log_parse_error(const Error& error) const {
   process_logger().error("cannot read version " + std::to_string(version_) +
                          " of the configuration, so the last one stays in use for the health of regions and "

@@ -22,7 +22,7 @@ class NodeHealthObserver final : private LogObserver {
   struct Dependencies {
     EventLoop& loop;
     ClusterLog& log;
-    // Rules for the edge addresses that this node may probe.
+    // Restricts the IP addresses to which this node may send health probes.
     std::shared_ptr<const OutboundAddressRules> reach;
     std::function<void()> on_update;
     Logger logger;

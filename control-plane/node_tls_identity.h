@@ -25,8 +25,8 @@ class NodeTlsIdentity final : private LogObserver {
     std::vector<std::string> names;
     std::int64_t life_ms;
   };
-  // `given` holds the operator's TLS settings. The CA certificates, which are public, are written to
-  // `ca_file` for users and other programs.
+  // The parameter `given` holds the TLS settings that the operator configured. `ca_file` is an output path:
+  // the public CA certificates are written there for users and other programs.
   NodeTlsIdentity(EventLoop& loop, ClusterLog& log, std::shared_ptr<TlsServerContext> context,
                   const TlsServerOptions& given, std::string ca_file, std::optional<ClusterCertOptions> own);
   ~NodeTlsIdentity();

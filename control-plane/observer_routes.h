@@ -13,7 +13,8 @@ namespace meridian::control {
 // Handles `POST /v1/observers`. Runs on the log's event loop.
 class ObserverRoutes final : public RouteHandler {
  public:
-  // The observers' secret is derived from the cluster key, so that all control nodes hand out the same one.
+  // Name servers that register as health observers receive a shared secret. It is derived from `cluster_key`,
+  // so that all control nodes hand out the same one.
   ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::Key>& cluster_key);
 
   void set_allowed_name_servers(std::vector<SocketAddress> name_servers) {

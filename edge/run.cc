@@ -95,8 +95,8 @@ class SignalHandler {
                                  std::to_string(upgrade_.successor_pid()) +
                                  " exited before it was ready, so this one continues to serve");
       }
-      // Stop listening first, because after the handover this process may miss purges and must revalidate
-      // every response.
+      // Stop accepting connections before the handover. After it, this process may miss purges and must
+      // revalidate every response, so new clients should go to the new process.
       server_.stop_listening([this] { hand_over(); });
     });
     if (started) return;
@@ -218,7 +218,8 @@ int run(int argc, char** argv) {
     std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
     return line.exit_status;
   }
-  // The findings of --check are its result, so the log options do not filter or encode them.
+  // With --check, ignore the log options. The warnings are that command's output, so the log level must not
+  // hide them, nor the log format change them.
   configure_process_logger("meridian-edge", line.config->check ? LogOptions{} : line.config->log);
   if (line.config->check) return check(*line.config);
   std::error_code ignored;

@@ -39,7 +39,8 @@ class ApiDispatcher {
   // token certainly does not exist.
   void handle(const std::shared_ptr<ApiCall>& call, bool refreshed);
   struct AuthResult {
-    bool is_unknown = false;  // true if this node does not know the token or the edge
+    // True if the caller's API token, or the edge named in its certificate, is unknown to this node.
+    bool is_unknown = false;
     std::optional<ApiResponse> refusal;
   };
   AuthResult authorise(const Route& route, ApiRequest& request) const;

@@ -18,7 +18,8 @@ class ApiRateLimiter {
     RateLimit requests{1000, 2000};
     RateLimit addresses{50, 200};
     RateLimit targets{20'000, 100'000};
-    std::size_t callers = 10'000;  // maximum number of tokens, and of addresses, with their own bucket
+    // Maximum number of API tokens, and of IP addresses, that get their own rate limit bucket.
+    std::size_t callers = 10'000;
   };
   explicit ApiRateLimiter(const Limits& limits);
 

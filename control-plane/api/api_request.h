@@ -46,9 +46,9 @@ ApiToken cap_role_for_session(ApiToken token);
 // been revoked.
 LogCommand make_log_command_for_caller(const ApiRequest& request, std::string kind, std::string payload);
 
-// Callback that derives an error response from the cluster state. If the log rejected a command, an entry
-// that this node has not read yet may be the cause. respond_to_failed_command() then refreshes the log and
-// calls it with the new state.
+// A callback that explains why the cluster log rejected a write (a LogCommand). It returns the error response
+// that fits the given cluster state, or nullopt if none does. The cause may be a log entry that this node has
+// not read yet, so respond_to_failed_command() refreshes the log before it runs the callback.
 using RejectionExplainer = std::function<std::optional<ApiResponse>(const ClusterState&)>;
 void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
                                const RejectionExplainer& refusal);

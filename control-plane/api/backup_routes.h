@@ -13,8 +13,8 @@ namespace meridian::control {
 // API route that serves backups of the cluster log. Each request gets a fresh copy.
 class BackupRoutes final : public RouteHandler {
  public:
-  // `copier` is nullptr if the store has its own backup tools. `thread` reads the copies; if it is nullptr,
-  // the event loop does.
+  // `copier` makes the backup copies of the log; it is nullptr if the log store has its own backup tools. The
+  // backup data is read on `thread`, or on the event loop if `thread` is nullptr.
   BackupRoutes(LogBackupSource* copier, BlockingThread* thread, Logger logger)
       : copier_(copier), thread_(thread), logger_(std::move(logger)) {}
 

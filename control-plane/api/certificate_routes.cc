@@ -23,8 +23,8 @@ ApiResponse accepted_hosts_response(const std::vector<std::string>& hosts, const
   return answer;
 }
 
-// Returns placeholder records, with `obstacle` as their error, for a fleet that cannot order certificates
-// yet.
+// Returns a display-only certificate record for each configured host, while the fleet cannot order
+// certificates yet. `obstacle` is the reason, and is shown as each record's error.
 CertificateState::ByName blocked_host_records(const acme::Settings& settings, const std::string& obstacle) {
   CertificateState::ByName hosts;
   for (const std::string& name : settings.names) {

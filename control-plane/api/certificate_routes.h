@@ -13,15 +13,17 @@
 
 namespace meridian::control {
 
-// API routes for the certificates of the fleet's hosts: operators list them, and edges request them and
-// subscribe to updates. Private keys leave a node only on that stream, which requires an edge certificate.
-// The stream's lines:
+// API routes for the certificates of the fleet's hosts. Operators list the certificates. Edges request them
+// and subscribe to a stream of updates. Private keys leave a node only on that stream, which requires an edge
+// certificate. Runs on the log's event loop.
 //
-//   {"event":"fleet","era":E,"thumbprint":"...","derive_session_ticket_secret":"..."}    first, on change,
-//   and as heartbeat
-//   {"event":"certificate","revision":N,"certificate":{...}}              see wire::ManagedCertificate
+// The stream has two kinds of JSON line. This one is sent first, on every change, and as a heartbeat:
 //
-// Runs on the log's event loop.
+//   {"event":"fleet","era":E,"thumbprint":"...","ticket_secret":"..."}
+//
+// This one carries a wire::ManagedCertificate:
+//
+//   {"event":"certificate","revision":N,"certificate":{...}}
 class CertificateRoutes final : public RouteHandler, private LogObserver {
  public:
   // `secrets` is nullptr if this node has no cluster key.

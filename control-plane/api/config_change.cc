@@ -10,7 +10,8 @@
 namespace meridian::control {
 namespace {
 
-// Maximum JSON size of a rollout plan, which shares one log entry with part of the configuration text.
+// Maximum size of a rollout plan as JSON. The plan and the last chunk of the configuration text must fit in
+// one cluster log entry together.
 constexpr std::size_t kMaxPlanBytes = std::size_t{16} * 1024;
 
 wire::JsonLimits body_limits() {

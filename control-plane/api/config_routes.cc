@@ -224,7 +224,8 @@ void ConfigRoutes::append_config_version(const ApiRequest& request, const LogCom
                   if (receipt)
                     return request.respond(receipt_answer(version, receipt->seq, receipt->repeated));
                   // The conflicting change may be an earlier attempt of this same request, whose response was
-                  // lost or is in flight.
+                  // lost or is in flight. If the idempotency key shows that, report success instead of a
+                  // conflict.
                   respond_to_failed_command(
                       parts_.log, request, receipt.error(), [key, is_wanted](const ClusterState& state) {
                         const auto answer = response_for_repeated_key(state, key, is_wanted);

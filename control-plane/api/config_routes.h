@@ -26,7 +26,8 @@ class ConfigRoutes final : public RouteHandler {
 
     // The addresses that origins may have; nullptr allows any.
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
-    // Returns the oldest release among the control nodes; nullptr if this node receives no edge reports.
+    // Callback that returns the control node with the oldest release, as reported by edges. The callback
+    // itself is nullptr if this node receives no edge reports.
     OldestNode oldest_node = nullptr;
   };
   // `max_checks` limits each of the two validation queues, for apply and for plan requests.

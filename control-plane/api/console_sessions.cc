@@ -99,7 +99,7 @@ bool ConsoleSessions::is_active(const Session& session, std::int64_t wall_ms) co
   return session.until_ms > wall_ms && !ended_.contains({session.until_ms, session.token});
 }
 
-// The sign-in code has the format "TOKEN.SECRET".
+// The sign-in code is the API token's id, a dot, and 16 random bytes in hex.
 std::string ConsoleSessions::create_sign_in_code(const std::string& token, std::int64_t now_ms) {
   std::erase_if(links_, [&](const auto& each) { return each.second.until_ms <= now_ms; });
   std::string secret(16, '\0');

@@ -13,12 +13,14 @@
 
 namespace meridian::control {
 
-// Stateless browser sessions for the web console. A session is a signed cookie with a token id and an expiry
-// time, so sessions survive restarts and nodes with the same key accept each other's. A session has its
-// token's rights until it ends or the token is revoked. A node stores only the sessions that were signed out
-// at that node.
+// Browser sessions for the web console. Use on the API's event loop.
 //
-// A sign-in link works once, and only on the node that created it. Use on the API's event loop.
+// A session is a signed cookie that holds an API token's id and an expiry time. Active sessions are not
+// stored, so they survive restarts and work on every node with the same key. A session has its token's rights
+// until it ends or the token is revoked. To enforce sign-out, each node keeps a deny list of the sessions
+// signed out there.
+//
+// A sign-in link works once, and only on the node that created it.
 class ConsoleSessions {
  public:
   static constexpr std::int64_t kLifeMs = std::int64_t{12} * 3600 * 1000;
@@ -33,9 +35,11 @@ class ConsoleSessions {
   };
   // Maximum number of signed-out sessions stored. Beyond it, those closest to expiry are discarded.
   static constexpr std::size_t kMaxSignedOutSessions = 10'000;
-  // session_cookie_header() returns the Set-Cookie header that starts a session; clear_cookie_header()
-  // returns the header that ends it. `by_https` means that the browser uses TLS to a proxy, so the cookie
-  // must be Secure too.
+  // session_cookie_header() returns the Set-Cookie header that starts a session. Set `by_https` if the
+  // browser reaches this node through a TLS proxy; the cookie then gets the Secure attribute even if this
+  // node does not use TLS.
+  //
+  // clear_cookie_header() returns the header that deletes the cookie.
   std::string session_cookie_header(const Session& session, bool by_https = false) const;
   std::string clear_cookie_header() const;
   // Returns the request's session, or nullopt if it has no valid session cookie or is cross-site.
@@ -67,8 +71,9 @@ class ConsoleSessions {
   std::map<std::string, SignInLink, std::less<>> links_;  // pending sign-in links, keyed by token id
 };
 
-// Returns true if the request came from the console's own page (CSRF check). Another site cannot make a
-// browser send the Meridian-Console header, which CORS forbids, or a false Sec-Fetch-Site.
+// CSRF check: returns true if the request came from the console's own page. The request must have the
+// Meridian-Console header, and Sec-Fetch-Site must be absent or "same-origin". Another site can fake neither:
+// CORS blocks the custom header, and the browser sets Sec-Fetch-Site itself.
 bool is_request_from_console(const http::FieldList& request);
 
 }  // namespace meridian::control

@@ -155,8 +155,8 @@ void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatu
   append_purge_dead_letters(request, report.widened);
 }
 
-// Appends a dead-letter entry to the log for each purge that the edge had to apply with a wider scope.
-// Responds once all entries are committed.
+// An edge that cannot fully parse a purge applies it to a wider scope than requested. This function records
+// each such purge in the cluster log, as a "dead-letter" entry. Responds once all entries are committed.
 void EdgeRoutes::append_purge_dead_letters(const ApiRequest& request,
                                            const std::vector<wire::WidenedPurge>& widened) {
   struct Letters {
@@ -186,7 +186,8 @@ void EdgeRoutes::append_purge_dead_letters(const ApiRequest& request,
   if (commands.empty()) return finish();
   for (LogCommand& command : commands) {
     log_.append(std::move(command), [letters, finish](const Result<AppendReceipt>& receipt) {
-      // kInvalid means that the log already has a dead letter for this edge and purge, so it is not an error.
+      // kInvalid means that the log rejected a duplicate: it already has the "dead-letter" entry for this
+      // edge and purge. That counts as success.
       if (!receipt && receipt.error().code != ErrorCode::kInvalid) letters->error = receipt.error();
       if (--letters->left == 0) finish();
     });
@@ -237,8 +238,8 @@ void EdgeRoutes::rotate_ca(const ApiRequest& request) {
     return {"authority-key", make_ca_key_payload(*made)};
   };
   commit_log_change(request, make, [request, made](const AppendReceipt& receipt) {
-    // Respond with 202, because the new CA starts signing certificates only after the leader has announced
-    // it.
+    // Respond with 202 Accepted, because the rotation is not finished yet. The new CA starts signing
+    // certificates only after the leader has announced it.
     ApiResponse answer;
     answer.status = 202;
     wire::JsonWriter writer(answer.body);

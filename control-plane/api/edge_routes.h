@@ -102,7 +102,8 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   ClusterCa* const ca_;
   const Options limits_;
   RegionValidator regions_;
-  std::uint64_t era_ = 0;  // log era to which the reports' sequence numbers refer
+  // Cluster log generation (new after a restore) that the reports' sequence numbers refer to.
+  std::uint64_t era_ = 0;
   Counts counts_;
 };
 

@@ -94,8 +94,8 @@ void EdgeEventStreams::evict_old_events() {
 }
 
 void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
-  // Advance the event index by one extra, so that every follower, even an up-to-date follower, needs a new
-  // snapshot.
+  // A follower whose next event index is below `first_number_` gets a snapshot. The + 1 makes that true even
+  // for followers that were up to date.
   first_number_ += lines_.size() + 1;
   lines_.clear();
   kept_bytes_ = 0;
@@ -111,7 +111,8 @@ void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterStat
 // `encoding_` timer then triggers a retry.
 const EdgeEventStreams::EncodedEvent* EdgeEventStreams::get_or_encode_snapshot(std::uint64_t min_seq) {
   const ClusterState& state = *log_.state();
-  // Reuse the cached snapshot while the events after it are retained, to avoid encoding one per slow edge.
+  // Reuse the cached snapshot if an edge can still catch up from it using the retained events. This avoids
+  // encoding a new snapshot for every slow edge.
   if (snapshot_ && snapshot_epoch_ == state.epoch() && snapshot_->seq >= min_seq &&
       snapshot_number_ >= first_number_ &&
       snapshot_number_ + limits_.kept_events / 4 >= first_number_ + lines_.size()) {
@@ -152,8 +153,9 @@ void EdgeEventStreams::release_unused_snapshots() {
   std::erase_if(replaced_, [](const SharedBytes& snapshot) { return snapshot.owner->unique(); });
 }
 
-// Disconnects followers that are too slow to read an old snapshot, because others wait for its slot. The
-// connection's own timeout is not enough: a trickle of bytes resets it.
+// Disconnects followers that are too slow to read an old snapshot. While kMaxOldSnapshots old snapshots are
+// in use, no new one is encoded and other followers must wait. The connection's own timeout is not enough: a
+// trickle of bytes resets it.
 void EdgeEventStreams::disconnect_slow_followers() {
   release_unused_snapshots();
   if (replaced_.size() < kMaxOldSnapshots) return;
@@ -186,7 +188,8 @@ std::optional<std::uint64_t> EdgeEventStreams::resume_event_index(const Position
   if (from.wants_snapshot || from.epoch > state.epoch() || from.era.value_or(state.era()) != state.era())
     return std::nullopt;
   const auto number = event_index_after(from.seq, from.chain);
-  // After a restore from a backup, the next entry may have an older leader epoch than the follower has seen.
+  // After a restore from a backup, the next entry may have an older leader epoch (election term) than the
+  // edge has already seen. Send a snapshot instead in that case.
   const bool has_next = number && *number < first_number_ + lines_.size();
   if (has_next && lines_[*number - first_number_].epoch < from.epoch) return std::nullopt;
   return number;
@@ -222,7 +225,8 @@ void EdgeEventStreams::add_follower(const std::shared_ptr<ApiCall>& call, const 
       [this, key = call.get()] { followers_.erase(key); });
   call->begin_ndjson_stream();
   send_pending_events(follower);
-  // Send an up-to-date follower a heartbeat at once, to confirm that this is the log it has been following.
+  // An up-to-date edge has been sent nothing yet. Send a heartbeat at once: its sequence number and chain
+  // hash confirm that this node's log matches what the edge has read.
   if (!follower.was_sent_to && !follower.wants_snapshot) call->send_ndjson_line(encode_heartbeat());
 }
 
@@ -301,7 +305,8 @@ void EdgeEventStreams::send_heartbeats() {
   end_revoked_streams(*log_.state());
   const SharedBytes bytes = encode_heartbeat();
   for (auto& [call, follower] : followers_) {
-    // Only idle followers get a heartbeat, because it implies that all events have been sent.
+    // A heartbeat tells an edge that it has been sent all events. So send one only to edges that are idle and
+    // have nothing pending.
     const bool is_idle = !follower.was_sent_to && call->queued_bytes() == 0 && !follower.wants_snapshot &&
                          follower.number == first_number_ + lines_.size();
     if (is_idle) call->send_ndjson_line(bytes);

@@ -13,10 +13,12 @@
 
 namespace meridian::control {
 
-// Serves the event streams that edges follow (lib/wire/event.h). Each event is encoded once and shared by
-// reference among all sockets. Recent events are retained, so that a reconnecting or slow edge can resume; an
-// edge that needs older events gets a snapshot. A slow edge therefore costs only its bounded queue and the
-// snapshot that it is reading, and followers share the few snapshots that exist at a time.
+// Streams cluster log events to edges (lib/wire/event.h). An edge that reads the stream is called a follower.
+//
+// Each event is encoded once and shared by reference among all sockets. Recent events are retained, so that a
+// reconnecting or slow follower can resume. A follower that needs older events gets a snapshot of the state
+// instead. Only a few snapshots exist at a time, and followers share them. A slow follower therefore costs
+// only its bounded queue and the snapshot that it is reading.
 //
 // Runs on the cluster log's event loop. Does not own the log.
 class EdgeEventStreams final : private LogObserver {
@@ -53,14 +55,18 @@ class EdgeEventStreams final : private LogObserver {
     // True if the follower requests a full snapshot, because it has missed events before this position.
     bool wants_snapshot = false;
   };
-  // Returns true if a follower's `position` shows that this log has lost entries, as after a restore from a
-  // backup. That is the case if the follower is ahead of the log, has read different entries, or has read a
-  // later era. New purges would then have sequence numbers too low to invalidate what edges have cached.
+  // Returns true if an edge's `position` shows that this log has lost entries, as after a restore from a
+  // backup. That is the case if the edge is ahead of the log, has read different entries, or has read a later
+  // generation (era) of the log.
+  //
+  // Such a log reuses sequence numbers. A purge invalidates only objects cached at a lower number, so new
+  // purges would miss objects that edges have cached.
   bool has_log_lost_entries(const Position& position) const;
-  // Responds to `call` with the event stream. The stream starts with a snapshot if there is no position, the
-  // follower requests one, the next events are no longer retained, or the position is not in this log's
-  // history. Only in the last case may the snapshot be older than the position. The stream ends when
-  // `may_follow` returns false.
+  // Responds to `call` with the event stream, resuming after `from`, the last log position that the edge has
+  // read. The stream ends when `may_follow` returns false. It starts with a snapshot in these cases:
+  // - `from` is nullopt or requests a snapshot.
+  // - The events after `from` are no longer retained.
+  // - `from` is not in this log's history. Only then may the snapshot be older than `from`.
   void add_follower(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
                     StreamAuthCheck may_follow);
   // Ends all streams, for shutdown.
@@ -75,8 +81,8 @@ class EdgeEventStreams final : private LogObserver {
   static constexpr std::size_t kMaxPositions = 100'000;
   // Maximum number of superseded snapshots that followers may still be reading.
   static constexpr std::size_t kMaxOldSnapshots = 4;
-  // Tolerated clock skew. An era number encodes its start time; a follower's era that is further in the
-  // future than this is ignored.
+  // Tolerated clock skew. An era (a generation of the log) is numbered by its start time. If an edge reports
+  // an era that starts more than this far in the future, that era is ignored.
   static constexpr std::int64_t kMaxClockErrorMs = 24 * 60 * 60 * 1000;
   struct EventPosition {
     std::uint64_t seq = 0;
@@ -91,7 +97,7 @@ class EdgeEventStreams final : private LogObserver {
   struct Follower {
     std::shared_ptr<ApiCall> call;
     StreamAuthCheck may_follow;
-    std::uint64_t number = 0;  // index of the next event to send; see `first_number_`
+    std::uint64_t number = 0;  // index of the next event to send, counting all events ever added
 
     // Lowest seq that a snapshot for this follower may have; an older snapshot would look like a diverged
     // log.
@@ -130,13 +136,15 @@ class EdgeEventStreams final : private LogObserver {
   std::deque<EncodedEvent> lines_;
   std::uint64_t first_number_ = 0;  // index of the oldest retained event, counting all events ever added
   std::size_t kept_bytes_ = 0;
-  // Sequence number and chain hash of the newest event, and of the event before the oldest retained event.
+  // `last_seq_` and `last_chain_` are the sequence number and chain hash of the newest event. `floor_seq_`
+  // and `floor_chain_` are those of the oldest position from which an edge can resume: the event just before
+  // lines_.front().
   std::uint64_t last_seq_ = 0;
   std::uint64_t last_chain_ = 0;
   std::uint64_t floor_seq_ = 0;
   std::uint64_t floor_chain_ = 0;
   std::optional<EncodedEvent> snapshot_;
-  std::uint64_t snapshot_number_ = 0;  // index of the first event after the snapshot
+  std::uint64_t snapshot_number_ = 0;  // value of Follower::number at which to continue after `snapshot_`
   std::uint64_t snapshot_epoch_ = 0;
   std::int64_t next_encoding_ms_ = 0;
   std::vector<SharedBytes> replaced_;  // older snapshots that followers may still be reading

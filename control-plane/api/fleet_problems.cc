@@ -46,7 +46,7 @@ ProblemLabels problem_labels(const FleetProblem& problem) {
   return {};
 }
 
-// The time since which a region's unreachable edges have not reported.
+// When a region's unreachable edges went silent: the earliest of their last report times.
 struct Silence {
   std::int64_t since_ms = INT64_MAX;
   bool has_unheard = false;  // true if at least one unreachable edge has never reported to this node
@@ -193,7 +193,8 @@ void ProblemStartTimes::assign_start_times(std::vector<FleetProblem>& problems, 
     const auto [at, is_new] = begins_.try_emplace({problem.kind, problem.subject});
     StartTime& begin = at->second;
     if (is_new) begin = {wall_ms, !has_checked_ || problem.predates_observation, wall_ms};
-    // A start time from the log or a report overrides this node's own observation.
+    // Prefer the problem's start time from the cluster log or an edge report to the time at which this node
+    // first noticed the problem.
     if (problem.began_ms) begin = {*problem.began_ms, false, wall_ms};
     begin.seen_ms = wall_ms;
     problem.since_ms = begin.since_ms;

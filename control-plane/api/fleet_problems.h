@@ -33,7 +33,8 @@ struct FleetProblem {
   std::string subject = {};  // name of the affected region or site
   std::uint64_t edges = 0;   // number of affected edges, out of `of` joined edges in the region
   std::uint64_t total_edges = 0;
-  double share = 0;                           // error rate, or load as a fraction of an edge's capacity
+  // Error rate for kRegionErrors and kSiteErrors; fraction of edge capacity in use for kEdgeBusy.
+  double share = 0;
   bool is_caused_by_origin = false;           // true if most of the site's errors come from its origins
   std::optional<std::int64_t> began_ms = {};  // start time, if the log or the reports provide it
   bool predates_observation = false;          // true if the problem began before this node started observing
@@ -56,8 +57,8 @@ struct ProblemDetectionInput {
   const SiteTrafficHistory& sites;
   std::int64_t now_ms = 0;
 };
-// Returns the current health verdict on a region. Returns nullptr if the region has never been down, or is
-// not probed, so that its verdict may be stale.
+// Returns the current health verdict on a region, or nullptr if the region has never been down. Also returns
+// nullptr if the region is not being probed, because any stored verdict may then be stale.
 const VerdictRecord* current_region_verdict(const std::string& region, const RegionTotals& sum,
                                             const ClusterState& state, bool has_health);
 // Returns the fleet's current problems, most severe first. Leaves `since_ms` unset.

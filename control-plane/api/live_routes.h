@@ -11,9 +11,9 @@
 
 namespace meridian::control {
 
-// Handles the API routes that show operators live requests. Queries reach the edges in the responses to their
-// reports, so every node can query all edges. Nothing is written to the log. Runs on the cluster log's event
-// loop.
+// Handles the API routes that show operators live requests. Each edge sends periodic status reports to every
+// control node, and a node returns its open queries in the response. Any node can therefore query all edges
+// without writing to the cluster log. Runs on the cluster log's event loop.
 class LiveQueryRoutes final : public RouteHandler, private LogObserver {
  public:
   // Maximum number of concurrent viewers.

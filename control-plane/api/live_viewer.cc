@@ -6,8 +6,8 @@
 namespace meridian::control {
 namespace {
 
-// Grace period before an edge counts as unresponsive: it only receives a query in the response to its next
-// report.
+// Grace period before an edge counts as unresponsive. An edge learns of a query only when it next sends a
+// status report, because the query travels in the response.
 constexpr std::int64_t kGracePeriodMs = 3000;
 constexpr std::size_t kMaxNamed = 20;
 

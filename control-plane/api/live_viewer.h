@@ -69,7 +69,7 @@ class LiveRequestViewer {
   std::map<std::string, std::string> problems_;
   std::map<std::string, live::QueryResult> tops_;
   std::uint64_t unsent_ = 0;  // number of requests whose log lines were dropped because the client was slow
-  std::string last_status_;   // edge status JSON last sent to the client
+  std::string last_status_;   // last JSON sent to the viewer about which edges answer the query
 };
 
 }  // namespace meridian::control

@@ -133,8 +133,8 @@ void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
     return request.respond(
         problem_response(503, "behind", "This node can no longer follow the log. Ask another node."));
   if (request.call->request().method == http::Method::kHead) return request.respond({});
-  // Require permission to purge everything before starting a new log era, because a new era invalidates every
-  // cache.
+  // Starting a new era (a new generation of the log, after it has lost entries) invalidates every cache. So
+  // the caller must have permission to purge everything.
   const bool may_purge_all = request.token.role >= TokenRole::kPurger && request.token.sites.empty();
   if (from && may_purge_all && parts_.streams.has_log_lost_entries(*from)) {
     return begin_new_log_era(parts_.log, make_log_command_for_caller(request, "", ""), *from, parts_.logger,

@@ -27,8 +27,9 @@ class LogRoutes final : public RouteHandler {
     Logger logger = {};
   };
   struct Limits {
-    std::size_t past_states = 8;  // maximum queued requests for a past state
-    std::size_t log_reads = 32;   // maximum queued log reads
+    // Maximum queued requests for the cluster state as of an earlier log entry (`?at=SEQ`).
+    std::size_t past_states = 8;
+    std::size_t log_reads = 32;  // maximum queued log reads
   };
   LogRoutes(const Dependencies& parts, const Limits& limits);
 

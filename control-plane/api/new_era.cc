@@ -17,7 +17,8 @@ void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStream
           ", which the backup does not have; a new era begins with entry " + std::to_string(receipt->seq));
       return done({});
     }
-    // Another edge started the era first; re-read the log to see its entry.
+    // Another edge's request has already started the new log generation (era). Re-read the log to see that
+    // entry.
     if (receipt.error().code == ErrorCode::kInvalid) return log.refresh([done] { done({}); });
     done(Failure(receipt.error()));
   });

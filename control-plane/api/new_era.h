@@ -9,10 +9,11 @@
 
 namespace meridian::control {
 
-// Starts a new era (log generation) after the log has lost entries and will reuse their numbers. Everything
-// that edges have cached then counts as older than the next purge. `author` is the follower that had read the
-// lost entries, up to `from`; the command is appended in its name. Calls `done` on failure, or once any
-// follower's command has started the era.
+// Starts a new era (log generation) after the log has lost entries and will reuse their sequence numbers.
+// Edges add the era to sequence numbers, so later purges still apply to everything cached before.
+//
+// The era entry is appended in the name of `author`, the edge that had read the lost entries up to `from`.
+// Calls `done` on failure, or once the era has started, even if another edge's request started it.
 void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
                        const Logger& logger, std::function<void(Result<void>)> done);
 

@@ -13,9 +13,11 @@ struct FormatRequirement {
   std::string_view block = {};
 };
 
-// Returns the log format that the configuration requires. Must list every section that produces new entry
-// kinds, newest format first. `acme` is omitted, because its first entry waits until all nodes support it and
-// have the cluster key (edge/certificates/certificate_progress_reporter.h).
+// Returns the log format version that the configuration requires. This function must check every section that
+// produces new kinds of log entry, newest format first.
+//
+// `acme` needs no check. No ACME entry is written until all control nodes support ACME and have the cluster
+// key (edge/certificates/certificate_progress_reporter.h).
 FormatRequirement required_log_format(const config::FleetConfig& document) {
   if (document.health) return {2, "health"};
   if (document.steering) return {2, "steering"};

@@ -9,10 +9,11 @@
 #include "control-plane/cluster/edge_reports.h"
 #include "control-plane/log/config_history.h"
 
-// A control node with an older release, as reported by an edge. Some sections of the fleet configuration make
-// the leader write log entries that older nodes cannot read, so enabling them is rejected while such a node
-// is reported. Sections that are already enabled are not checked: failover must not depend on unreachable
-// nodes.
+// A control node that runs an older release, as reported by an edge.
+//
+// Some sections of the fleet configuration, such as `health`, make the leader write log entries that older
+// nodes cannot read. The API refuses to enable such a section while an older node is reported. Sections that
+// are already enabled are not checked, because failover must not depend on unreachable nodes.
 namespace meridian::control {
 
 struct ReportedOlderNode {
@@ -20,13 +21,16 @@ struct ReportedOlderNode {
   std::string edge;  // the edge that reported the node
 };
 
-// Returns the reported control node with the oldest log format, or nullopt if there is none. Ignores edges
-// that have stopped reporting.
+// Edges name outdated control nodes in their status reports. Returns the named node with the oldest log
+// format, or nullopt if there is none. Ignores edges that have stopped reporting.
 std::optional<ReportedOlderNode> find_most_outdated_node(const EdgeReports& reports,
                                                          const Membership::Edges& edges, std::int64_t now_ms);
 
-// Returns an error response if `document` enables a section whose log entries `oldest` cannot read, otherwise
-// nullopt. May parse the newest configuration in `history`, which takes up to a second.
+// Checks that `oldest`, the control node with the oldest release, can read the log entries that the
+// configuration `document` will cause. Returns an error response if `document` newly enables a block, such as
+// `health`, that is too new for that node; otherwise nullopt.
+//
+// May parse the newest configuration in `history`, which takes up to a second.
 std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& document,
                                                     const ConfigHistory& history,
                                                     const ReportedOlderNode& oldest);

@@ -25,7 +25,8 @@ std::optional<MetricsTarget> metrics_target(const std::string& metrics, const st
 // (https://prometheus.io/docs/prometheus/latest/http_sd/). Runs on the cluster log's event loop.
 class PrometheusTargetRoutes final : public RouteHandler {
  public:
-  // Every running edge is expected to report within `silence_ms` of startup.
+  // For `silence_ms` after startup, requests get 503 if an edge has not reported yet. Every running edge
+  // should report within that time.
   PrometheusTargetRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports,
                          std::int64_t silence_ms)
       : loop_(loop), log_(log), reports_(reports), complete_ms_(loop.now_ms() + silence_ms) {}

@@ -31,8 +31,8 @@ void PurgeLatencyTracker::on_report(const std::string& edge) {
   if (waiting_.empty()) return;
   if (slowest_edge_.empty() || edge == slowest_edge_) return record_completed_purges();
   if (!reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms())) return;
-  // The slowest edge has stopped reporting, and the others' completion times are unknown: discard the
-  // measurements.
+  // The slowest edge has stopped reporting. Only that edge was tracked, so it is unknown when the other edges
+  // applied the pending purges. Discard these measurements.
   waiting_.clear();
   slowest_edge_.clear();
 }

@@ -10,9 +10,9 @@
 
 namespace meridian::control {
 
-// Measures how long the purges accepted by this node take to reach the slowest reporting edge. Most reports
-// cost one comparison, because only the edge furthest behind can complete a measurement. Runs on the cluster
-// log's event loop.
+// Measures how long the purges accepted by this node take to reach the slowest reporting edge. A purge is
+// complete only when the edge furthest behind has applied it. So only that edge's status reports trigger a
+// scan of all edges; other reports cost one comparison. Runs on the cluster log's event loop.
 class PurgeLatencyTracker final : private LogObserver, private EdgeReportObserver {
  public:
   // Maximum number of purges measured at a time; further purges are not measured.

@@ -10,8 +10,8 @@
 namespace meridian::control {
 namespace {
 
-// Maximum time spent updating clients without yielding. The update then pauses for kUpdatePauseFactor times
-// as long.
+// Maximum time that update_followers() spends sending purge progress before it yields to the event loop. It
+// then pauses for kUpdatePauseFactor times the time spent: 45 ms after 5 ms.
 constexpr std::int64_t kMaxUpdateMs = 5;
 constexpr std::int64_t kUpdatePauseFactor = 9;
 constexpr std::int64_t kMinUpdatePauseMs = 20;
@@ -177,8 +177,8 @@ void PurgeReceiptRoutes::end_stream_if_complete(Follower& follower, const Receip
 }
 
 void PurgeReceiptRoutes::on_report(const std::string&) {
-  // Only the first report since the last round rearms the timer; otherwise a steady flow of reports would
-  // postpone the round forever.
+  // Only the first edge report since update_followers() last ran rearms the timer. Otherwise a steady flow of
+  // reports would postpone the next run forever.
   if (followers_.empty() || std::exchange(has_new_report_, true)) return;
   timer_.arm(next_update_ms_ - loop_.clock().mono_ms());
 }

@@ -33,7 +33,7 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
  private:
   enum class Stage : std::uint8_t { kApplied, kWaiting, kLate, kUnreachable };
   static std::string_view stage_name(Stage stage);
-  // One edge's progress in applying the entry.
+  // One edge's progress in applying a purge's log entry.
   struct EdgeProgress {
     Stage stage = Stage::kWaiting;
     std::uint64_t objects = 0;
@@ -56,8 +56,8 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
   EdgeProgress edge_purge_progress(const EdgeRecord& edge, std::uint64_t seq) const;
   void write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
                                 wire::JsonWriter& to) const;
-  // Sends an edge's progress to a streaming client if it has changed. Returns the progress that the client
-  // was last sent.
+  // Sends an edge's progress to a streaming client if it has changed. Returns the progress as the client
+  // knows it, which is out of date if a slow client was skipped.
   EdgeProgress send_progress_if_changed(Follower& follower, const EdgeRecord& edge);
   void update_follower(Follower& follower);
   // Sends the totals and ends the stream if all edges have applied the entry.
@@ -69,7 +69,8 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
   ClusterLog& log_;
   EdgeReports& reports_;
   std::map<ApiCall*, Follower> followers_;
-  ApiCall* last_ = nullptr;          // follower last updated in the current round; nullptr between rounds
+  // Where update_followers() resumes: the client that it updated last; nullptr after a full pass.
+  ApiCall* last_ = nullptr;
   std::int64_t next_update_ms_ = 0;  // earliest start of the next update round
   bool has_new_report_ = false;      // true if an edge has reported since the last update round
   Timer timer_;

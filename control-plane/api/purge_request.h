@@ -9,9 +9,13 @@
 
 namespace meridian::control {
 
-// Parses the body of POST /v1/purges: {"mode": "hard" | "soft", "targets": [...]}, or a single target with
-// "mode" in the same object. The default mode is hard. A "challenge" may accompany "targets". URLs are
-// normalized as cache keys (http::make_cache_key). Errors name the offending target.
+// Parses the body of POST /v1/purges, which has one of two forms:
+// - {"mode": "hard" | "soft", "targets": [...]}. It may also have "challenge", the SHA-256 of a secret with
+//   which the client can verify the purge at the edges.
+// - A single target, with "mode" in the same object.
+//
+// The default mode is hard. URLs are normalized as cache keys (http::make_cache_key). Errors name the
+// offending target.
 [[nodiscard]] Result<wire::Purge> parse_purge_request(std::string_view body);
 
 // Normalizes a URL or URL prefix in the same way as a cache key.

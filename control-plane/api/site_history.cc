@@ -56,7 +56,8 @@ std::int64_t SiteTrafficHistory::last_complete_interval() const {
 }
 
 std::int64_t SiteTrafficHistory::oldest_interval() const {
-  // Count back from the current interval, because incomplete intervals also occupy slots in the ring buffer.
+  // The ring buffer holds the last kMaxSteps intervals, including the incomplete ones. So count back from the
+  // current interval, and not from the last complete one.
   const std::int64_t oldest = loop_.now_ms() / kStepMs - kMaxSteps + 1;
   return std::max((began_ms_ + kStepMs - 1) / kStepMs, oldest);
 }

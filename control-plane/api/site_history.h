@@ -40,14 +40,15 @@ class SiteTrafficHistory final : private EdgeReportObserver {
   // Returns a site's counts for each complete interval, oldest first. All counts are zero for a site without
   // requests.
   std::vector<wire::SiteCounts> counts_per_interval(std::string_view site) const;
-  // Number of intervals (one minute) that for_each_recently_active_site() sums for each site with requests.
+  // Number of 30-second intervals that for_each_recently_active_site() sums for each site with requests: one
+  // minute in total.
   static constexpr std::int64_t kRecentSteps = 2;
   void for_each_recently_active_site(
       const std::function<void(const std::string&, const wire::SiteCounts&)>& visit) const;
   // Returns the period that for_each_recently_active_site() covers: one minute, or less just after startup.
   std::int64_t recent_window_ms() const;
-  // Returns the wall-clock time since which `condition` has held for every interval, or nullopt if it holds
-  // for the whole history.
+  // Returns the wall-clock start of the latest unbroken run of intervals in which `condition` holds. Returns
+  // nullopt if the run covers the whole history, because its start is then unknown.
   std::optional<std::int64_t> condition_true_since_ms(
       std::string_view site, const std::function<bool(const wire::SiteCounts&)>& condition) const;
 

@@ -63,7 +63,8 @@ void write_region(const steering::Region& region, wire::JsonWriter& to) {
 }  // namespace
 
 void SteeringRoutes::handle(RouteId route, const ApiRequest& request) {
-  // Allow restoring even without steering: a drain outlives the configuration under which it began.
+  // Allow ending a region's drain even if the configuration no longer has a `steering` section. A drain
+  // outlives the configuration under which it began.
   if (route == RouteId::kRestoreRegion) return undrain_region(request);
   if (!maps_.is_enabled()) return request.respond(no_steering(*log_.state()));
   if (route == RouteId::kDrainRegion) return drain_region(request);

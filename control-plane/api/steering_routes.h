@@ -11,8 +11,8 @@ namespace meridian::control {
 // load. Runs on the cluster log's event loop.
 class SteeringRoutes final : public RouteHandler {
  public:
-  // `thread` checks whether other regions can absorb a drained region's clients; if nullptr, the event loop
-  // does.
+  // Before a region is drained, a check computes whether the other regions can absorb its clients. The check
+  // runs on `thread`, or on the event loop if `thread` is nullptr.
   SteeringRoutes(ClusterLog& log, const SteeringMapController& maps, BlockingThread* thread)
       : log_(log), maps_(maps), thread_(thread) {}
 

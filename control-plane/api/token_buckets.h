@@ -22,9 +22,10 @@ struct RateLimitResult {
   std::int64_t retry_after_s = 0;  // if rejected, seconds until a retry can succeed
 };
 
-// A bounded table of token buckets, one per caller. When the table is full, the least recently used bucket is
-// evicted if it has refilled completely. Otherwise new callers share one bucket, so that using many names
-// gains nothing. The current time is passed in. Not thread-safe.
+// A bounded table of token buckets, one per caller. When the table is full, a new caller replaces the least
+// recently used bucket, but only if that bucket has refilled completely. If it has not, the new caller uses
+// one shared overflow bucket. A client therefore cannot evade the limit by using many caller identities. The
+// current time is passed in. Not thread-safe.
 class TokenBuckets {
  public:
   TokenBuckets(const RateLimit& limit, std::size_t max_callers) : limit_(limit), max_callers_(max_callers) {}

@@ -34,8 +34,8 @@ Result<TokenRequest> parse_token_request(std::string_view body) {
   return request;
 }
 
-// Returns an error response if the token's name is taken or the token limit is reached. If that happens while
-// the command is queued, the log rejects the command.
+// Returns an error response if the token's name is taken or the token limit is reached. The cluster log
+// checks both again when it appends the new token, in case a concurrent request came first.
 std::optional<ApiResponse> refusal_to_make(const ApiToken& token, const ClusterState& state) {
   if (state.has_token_named(token.name))
     return problem_response(409, "name-taken",

@@ -28,9 +28,10 @@ class WorkQueue {
   WorkQueue(const WorkQueue&) = delete;
   WorkQueue& operator=(const WorkQueue&) = delete;
 
-  // Queues a job. When it is due, calls `begin` with a completion callback, which must be called once, on the
-  // event loop. The next job then starts, and `done` receives the result. Returns false, and calls neither,
-  // if the queue is full.
+  // Queues a job. Returns false, and calls neither `begin` nor `done`, if the queue is full. Otherwise:
+  // 1. When the job's turn comes, the queue calls `begin(finish)`.
+  // 2. The job must call `finish(result)` exactly once, on the event loop.
+  // 3. The queue starts the next job, and then calls `done(result)`.
   template <class Result>
   [[nodiscard]] bool submit(IsWanted is_wanted, std::function<void(Done<Result>)> begin, Done<Result> done) {
     return push({std::move(is_wanted), [this, begin = std::move(begin), done = std::move(done)]() mutable {

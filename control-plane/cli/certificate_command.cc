@@ -19,8 +19,8 @@ Result<Certificates> certificates_of_fleet(const Options& options) {
 }
 
 Result<Certificates> certificates_of_edge(const Options& options) {
-  // With a CA file, expect the name shared by all edges: the admin listener's cluster certificate contains no
-  // host name.
+  // With a CA file, verify the certificate against wire::kAnyEdge, a fixed name in every edge's cluster
+  // certificate. The admin listener uses that certificate, which lacks the machine's host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
   const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
   if (!session) return Failure(session.error());

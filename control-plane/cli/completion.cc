@@ -31,8 +31,8 @@ std::string shell_quote(std::string_view text) {
   return out + "'";
 }
 
-// Returns the `meridian names` argument that lists this option's values, such as "edge" for EDGE, or "" if
-// there is none.
+// Returns the KIND for which the command `meridian names KIND` lists this option's possible values, such as
+// "edge" for an EDGE option. Returns "" if there is none.
 std::string kind_of_names(const OptionDescription& option) {
   for (const auto& [value, kind] : {std::pair{"EDGE", "edge"}, std::pair{"REGION", "region"},
                                     std::pair{"SITE", "site"}, std::pair{"TOKEN", "token"}}) {
@@ -41,7 +41,7 @@ std::string kind_of_names(const OptionDescription& option) {
   return {};
 }
 
-// Like kind_of_names(), for the command's positional argument.
+// Returns the kind of name, such as "edge", that the command takes as its positional argument, or "" if none.
 std::string kind_of_argument(const CommandDescription& command) {
   for (const OptionDescription& option : command.options) {
     if (option.is_argument && !kind_of_names(option).empty()) return kind_of_names(option);
@@ -74,8 +74,9 @@ bool takes_a_file(const CommandDescription& command) {
   });
 }
 
-// Returns a shell case pattern that matches an option after its command, such as ' log --kind', because
-// commands may use the same option name differently. A command's options also match after its subcommands.
+// Returns a shell case pattern that matches a command path plus an option, such as ' log --kind'. The path is
+// included because commands may use the same option name differently. If the command has subcommands, the
+// pattern has a wildcard for them, as in ' token'*' --option'.
 std::string option_case_pattern(const CommandDescription& command, const std::string& path,
                                 const OptionDescription& option) {
   const std::string name = " " + option.long_name();

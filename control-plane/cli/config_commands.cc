@@ -162,8 +162,8 @@ Result<void> finish(ApiSession& session, const Options& options, const wire::Jso
   return {};
 }
 
-// Sends an idempotent request, conditional on `newest` still being the latest version, so that exactly the
-// displayed change is applied.
+// Posts a configuration change with an idempotency key. If-Match makes the server reject the change unless
+// `newest` is still the latest version. So exactly the change that the user saw is applied.
 Result<wire::Json> post_config_change(ApiSession& session, const Options& options, const std::string& path,
                                       const std::string& body, const std::string& newest) {
   // Restart the timeout, to exclude the time spent at the confirmation prompt.
@@ -233,8 +233,9 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   const std::string path = "/v1/config/rollback";
   const std::string named = options.version ? std::to_string(*options.version) : "";
   if (!options.key.empty()) {
-    // The rollback may have succeeded already with its response lost. Replay the key with If-Match "0", which
-    // returns the earlier result but cannot make a new change.
+    // An earlier run with this idempotency key may have succeeded with its response lost. The server checks
+    // the key before If-Match, so it returns the earlier result if there is one. Otherwise If-Match "0"
+    // matches no existing version, and nothing changes.
     const auto earlier = post_config_change(session, options, path, rollback_body(options, named), "0");
     if (earlier) return finish(session, options, *earlier);
     if (earlier.error().code != ErrorCode::kInvalid) return Failure(earlier.error());

@@ -71,7 +71,7 @@ std::string format_config_plan(const wire::Json& plan) {
 }
 
 std::string format_rollout_status(const wire::Json& status) {
-  // If the newest version is a rollback, show it as in force and name the version that it restores.
+  // If the newest version is a rollback, print "in force, restores version N" instead of the rollout state.
   const std::string restores = json_member_text(status, "restores");
   std::string text =
       "version " + json_member_text(status, "version") + ": " +

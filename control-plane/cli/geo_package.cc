@@ -28,7 +28,8 @@ std::string url_below(std::string base, const std::string& path) {
   return base + "/" + path;
 }
 
-// Downloads a file from the `latest` tag and verifies it against its sha256sum output in the `checksum` tag.
+// Downloads the asset `name` from the GitHub release tagged `latest`. Verifies it against the asset
+// `name`.sha256 of the release tagged `checksum`.
 Result<std::string> release_asset(const std::string& url, const std::string& name,
                                   const std::string& ca_file) {
   const Result<std::string> sum =

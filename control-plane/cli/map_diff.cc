@@ -76,7 +76,8 @@ std::string region_for(const MapDiffSide& side, const SocketAddress& client, con
 
 // The clients that would move from one region to another.
 struct Moved {
-  // Number of clients in the access log; without a log, a fraction of the world population.
+  // With an access log: the number of clients that move. Without one: the fraction of the world population
+  // that moves, from 0 to 1.
   double clients = 0;
   double requests = 0;  // number of requests in the access log
   std::set<std::string> countries = {};
@@ -238,7 +239,8 @@ Result<void> diff_steering_maps(const Options& options) {
     log = *std::move(read);
     apply_logged_demand(*log, *before);
     apply_logged_demand(*log, *after);
-    // Recompute the old map for this load, unless it came from the control plane.
+    // Recompute the old map for the demand taken from the access log. A map from the control plane is the one
+    // actually in use, so keep it as it is.
     if (!before->seq) before->map = compute_next_steering_map(SteeringMap(), before->snapshot);
   }
   after->map =

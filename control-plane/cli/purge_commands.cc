@@ -110,8 +110,9 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
   if (verifies) {
     auto urls = urls_to_verify(options);
     if (!urls) return Failure(urls.error());
-    // Derive the verification secret from the idempotency key and the API token, so that a retry sends the
-    // same purge and nobody else can compute the secret.
+    // The edges reveal whether a response predates the purge only to a client that presents this secret (the
+    // verifier). Deriving it from the idempotency key makes a retry send the same purge. Mixing in the API
+    // token keeps others from computing it.
     wanted = {0, options.soft, session.derive_secret("verifier " + key), *std::move(urls)};
   }
   const auto body = build_purge_request_body(options, verifies ? sha256_hex(wanted.verifier) : "");

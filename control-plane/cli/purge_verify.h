@@ -10,14 +10,16 @@
 #include "lib/wire/json.h"
 #include "lib/wire/peer_headers.h"
 
-// A purge to verify by requesting its URLs from each edge, as a client would. A response's fill_seq
-// (docs/serve/purging.md) shows whether it was fetched before or after the purge, without relying on clocks.
+// Describes a purge that is to be verified. Verification requests the purged URLs from each edge, as a client
+// would. Each response reports its fill_seq: the last purge applied when it was fetched from the origin
+// (docs/serve/purging.md). That shows whether the response predates this purge, without relying on clocks.
 namespace meridian::cli {
 
 struct PurgeToVerify {
   std::uint64_t seq = 0;
   bool is_soft = false;
-  // Secret that authorizes the verification requests; the purge carries its SHA-256 as `challenge`.
+  // Secret sent with each verification request. The purge's `challenge` field holds the secret's SHA-256, and
+  // an edge reveals whether a response predates the purge only if the two match.
   std::string verifier;
   std::vector<std::string> urls;
 };

@@ -138,8 +138,9 @@ Result<wire::Json> wait_for_purge_receipt(ApiSession& session, const Options& op
     if (latest && is_receipt_complete(*latest)) {
       const std::int64_t now_ms = system_clock().mono_ms();
       if (counted_by_ms == 0) counted_by_ms = now_ms + kObjectCountWaitMs;
-      // Do not wait for a soft purge's counts, which only grow as clients request the objects again. Scripts
-      // wait only until every edge has a count.
+      // Edges report how many objects they purged. Do not wait for these counts after a soft purge, where
+      // they only grow as clients request the objects again. If the output is not a terminal, stop waiting
+      // once every edge has a nonzero count.
       const bool is_enough = options.soft || (!is_terminal && have_all_counted(*latest));
       if (is_enough || now_ms >= counted_by_ms) return latest;
     }

@@ -18,8 +18,9 @@ struct RegionClientStats {
   std::map<std::string, double> countries;
 };
 
-// Returns the statistics of each region, in the order of `world`, which must come from the same snapshot as
-// `map`. `only` selects one class of sites; nullopt selects all.
+// Returns the statistics of each region, in the order of world.regions(). `world` and `map` must come from
+// the same steering snapshot. `only` selects one site class (the sites with the same region constraint);
+// nullopt selects all sites.
 std::vector<RegionClientStats> client_stats_by_region(const steering::SteeringMap& map,
                                                       const control::steering::SteeringModel& world,
                                                       std::optional<steering::SteeringMap::ClassId> only);

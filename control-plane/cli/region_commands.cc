@@ -37,7 +37,8 @@ std::string since_text(const wire::Json& json, std::string_view name) {
                           : format_utc_time(static_cast<std::int64_t>(since->number(INT64_MAX).value_or(0)));
 }
 
-// Returns a notice if all regions are dead or no edge reports, otherwise an empty string.
+// Returns a notice if all regions are dead, or if the control node receives no status reports from any edge.
+// Otherwise returns an empty string.
 std::string_view fleet_wide_notice(const wire::Json& answer) {
   const wire::Json* const regions = answer.find("regions");
   if (regions == nullptr || regions->items().empty()) return {};

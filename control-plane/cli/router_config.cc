@@ -32,7 +32,8 @@ std::string format_networks(const config::AnnounceConfig& announce, int family) 
   return list;
 }
 
-// Generates the export filters. Routes on the low-preference device get AS path prepending and the
+// Generates the BGP export filters. An edge makes a route less preferred by putting its address on a separate
+// network interface, which the condition `is_low` matches. Such routes get AS path prepending and the
 // GRACEFUL_SHUTDOWN community (RFC 8326). iBGP cannot prepend, so it lowers the local preference instead.
 std::string filters(const config::AnnounceConfig& announce, const std::string& is_low) {
   std::string text;
@@ -78,7 +79,8 @@ std::string session(const config::AnnounceConfig& announce, const BgpRouterConfi
   // Reconnect quickly: by default BIRD waits a minute or more after a failure.
   add("connect delay time 1");
   add("connect retry time 5");
-  // Cap the backoff, which doubles after each BFD failure, by default up to 5 minutes.
+  // Cap the reconnect backoff at 10 seconds. BIRD doubles it after each BFD failure, and its default cap is 5
+  // minutes.
   add("error wait time 2, 10");
   add("error forget time 60");
   if (bgp.bfd_ms != 0 && (router.hops == 1 || source != nullptr)) add("bfd on");
@@ -91,7 +93,8 @@ std::string session(const config::AnnounceConfig& announce, const BgpRouterConfi
   return text;
 }
 
-// Merges the addresses and networks of all edges, using the first edge's routers.
+// Combines the IP addresses and prefixes that all edges announce into one configuration. All other settings,
+// including the BGP peers, come from the first edge.
 config::AnnounceConfig merged(const std::vector<config::AnnounceConfig>& edges) {
   config::AnnounceConfig all = edges.front();
   for (std::size_t i = 1; i < edges.size(); ++i) {

@@ -12,10 +12,11 @@ namespace meridian::cli {
 // Runs `meridian bird`, which prints a BIRD configuration and needs no control plane.
 [[nodiscard]] Result<void> print_bird_config(const Options& options);
 
-// Generates a BIRD 2 configuration that announces only the addresses on the devices of this machine's edges.
-// The first edge's settings define the BGP routers. `passwords` has one entry per router, "" for none.
-// `sources` are the local addresses for multihop sessions, at most one per address family. Has no side
-// effects.
+// Generates a BIRD 2 configuration that announces only the addresses currently assigned to the network
+// interfaces of this machine's edges. Has no side effects.
+// - `edges`: each edge's settings; the first defines the BGP routers.
+// - `passwords`: one entry per router, "" for none.
+// - `sources`: the local addresses for multihop sessions, at most one per address family.
 std::string generate_bird_config(const std::vector<config::AnnounceConfig>& edges,
                                  const std::vector<std::string>& passwords,
                                  const std::vector<SocketAddress>& sources = {});

@@ -23,9 +23,11 @@ class CertificateSecrets {
   [[nodiscard]] Result<wire::ManagedCertificate> decrypt_private_keys(wire::ManagedCertificate record) const;
   std::string encrypt_account_key(std::string_view key, std::string_view thumbprint) const;
   [[nodiscard]] Result<std::string> decrypt_account_key(const CertificateState& log) const;
-  // Derives the TLS session ticket secret for the current period. All control nodes compute the same value
-  // without a log entry, so this also works without `acme`. `members` is the membership_digest(), so the
-  // secret changes when an edge is removed.
+  // Derives the TLS session ticket secret for the current period. `members` is the membership_digest(), so
+  // the secret changes when an edge is removed.
+  //
+  // Every control node computes the same value locally. Nothing is stored in the log, so tickets also work in
+  // a fleet without an `acme` section.
   std::string derive_session_ticket_secret(std::int64_t now_ms, std::string_view members) const;
   // Returns a digest of the joined edges and their join tokens, so the digest changes when an edge rejoins.
   static std::string membership_digest(const Membership& members);

@@ -15,7 +15,7 @@ namespace meridian::control {
 // parameters are monotonic time. Not thread-safe.
 class CertificateSyncTracker {
  public:
-  // Time after startup by which a control node has received a report from every subscribed edge.
+  // Within this time of starting, a control node has received a report from every subscribed edge.
   static constexpr std::int64_t kSettleMs = 10'000;
 
   explicit CertificateSyncTracker(std::int64_t now_ms) : settled_ms_(now_ms + kSettleMs) {}
@@ -27,8 +27,8 @@ class CertificateSyncTracker {
   // Returns true if all edges have the ACME account thumbprint and, unless `revision` is 0, the certificate
   // records up to that revision. Ignores edges that have stopped reporting.
   bool are_all_edges_synced(const ClusterState& state, std::uint64_t revision, std::int64_t now_ms) const;
-  // Returns the reason why an edge does not request certificates yet, or an empty string if no edge reports a
-  // reason.
+  // Returns the reason that an edge has reported for not being able to request ACME certificates yet. Returns
+  // an empty string if no edge reports one.
   std::string edge_blocking_reason(std::int64_t now_ms) const;
 
  private:

@@ -79,7 +79,8 @@ void ClusterLog::poll_store() {
   backoff_shortened_ = false;
   refreshes_running_ = std::exchange(refreshes_, {});
   empty_reads_ = 0;
-  // After a failed poll, make every second read a local read, which works without a quorum.
+  // While polls fail, alternate between quorum reads and kLocal reads. A kLocal read may be stale, but needs
+  // only one etcd member.
   read_next_entries(failures_ % 2 == 1 ? ReadConsistency::kLocal : ReadConsistency::kLatest);
 }
 
@@ -156,7 +157,8 @@ void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
   store_.read_log_head(freshness, [this, freshness](Result<LogHead> head) {
     if (!head) return on_store_error(head.error());
     if (head->seq > state_->seq()) {
-      // New entries arrived meanwhile. Read again, but fail after too many empty reads.
+      // The store reports entries that the last read did not return, usually because they were just appended.
+      // Read again, but give up after kMaxEmptyReads reads that return nothing.
       if (++empty_reads_ < kMaxEmptyReads) return read_next_entries(freshness);
       return on_store_error(make_log_error(ErrorCode::kUnavailable,
                                            "the store reports newer log entries, but does not return them"));
@@ -174,13 +176,14 @@ void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
       if (!is_current_) return set_fatal_error(last_error_);
       retry_.arm(kCheckMs);
     } else {
-      // A local read gives a usable state, but only a quorum read proves that it is current.
+      // A read without a quorum may be stale. Count it as a failed poll, so that the retry uses a quorum
+      // read.
       ++failures_;
       retry_.arm(kMinRetryMs);
     }
     finish_poll();
-    // Append queued commands before polling again. An append detects new entries through a conflict, whereas
-    // polling first could starve commands on a busy log.
+    // Append queued commands before polling again, because constant polling of a busy log could starve them.
+    // This is safe: if another node has appended meanwhile, the store rejects our append, and we poll then.
     append_next_batch();
     if (poll_again_ && !appending_) poll_store();
   });
@@ -353,7 +356,8 @@ void ClusterLog::on_appended(std::shared_ptr<Batch> batch, AppendResult appended
   }
   if (appended.status == AppendStatus::kFull) {
     ++counts_.unavailable;
-    // Fail API commands at once. Requeue the leader's commands until the store has free space.
+    // The store is full. Fail commands from API callers (epoch 0) at once. Requeue the commands that this
+    // node issued as leader, to retry them when there is free space.
     for (QueuedCommand& waiting : batch->commands) {
       if (waiting.command.epoch == 0)
         complete_command(waiting, Failure(make_log_error(store_.store_full_message())));

@@ -62,8 +62,11 @@ using StreamAuthCheck = std::function<bool(const ClusterState&)>;
 inline bool may_revoke_access(const LogEntry& entry) { return entry.kind != "purge"; }
 
 // One control node's access to the replicated log. Reads the entries of all nodes, applies them to the
-// ClusterState and publishes that state. Appends commands in batches. After a conflict or a lost response, it
-// looks for the command among the new entries, and retries until the command's deadline.
+// ClusterState and publishes that state.
+//
+// Appends requested changes (LogCommand) in batches. An append can fail because another node appended first,
+// or its response can be lost. The class then looks for the command among the new entries, and retries until
+// the command's deadline if it is missing.
 //
 // Runs on one event loop and does not own the store. A published ClusterState may be held by any thread.
 class ClusterLog {
@@ -99,11 +102,11 @@ class ClusterLog {
   // Returns true once this node has read the log to its end at least once, possibly from a lagging etcd
   // member. Until then the state is stale and may still accept revoked tokens.
   bool has_loaded_state() const { return has_loaded_state_; }
-  // Returns true if, as far as this node knows, the state covers the whole log and appends succeed. Otherwise
-  // not_current_reason() returns the reason.
+  // Returns true if, as far as this node knows, it has applied every log entry and can append new ones.
+  // Otherwise not_current_reason() returns the reason.
   bool is_current() const { return is_current_ && fatal_error_.empty(); }
-  // Returns true if this process has permanently stopped reading the log. Recovery needs another program
-  // version or another store.
+  // Returns true if this process has permanently stopped reading the log, for example at an entry that it
+  // cannot apply. To recover, run another program version or use a different log store.
   bool has_fatal_error() const { return !fatal_error_.empty(); }
   const std::string& not_current_reason() const { return fatal_error_.empty() ? last_error_ : fatal_error_; }
   const Counts& counts() const { return counts_; }
@@ -121,8 +124,9 @@ class ClusterLog {
   // - kUnavailable: the outcome is unknown; retry with the same key to find out.
   void append(LogCommand command, AppendCallback done);
 
-  // kRefreshMs is the minimum interval between the polls that refresh() triggers. refresh() polls the store
-  // for new entries, and calls `done` when that poll has finished or failed.
+  // refresh() polls the store for new entries, and calls `done` when that poll has finished or failed.
+  //
+  // These polls are rate-limited to one per kRefreshMs.
   static constexpr std::int64_t kRefreshMs = 100;
   void refresh(std::function<void()> done);
 

@@ -27,7 +27,8 @@ std::optional<std::int64_t> EdgeReports::EdgeStatus::entry_applied_at_ms(std::ui
   const auto found =
       std::lower_bound(progress.begin(), progress.end(), seq,
                        [](const ProgressRecord& step, std::uint64_t wanted) { return step.seq < wanted; });
-  // If the history is full, the record for `seq` may already have been evicted.
+  // Return nullopt if the edge has not reached `seq`. Do the same if `progress` is full and its oldest record
+  // matches, because the true record may have been evicted.
   if (found == progress.end() || (found == progress.begin() && progress.size() == kMaxSteps))
     return std::nullopt;
   return found->wall_ms;
@@ -53,8 +54,8 @@ void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, st
   const bool is_new = !statuses_.contains(report.edge);
   EdgeStatus& known = statuses_[report.edge];
   if (is_new) known.first_seq = report.applied_seq;
-  // Ignore a report that arrives out of order. A restarted edge, however, may really be at an earlier
-  // position, for example with an older disk.
+  // Ignore a report that arrives out of order, with lower counters from the same edge process. After a
+  // restart, a lower `applied_seq` can be genuine, for example if the edge's disk holds older state.
   const bool is_same_run = !is_new && known.report.started_ms == report.started_ms;
   if (is_same_run && report.applied_seq < known.report.applied_seq && report.requests < known.report.requests)
     return;
@@ -112,7 +113,8 @@ const EdgeReports::EdgeStatus* EdgeReports::find(std::string_view edge) const {
 
 void EdgeReports::record_log_position(std::uint64_t edge_seq, std::int64_t now_ms) {
   if (!log_.empty() && log_.back().seq == edge_seq) return;
-  // Merge records that are less than `late_ms` / 16 apart, so that a burst of entries uses little memory.
+  // If the log grows in a burst, overwrite the last sample in `log_` instead of adding one, to bound memory.
+  // The resolution is 1/16 of Limits::late_ms.
   const bool is_close = log_.size() > 1 && now_ms - log_[log_.size() - 2].now_ms < limits_.late_ms / 16;
   if (is_close) {
     log_.back() = {now_ms, edge_seq};

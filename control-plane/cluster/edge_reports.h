@@ -29,7 +29,7 @@ class EdgeReports {
  public:
   struct Limits {
     std::int64_t silence_ms = 5000;  // an edge counts as unreachable after this long without a report
-    std::int64_t late_ms = 2000;     // an edge is late when it has not applied an entry older than this
+    std::int64_t late_ms = 2000;     // an edge is late if it takes longer than this to apply a new log entry
   };
   explicit EdgeReports(const Limits& limits) : limits_(limits) {}
 
@@ -105,8 +105,8 @@ class EdgeReports {
     std::int64_t now_ms = 0;
     std::uint64_t seq = 0;
   };
-  // Recent positions of the log's end, with their times: the newest that is at least `late_ms` old, and all
-  // later ones.
+  // History of the log's latest sequence number, oldest first. Reaches back just far enough to tell what that
+  // number was `late_ms` ago.
   std::deque<LogPosition> log_;
   std::vector<EdgeReportObserver*> observers_;
 };

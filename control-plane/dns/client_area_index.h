@@ -17,23 +17,28 @@ namespace meridian::name_server {
 class ClientAreaIndex {
  public:
   struct Placement {
-    // The network's geographic area. A private network has private_network_area() instead; its clients are
-    // located by their resolver's address.
+    // The network's geographic area. For private addresses, such as 10.0.0.0/8, this is the placeholder
+    // private_network_area(); those clients are located by their resolver's address.
     geo::AreaId area = 0;
-    // Index into pinned_regions() plus 1 if the configuration pins the network to a region; otherwise 0.
+    // The region that the configuration forces for this network, as a 1-based index into pinned_regions(). 0
+    // means none.
     std::uint16_t pin = 0;
     bool operator==(const Placement&) const = default;
   };
   struct Range {
-    std::uint64_t first = 0;  // first network of the range, which extends to the start of the next range
+    // Start of the range, as a client_network_number(); it ends where the next starts.
+    std::uint64_t first = 0;
     Placement place;
   };
   static geo::AreaId private_network_area() { return static_cast<geo::AreaId>(geo::all_areas().size()); }
 
   explicit ClientAreaIndex(const geo::Locator& locator);
 
-  // find_area() looks up the client's Placement::area, and find_pinned_region() its Placement::pin. The
-  // result's `scope` is the prefix length of the widest enclosing network with the same value.
+  // find_area() returns the client's Placement::area in `answer`. find_pinned_region() returns its
+  // Placement::pin there.
+  //
+  // In both results, `scope` is the prefix length of the widest network around the client that has the same
+  // `answer` throughout.
   ClientPrefixTable::LookupResult find_area(const dns::IpBytes& client) const {
     return area_table_.find(client);
   }

@@ -50,7 +50,8 @@ class ClientPrefixTable {
   void build_v6_index();
   LookupResult find_v6(std::uint64_t network) const;
 
-  // One entry per /16: either an answer with its scope, or the index of a block that has one entry per /24.
+  // One entry per IPv4 /16. If the whole /16 gets one answer, the entry is a packed LookupResult. Otherwise
+  // it indexes a block in `v4_blocks_`, with one entry per /24.
   std::vector<std::uint32_t> v4_;
   std::vector<std::uint16_t> v4_blocks_;
   std::size_t v4_networks_ = 0;

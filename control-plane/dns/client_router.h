@@ -23,8 +23,8 @@ inline constexpr std::uint16_t kFirstRegion = 1;
 // depends on the number of areas, not on the size of the GeoIP data. Thread-safe.
 class ClientRouter {
  public:
-  // `may_pin` indicates, for each region of the map, whether networks pinned to that region may be routed
-  // there.
+  // The configuration can pin a client network to a fixed region, overriding the steering map. `may_pin`
+  // says, for each region of the map, whether such pins to it are honoured.
   ClientRouter(std::shared_ptr<const ClientAreaIndex> areas, std::shared_ptr<const steering::SteeringMap> map,
                steering::SteeringMap::ClassId class_id, const std::vector<bool>& may_pin);
   // Creates a router that uses only the given lookup table.
@@ -56,8 +56,8 @@ class ClientRouter {
  private:
   // Sentinel answer index: the GeoIP data has no location for the network.
   static constexpr std::uint16_t kUnlocated = kFirstRegion + steering::kMaxRegions;
-  // Answer indexes from here on stand for areas whose clients are split among several regions:
-  // kFirstSplitArea plus the area ID.
+  // An answer index of kFirstSplitArea + N means that the client is in geographic area N, whose clients are
+  // split among several regions.
   static constexpr std::uint16_t kFirstSplitArea = kUnlocated + 1;
 
   // Looks up the client's answer index. Unlike find(), returns kUnlocated if the client's location is
@@ -90,7 +90,9 @@ class ClientRouter {
   const steering::SteeringMap::ClassId class_ = 0;
   std::uint16_t for_unlocated_ = kUseResolverLocation;  // answer index for clients whose location is unknown
   std::vector<std::uint16_t> by_area_;  // answer index per area; the last entry is for private networks
-  std::vector<std::optional<std::uint16_t>> by_pin_;  // answer index per ClientAreaIndex::Placement::pin
+
+  // Forced region for each Placement::pin; nullopt if none applies.
+  std::vector<std::optional<std::uint16_t>> by_pin_;
   mutable std::atomic<const ClientPrefixTable*> merged_table_{nullptr};  // owning pointer, set once
 };
 

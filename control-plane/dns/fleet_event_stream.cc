@@ -119,7 +119,8 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
 }
 
 Result<void> FleetEventStream::handle_event(const wire::Event& event) {
-  // Snapshots do not carry the `is_current` flag; the next heartbeat does.
+  // `is_current` says whether the control node can reach its log store. Snapshots do not carry this flag, so
+  // keep the old value until the next heartbeat.
   if (event.type != wire::Event::Type::kSnapshot) is_current_ = event.is_current;
   if (event.type == wire::Event::Type::kSnapshot) return apply_snapshot(event);
   if (!has_position_) return bad_event("the event came before a snapshot");

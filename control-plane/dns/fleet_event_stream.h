@@ -47,8 +47,8 @@ class FleetEventStream {
 
   // Returns true while a control node is sending events.
   bool is_connected() const { return is_connected_; }
-  // Returns true if the connected control node also reaches its store. Otherwise there may be no leader, and
-  // the last events may be stale.
+  // Returns true if a control node is connected and can reach the replicated log store. Leader election runs
+  // on that store, so otherwise there may be no leader, and the last events may be stale.
   bool is_leader_reachable() const { return is_connected_ && is_current_; }
   // Returns the timestamp of the log entry being passed to the callbacks, which is the same on all nodes.
   // Returns nullopt for a snapshot.

@@ -110,8 +110,8 @@ AddressFamilyAnswers GeoDnsAnswerBuilder::build_family_answers(const AnswerKey& 
     excluded.push_back(usable.empty() && !all.empty());
     may_pin.push_back(is_allowed && !region->draining);
     std::vector<SocketAddress> further;
-    // Add only one address of the next region: resolvers shuffle addresses, and most clients should use the
-    // primary region.
+    // As a fallback, add one address of the nearest other region. Clients pick from a shuffled list, so more
+    // addresses would draw too many of them away from the primary region.
     if (const Region* const next =
             kind.adds_next && is_allowed ? nearest_other_region(*region, kind, family) : nullptr)
       further.push_back(usable_addresses(*next, family, kind.site).front());

@@ -31,8 +31,9 @@ class GeoDnsAnswerBuilder {
 
   // Adds the site's answers if they are new, and returns their index in the result of release_answers().
   std::size_t add_site_answers(const config::SiteConfig& site);
-  // Like add_site_answers(), but for the site's region-specific name: all clients get that region's
-  // addresses. While the region accepts no clients, they get the site's normal answers.
+  // Like add_site_answers(), but for a DNS name that addresses the site in one specific region. Every client
+  // gets the addresses of `region`. If that region is not accepting clients, the name resolves like the
+  // site's main name.
   std::size_t add_region_specific_answers(const config::SiteConfig& site, std::string_view region);
   std::vector<SteeredAddresses> release_answers() { return std::move(all_); }
 
@@ -45,7 +46,7 @@ class GeoDnsAnswerBuilder {
     steering::SteeringMap::ClassId class_id = 0;
     bool adds_anycast = false;
     bool adds_next = false;  // also return one address of the nearest other region
-    std::string site;        // site name if the site has its own address faults; otherwise empty
+    std::string site;  // site name if some address is failing for this site specifically; otherwise empty
     auto operator<=>(const AnswerKey&) const = default;
   };
   AnswerKey make_answer_key(const config::SiteConfig& site) const;
@@ -68,7 +69,7 @@ class GeoDnsAnswerBuilder {
   // Maps a site's key and region to the index of its answers in `all_`. A null region stands for the site's
   // main DNS name.
   std::map<std::pair<AnswerKey, const Region*>, std::size_t> indices_;
-  // Router for region-specific names, which gives every client the same answer.
+  // Maps every client to the same answer. Used for DNS names that address one specific region.
   std::shared_ptr<const ClientRouter> single_answer_router_;
   std::vector<SteeredAddresses> all_;
 };

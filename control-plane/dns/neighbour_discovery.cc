@@ -73,9 +73,11 @@ void NeighbourDiscovery::begin_registration_round() {
   for (ControlNode& node : nodes_) send_registration(node);
 }
 
-// Registers this name server with a control node, which accepts it by its source address. A multihomed host
-// may have to bind to its address in `steering.name_servers`. That address may have no route to a control
-// node on a private network, so requests are tried with and without binding.
+// Registers this name server with a control node. The control node accepts only source addresses listed in
+// `steering.name_servers`.
+//
+// A multihomed host may have to bind to its listed address. But that address may have no route to a control
+// node on a private network. Attempts therefore alternate between binding and not binding until one succeeds.
 void NeighbourDiscovery::send_registration(ControlNode& node) {
   node.request.reset();
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
@@ -123,8 +125,8 @@ void NeighbourDiscovery::end_registration_round() {
   }
   if (admissions.empty()) {
     if (refusal == nullptr) return;
-    // Leave the group only if the address in `steering.name_servers` was rejected. A rejection of the host's
-    // default source address proves nothing.
+    // Stop exchanging probe results with other name servers only if a control node rejected our address from
+    // `steering.name_servers`. A rejection of the host's default source address proves nothing.
     if (refusal->binds_source || !source_.valid()) apply_observer_group({});
     return log_no_neighbours(refusal->answer.value_or(probe::ObserverGroup()).refusal);
   }

@@ -14,10 +14,11 @@
 
 namespace meridian::name_server {
 
-// Finds the other name servers with which this name server shares health probe results, if the configuration
-// has no `observe` block. Registers with every control node, and passes the returned group of name servers to
-// the NodeObserver. Saves the group, so that the server can start without the control plane. Runs on the main
-// loop.
+// Discovers the other name servers, so that this one can exchange health probe results with them. Used only
+// if the configuration has no `observe` block.
+//
+// Registers with every control node, and passes the returned list of name servers to the NodeObserver. Saves
+// the list, so that the server can start without the control plane. Runs on the main loop.
 class NeighbourDiscovery {
  public:
   static constexpr std::int64_t kRoundMs = 2000;
@@ -40,8 +41,8 @@ class NeighbourDiscovery {
  private:
   struct ControlNode {
     http::ServerEndpoint server;
-    // Whether requests to this control node are sent from `source_`. Toggled each round until the control
-    // node accepts this name server.
+    // Whether requests to this control node bind to `source_`. It is not known in advance which source
+    // address works, so this flips after each failed registration; see send_registration().
     bool binds_source = true;
     std::unique_ptr<http::Client> client = nullptr;
     std::unique_ptr<Operation> request = nullptr;

@@ -206,8 +206,8 @@ std::uint32_t DnsServerProgram::advance_soa_serial(std::uint32_t checksum) {
   std::int64_t changed_ms = loop_->wall_ms();
   if (stream_ != nullptr) changed_ms = stream_->current_entry_time_ms().value_or(changed_ms);
   if (!config_.control) {
-    // Wait until the clock yields an unused SOA serial. This blocks for at most one SoaSerial::kTickMs, but
-    // queries are answered on other threads.
+    // The SOA serial is derived from the time, so sleep until the next tick if the current one may already be
+    // in use. This blocks for at most one SoaSerial::kTickMs, but queries are answered on other threads.
     const std::int64_t delay_ms = serial_.delay_until_unused_tick_ms(changed_ms);
     std::this_thread::sleep_for(std::chrono::milliseconds(delay_ms));
     changed_ms += delay_ms;

@@ -21,9 +21,9 @@ std::string state_folder(const config::DnsConfig& config) {
   return config.control ? config.control->data_folder : std::string();
 }
 
-// Returns the default health observer settings, in which the name server counts as a region of its own. As a
-// member of a real region it could not vote on that region. It then could not declare the region dead when
-// its edges and the control plane fail together.
+// Returns the default health observer settings. They put the name server in a pseudo-region of its own,
+// because an observer cannot vote on its own region. The name server can thus declare any real region dead,
+// even if that region's edges and the control plane fail together.
 config::DnsObserveConfig default_observe_config() {
   constexpr std::size_t kMaxHostBytes = 40;
   config::DnsObserveConfig config;
@@ -154,7 +154,8 @@ void RegionHealthMonitor::count_health_votes() {
   const std::int64_t now_ms = deps_.loop.clock().mono_ms();
   const bool is_leader_reachable = deps_.is_leader_reachable();
   if (has_control_) persist_reached_regions();
-  // While the leader is reachable, the edges' votes cover the regions that this node has not reached.
+  // This node abstains on a region that it has never reached, unless the region is expected. While the leader
+  // is reachable, expect none: the edges' probes already decide the health of those regions.
   observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
   const std::vector<control::ObserverReport> observer_reports =
       control::collect_node_observer_reports(*observer_);
@@ -191,9 +192,9 @@ void RegionHealthMonitor::persist_reached_regions() {
                        kept.error().context);
 }
 
-// Returns true if the leader's health verdicts take precedence over this name server's. By default, a name
-// server without neighbours does not overrule the edges' votes. This requires at least two live regions,
-// because edges vote only on other regions.
+// Returns true if the leader's health verdicts take precedence over this name server's. The leader's verdicts
+// are based on probes from the edges. By default, a name server with no other name server to confirm its view
+// does not overrule them. Edges probe only other regions, so deferring requires at least two live regions.
 bool RegionHealthMonitor::should_defer_to_leader() const {
   const auto dead = static_cast<std::size_t>(
       std::count_if(leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::Verdict& each) {

@@ -19,9 +19,10 @@
 
 namespace meridian::name_server {
 
-// Probes the regions together with neighbouring name servers, and detects dead regions without the control
-// plane's leader. Runs on the main loop. If the configuration has no `observe`, the neighbours are discovered
-// through the control plane.
+// Detects dead regions without the control plane's leader. Probes the regions, and combines the results with
+// those of the other name servers (its neighbours). Runs on the main loop.
+//
+// The neighbours come from `observe` in the configuration, or else from the control plane.
 class RegionHealthMonitor {
  public:
   static constexpr std::int64_t kTickMs = 200;

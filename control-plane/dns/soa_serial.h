@@ -9,8 +9,10 @@
 namespace meridian::name_server {
 
 // Generates SOA serials for versions of the fleet configuration. A serial is the time of the change in units
-// of kTickMs, modulo 2^32, so it increases even across a restart without saved state. If the clock is behind,
-// the serial is the previous serial plus one. Comparisons follow RFC 1982.
+// of kTickMs, modulo 2^32. Serials therefore increase even across a restart without saved state.
+//
+// If the time-based value is not greater than the previous serial, the previous serial plus one is used.
+// Comparisons follow RFC 1982.
 class SoaSerial {
  public:
   static constexpr std::int64_t kTickMs = 100;
@@ -21,9 +23,9 @@ class SoaSerial {
   // Returns the serial for the configuration with this checksum. The serial changes only if the checksum
   // does.
   std::uint32_t advance_if_changed(std::uint32_t checksum, std::int64_t changed_ms);
-  // Returns how long to delay a change so that its serial comes from an unused clock tick. Without saved
-  // state, the previous process may have used the current tick, and a serial ahead of the clock could
-  // decrease after a restart.
+  // Returns the time until the next clock tick if the current tick may already have been used as a serial;
+  // otherwise 0. Without saved state, assumes that the previous process used the current tick. Waiting is
+  // safer than adding one: a serial that runs ahead of the clock could decrease after a restart.
   std::int64_t delay_until_unused_tick_ms(std::int64_t now_ms) const;
   // Writes the serial to the folder if it has changed.
   [[nodiscard]] Result<void> save();

@@ -22,13 +22,14 @@ struct AddressFamilyAnswers {
   std::shared_ptr<const ClientRouter> clients;
   // Answer index used when the query comes from a private address and has no usable Client Subnet.
   std::uint16_t fallback_answer = 0;
-  // Answers, indexed by the router's result. If empty, no client gets an address of this family. A negative
-  // answer cannot be limited to some clients, because resolvers cache it for all of them.
+  // Answers, indexed by the result of `clients`. If empty, every client gets a negative answer for this
+  // address family. This is all or nothing, because resolvers cache a negative answer for all their clients.
   std::vector<dns::Answer> answers;
 };
 
-// The A and AAAA answers for sites that are routed identically. Both families share one router, unless a
-// region has lost all addresses of one family.
+// The A and AAAA answers for sites that are routed identically. Normally `v4` and `v6` share one ClientRouter
+// (client-to-region mapping). They differ if a region has lost all addresses of one family, because only that
+// family must then avoid the region.
 struct SteeredAddresses {
   AddressFamilyAnswers v4;
   AddressFamilyAnswers v6;
@@ -63,7 +64,8 @@ class Zone {
     std::vector<SteeredAddresses> steered;
     std::vector<Site> sites;
   };
-  // An answer for a name and all names below it; see dns::Reply::pointer_shift.
+  // A precomputed answer that is reused for a name and all names below it. `name_bytes` is that name's
+  // length, needed to adjust compression pointers (dns::Reply::pointer_shift).
   struct SubtreeAnswer {
     dns::Answer answer;
     std::size_t name_bytes = 0;

@@ -50,7 +50,8 @@ void ZoneUpdater::update_input(std::shared_ptr<const geo::Locator> locator) {
 }
 
 void ZoneUpdater::update_input(std::vector<wire::Verdict> verdicts) {
-  // Address faults change the answers even if the map stays the same.
+  // Force a rebuild if the set of failing addresses has changed. They are omitted from DNS answers, even if
+  // the client-to-region map stays the same.
   sources_.has_changed =
       sources_.has_changed || collect_address_faults(verdicts) != collect_address_faults(sources_.verdicts);
   sources_.verdicts = std::move(verdicts);
@@ -106,8 +107,8 @@ void ZoneUpdater::on_zone_built(BuildResult made) {
   start_pending_geoip_job();
 }
 
-// Starts pending work on the GeoIP thread. New GeoIP data has priority over widening scopes, because it leads
-// to a new zone anyway.
+// Starts a pending job on the GeoIP thread: indexing new GeoIP data, or running widen_ecs_scopes() on the
+// current zone. Indexing goes first, because its result replaces the current zone anyway.
 void ZoneUpdater::start_pending_geoip_job() {
   if (is_geo_thread_busy_ || (!new_locator_ && !narrow_zone_)) return;
   is_geo_thread_busy_ = true;

@@ -81,7 +81,7 @@ class ZoneUpdater {
 
   // New GeoIP data that waits to be indexed on the GeoIP thread. Newer data replaces it.
   std::shared_ptr<const geo::Locator> new_locator_;
-  std::shared_ptr<const Zone> narrow_zone_;  // zone whose ECS scopes have not been widened yet
+  std::shared_ptr<const Zone> narrow_zone_;  // zone that still awaits ClientRouter::widen_ecs_scopes()
   bool is_geo_thread_busy_ = false;
   std::unique_ptr<BlockingThread> geo_thread_;
 };

@@ -32,11 +32,11 @@ const AddressFault* find_fault(const AttributedObservation& statement, const std
   return found == faults.end() ? nullptr : &*found;
 }
 
-// Counts the votes on one address. If a majority reports a fault, returns it with the least severe state
-// reported; otherwise returns nullopt.
+// Counts the votes on one address. Returns a fault if a majority of the voting regions reports one; otherwise
+// nullopt. If the reports differ in severity, the mildest is returned.
 std::optional<AddressFault> vote_on(const std::string& site, const std::string& address,
                                     std::span<const AttributedObservation> statements) {
-  std::map<std::string_view, int> lead_by_region;  // observers that see the fault minus those that do not
+  std::map<std::string_view, int> lead_by_region;  // per voting region: "faulty" votes minus "healthy" votes
   std::optional<AddressFault> mildest;
   for (const AttributedObservation& each : statements) {
     if (!votes_on_address(each, address)) continue;

@@ -19,13 +19,17 @@ struct AttributedObservation {
 // The outcome of the vote on the individual addresses of one region.
 struct AddressVoteResult {
   std::vector<wire::AddressFault> faults;  // sorted by site and address
-  std::vector<std::string> undecided;      // addresses on which every observer abstains; sorted
+  std::vector<std::string> undecided;      // addresses for which no observer has a probe result; sorted
 };
 
-// Counts the health votes on the individual addresses of one region. `others` are observations from other
-// regions, and `own` those from the region itself. Each region has one vote, decided by the majority of its
-// observers that probed the address. A fault needs a majority of those votes. `own` counts only if no other
-// region votes, as in a single-region fleet. Returns nullopt if no observer reaches the region.
+// Decides by vote which addresses of one region are faulty. `others` holds probe results from other regions,
+// and `own` those from the region itself.
+//
+// - Each region has one vote, decided by the majority of its observers that probed the address.
+// - An address is faulty if a majority of those votes say so.
+// - `own` counts only if no other region votes, as in a single-region fleet.
+//
+// Returns nullopt if no observer reaches the region.
 std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedObservation> others,
                                                      std::span<const AttributedObservation> own);
 

@@ -12,12 +12,12 @@ namespace meridian::control {
 // IP addresses, keyed by region name.
 using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 
-// Replaces the leader's address faults with those found by the name servers, in the two cases where the
-// edges' votes are unreliable:
+// Normally the leader decides which addresses are faulty, from the edges' probes of other regions. This
+// function substitutes the name servers' own findings in two cases where that is unreliable:
 //
-// - Only one region is alive. No edge probes it, so the leader's faults never change.
-// - No live region has an IPv4 address left, or none has an IPv6 address. A region that loses an
-//   address family reports the others as faulty too.
+// - Only one region is alive. No other region's edges probe it, so the leader's findings never change.
+// - All IPv4 addresses, or all IPv6 addresses, of the live regions are marked faulty. The cause may be one
+//   region that has lost that address family, so that all its probes over that family fail.
 //
 // `effective` is the result of LocalHealthVerdicts::merge_with_leader_verdicts(), and `own` that of
 // LocalHealthVerdicts::local_verdicts().

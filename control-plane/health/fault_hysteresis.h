@@ -11,9 +11,9 @@
 
 namespace meridian::control {
 
-// Hysteresis for the address faults of one region. A fault takes effect at once, and clears only after the
-// votes have contradicted it for a hold time. The hold time doubles with each recurrence, so that a
-// crash-looping edge stays out of DNS answers. The caller supplies monotonic time.
+// Hysteresis for the faulty addresses of one region. An address is marked faulty at once. The mark clears
+// only after the health probes have found the address healthy for a hold time. The hold time doubles with
+// each recurrence, so that a crash-looping edge stays out of DNS answers. The caller supplies monotonic time.
 class FaultHysteresis {
  public:
   // A fault that recurs within this time after clearing counts as flapping.
@@ -31,7 +31,7 @@ class FaultHysteresis {
   struct History {
     bool is_in_force = false;
     std::int64_t in_force_ms = 0;  // the last time that the fault was active
-    std::int64_t voted_ms = 0;     // the last time that the votes did not contradict the fault
+    std::int64_t voted_ms = 0;     // last time that health probes confirmed the fault or were inconclusive
     std::int64_t hold_ms = 0;
   };
   void update_histories(const std::vector<wire::AddressFault>& in_force, std::int64_t now_ms);

@@ -5,8 +5,9 @@
 namespace meridian::control {
 namespace {
 
-// Returns a key that identifies the change that the votes call for, or "" if there is none. For a change of
-// state, the key ignores `unreachable_from`, so that fluctuations there do not restart the hold time.
+// Returns a string that identifies how the tally `count` differs from the current verdict, or "" if it does
+// not. The caller restarts the hold time whenever this string changes. If the state differs,
+// `unreachable_from` is left out, so that changes to that list do not delay the new state.
 std::string pending_change_key(const wire::Verdict& in_force, const VoteTally& count) {
   std::string text(name_of(count.state));
   if (count.state != in_force.state) return text;
@@ -15,8 +16,8 @@ std::string pending_change_key(const wire::Verdict& in_force, const VoteTally& c
   return text;
 }
 
-// Returns true if `to` is worse than `from` in any respect. A change of `unreachable_from` can be both better
-// and worse.
+// Returns true if `to` has a worse state than `from`, or the same state and a new region in
+// `unreachable_from`. If that list changes from {a} to {b}, each side is worse than the other.
 template <class From, class To>
 bool is_worse_anywhere(const From& from, const To& to) {
   if (from.state != to.state) return to.state > from.state;

@@ -12,9 +12,11 @@
 
 namespace meridian::control {
 
-// Turns vote tallies into region health verdicts, with hysteresis. A region is declared down at once. A
-// recovery, or a change that affects only some locations, must first persist for a hold time. The hold time
-// grows with each relapse, so that a flapping region gets no clients.
+// Turns vote tallies into region health verdicts, with hysteresis.
+//
+// - A region is declared down at once.
+// - A recovery must first persist for a hold time. So must a change in which regions can reach it.
+// - The hold time grows each time the region fails again, so that a flapping region gets no clients.
 //
 // The current verdicts are stored in the log; this class only tracks how long the votes have differed from
 // them. The caller supplies monotonic time.
@@ -23,7 +25,8 @@ class HealthHysteresis {
   // A region whose health worsens within this time after improving counts as flapping (a relapse), whatever
   // its state.
   static constexpr std::int64_t kRelapseMs = 600'000;
-  // Hold time before a recovery is accepted after the first relapse. Doubles with each further relapse.
+  // How long a region must stay healthy to count as recovered, once it has failed again within kRelapseMs of
+  // a recovery. Doubles with each further such failure.
   static constexpr std::int64_t kFirstHoldMs = 10'000;
   static constexpr std::int64_t kMaxHoldMs = 320'000;
 

@@ -57,8 +57,9 @@ bool HealthVoteCounter::has_voter_in_live_region(std::string_view region) const 
                      [&](const AttributedObservation& each) { return !dead_.contains(each.report->region); });
 }
 
-// Returns true if the region is known to be in state `as` or better, from its own reports or from observers
-// outside region `without`.
+// Returns true if the health of `region` is known to be no worse than the threshold state `as`. The evidence
+// is the region's own reports and other regions' probes. Probes from the region named by `without` are
+// ignored.
 bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionHealthState as,
                                            std::string_view without) const {
   const auto own = reports_by_region_.find(region);
@@ -73,8 +74,9 @@ bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionHealth
   return yes > 0 && yes >= no;
 }
 
-// Returns true if the observer reaches fewer than half of the other regions known to be reachable. `as` is
-// the worst state that counts as reached.
+// Returns true if the observer reaches fewer than half of the other regions known to be reachable. The
+// parameter `as` is the threshold: with kUp only healthy probe results count as reached, and with kIll
+// degraded ones count too.
 bool HealthVoteCounter::is_observer_isolated(const ObserverReport& observer_report,
                                              std::string_view target_region, RegionHealthState as) const {
   std::size_t known = 0, reached = 0;
@@ -164,9 +166,12 @@ bool HealthVoteCounter::has_reported_region_dead(std::string_view region, std::s
   });
 }
 
-// Decides whether a single vote against `region` is conclusive. If both regions still report and find each
-// other dead, only the network path between them has failed. While `region` still reports, its own vote may
-// yet arrive, unless its own nodes cannot reach its edges either.
+// Handles the case in which only one other region votes, and finds `region` unhealthy.
+//
+// - The vote is not conclusive while `region` still sends reports, because a counter-vote may yet arrive. The
+//   exception is when the observers inside `region` cannot reach its edges either.
+// - If the voter and `region` both still report and find each other dead, only the path between them has
+//   failed. `region` then counts as up.
 void HealthVoteCounter::evaluate_single_vote(std::string_view region, bool sees_outside,
                                              VoteTally& count) const {
   count.is_inconclusive = !sees_outside;

@@ -16,11 +16,11 @@ namespace meridian::control {
 
 // The tally of the health votes on one region.
 struct VoteTally {
-  // True if the vote is inconclusive, so the previous verdict stands: no region voted, or only one that may
-  // not decide alone.
+  // True if the previous verdict stands for lack of evidence. Either no region voted, or the only voter's own
+  // connectivity is in doubt.
   bool is_inconclusive = true;
-  // True if no further votes are needed: several regions voted, or the probed region has itself stopped
-  // reporting.
+  // True if no further votes are needed. Either several regions voted, or the probed region has stopped
+  // sending reports, which confirms a single vote against it.
   bool is_conclusive = false;
   wire::RegionHealthState state = wire::RegionHealthState::kUp;
   // Regions that cannot reach the probed region; empty if that region is dead.
@@ -32,16 +32,16 @@ struct VoteTally {
   std::optional<AddressVoteResult> addresses;
 };
 
-// Tallies the observers' probe results. Each region has one vote, decided by the majority of its observers. A
-// region is down if a majority of at least two votes agrees.
+// Tallies the observers' probe results into a health state for each region.
 //
-// A single vote, as in a two-region fleet, decides only if the voter's own connectivity is not in doubt. Its
-// edges must have reached something outside the two regions, or not have tried, as in an idle standby region.
-// A voter without edges must have reached something.
-//
-// An observer that reaches fewer than half of the other live regions is isolated, and abstains. An "ill" or
-// "dead" vote from a region that is itself dead counts only if no other region votes. After a partition, its
-// observers need time to find the others alive.
+// - Each region has one vote, decided by the majority of its observers.
+// - A region is down if there are at least two votes and a majority says so.
+// - A single vote, as in a two-region fleet, decides only if the voter's own network works. The voter's edges
+//   must have reached something outside the two regions, or not have tried, as in an idle standby region. A
+//   voter without edges must have reached something.
+// - An observer that reaches fewer than half of the other live regions is isolated, and abstains.
+// - An "ill" (degraded) or "dead" vote from a region that is itself dead counts only if no other region
+//   votes. After a partition heals, the cut-off region's observers need time to find the others alive.
 //
 // This object must not outlive the observer reports passed to it.
 class HealthVoteCounter {

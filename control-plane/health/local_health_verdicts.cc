@@ -18,8 +18,9 @@ VoteTally reduce_to_dead_or_alive(VoteTally count) {
   return count;
 }
 
-// Merges this node's address faults for one region into `in_force`. While the leader is unreachable, they
-// replace the leader's faults; they already include those imported from it.
+// Adds this node's address faults for one region to `in_force`. While the leader is unreachable, the leader's
+// faults are dropped first. Nothing is lost, because `own` already includes the faults imported from the
+// leader.
 void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
                   std::map<std::string, wire::Verdict, std::less<>>& in_force) {
   if (own.faults.empty() && !in_force.contains(own.region)) return;
@@ -44,7 +45,8 @@ void LocalHealthVerdicts::import_faults(const wire::Verdict& verdict) {
   sort_and_dedup_faults(own.faults);
 }
 
-// Removes the address faults that no name server votes on and that the leader's verdict does not contain.
+// Keeps an address fault only if the leader also reports it, or if some name server has a probe result for
+// that address.
 void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::Verdict> leaders,
                                                   RegionRecord& known) {
   const auto leader = std::find_if(leaders.begin(), leaders.end(), [&](const wire::Verdict& each) {
@@ -98,7 +100,8 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
     if (is_known && known->second.has_votes == count.is_inconclusive) {
       RegionRecord& own = known->second;
       own.has_votes = !count.is_inconclusive;
-      // Accept the leader's view that the region is up, now that new votes agree with it.
+      // The leader had overruled our "dead" verdict while no name server was voting. Votes have resumed and
+      // also find the region alive, so mark it up at once.
       if (own.is_overruled && own.has_votes && count.state != RegionHealthState::kDead)
         own = {{region, RegionHealthState::kUp, {}, own.verdict.relapses, count.votes}, now_ms, true};
       own.is_overruled = false;

@@ -13,12 +13,15 @@
 
 namespace meridian::control {
 
-// Region health verdicts that the name servers reach themselves, so that a dead region leaves the steering
-// map even if the leader failed with it. Votes are counted as on the leader. Only dead regions and address
-// faults are decided here; the rest comes from the leader. The caller supplies monotonic time.
+// Region health verdicts that the name servers compute themselves. They remove a dead region from DNS even if
+// the control plane's leader went down in the same outage.
+//
+// Votes are counted as on the leader. Only dead regions and faulty addresses are decided here; the rest comes
+// from the leader. The caller supplies monotonic time.
 class LocalHealthVerdicts {
  public:
-  // Warm-up period after startup, long enough to receive two reports from each neighbour.
+  // No verdict changes for this long after startup. That is enough to receive probe results twice from each
+  // neighbouring name server.
   static constexpr std::int64_t kWarmupMs = 1500;
 
   LocalHealthVerdicts();
@@ -27,20 +30,20 @@ class LocalHealthVerdicts {
   // Imports dead regions and address faults from the leader, or from this node's previous run. They stay in
   // effect until the votes contradict them.
   void import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms);
-  // For regions on which no name server votes, applies the verdicts of a reachable leader. They stay in
-  // effect if the leader becomes unreachable again.
+  // Adopts the leader's verdict for each region that has no health votes from name servers. Call while the
+  // leader is reachable. The adopted verdicts stay in effect if the leader becomes unreachable again.
   void apply_leader_verdicts(std::span<const wire::Verdict> leaders);
   // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. Returns true if
   // anything changed.
   bool count_votes(std::span<const ObserverReport> observer_reports, std::span<const std::string> regions,
                    std::int64_t now_ms);
 
-  // Returns the local verdicts on regions that are or were dead or faulty, except those that the leader has
-  // overruled.
+  // Returns the name servers' current verdict for each region that has ever been dead or had a faulty
+  // address. Omits verdicts that the leader has overruled.
   std::vector<wire::Verdict> local_verdicts() const;
-  // Returns the effective verdicts: the leader's merged with the local verdicts. While the leader is
-  // reachable, a region is dead if either source reports it dead; otherwise local votes alone can restore a
-  // region.
+  // Merges the leader's verdicts with the local ones, and returns the result. While the leader is reachable,
+  // a region is dead if either source says so. While the leader is unreachable, the name servers' votes alone
+  // can declare a region alive again.
   std::vector<wire::Verdict> merge_with_leader_verdicts(std::span<const wire::Verdict> leaders,
                                                         bool is_leader_reachable) const;
 
@@ -50,9 +53,10 @@ class LocalHealthVerdicts {
     wire::Verdict verdict;
     std::int64_t since_ms = kLongAgoMs;
     bool has_votes = false;
-    bool is_overruled = false;  // the leader has since found the region alive, and there are no local votes
+    bool is_overruled = false;  // recorded as dead, but the leader finds it alive and no name server votes
 
-    // Addresses of the region on which no name server has voted; nullopt means all addresses.
+    // This region's addresses that have received no health vote from any name server. nullopt means that no
+    // address has received one.
     std::optional<std::vector<std::string>> undecided = {};
   };
   void import_faults(const wire::Verdict& verdict);

@@ -13,8 +13,8 @@ namespace meridian::control {
 struct ObserverReport {
   std::string observer;
   std::string region;
-  // Whether the observer can reach anything beyond its own region and the node that it reports to; nullopt if
-  // unknown.
+  // Whether the observer's own network works: true if it reaches an origin or several control nodes; nullopt
+  // if unknown.
   std::optional<bool> has_external_connectivity;
   bool is_late = false;  // the observer's next report is overdue
   std::vector<wire::HealthObservation> observations;

@@ -26,9 +26,9 @@ CaRotationController::CaRotationController(EventLoop& loop, ClusterLog& log, Lea
 
 CaRotationController::~CaRotationController() { log_.remove_observer(*this); }
 
-// Keeps each CA until all its certificates have expired. A CA signs nothing once its successor exists, so
-// that is one certificate lifetime later, plus a quarter for clock skew. `until_ms` covers older edge
-// certificates that were issued with a longer lifetime.
+// Returns the CAs whose certificates may still be valid. A CA stops signing when its successor is created, so
+// its last certificate expires one `life_ms_` after that. `until_ms` extends this for older edge certificates
+// that were issued with a longer lifetime. A quarter of `life_ms_` is added for clock skew.
 std::vector<CaRecord> CaRotationController::unexpired_cas(const Membership& members) const {
   const std::vector<CaRecord>& all = members.ca_records();
   std::vector<CaRecord> kept;

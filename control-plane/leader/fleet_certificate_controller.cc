@@ -46,7 +46,8 @@ void FleetCertificateController::reconcile() {
 
 Result<void> FleetCertificateController::create_acme_account() {
   // Create the ACME account only after an edge has requested a certificate. Control nodes of older releases
-  // cannot apply the account entry, and an edge sends a request only once no such node is left.
+  // cannot apply the account's log entry. Edges request certificates only once all control nodes are
+  // upgraded, so a request proves that the entry is safe to write.
   if (is_creating_account_ || deps_.log.state()->certificates().records_by_name().empty()) return {};
   const Result<std::string> pem = make_private_key();
   const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
@@ -90,7 +91,8 @@ void FleetCertificateController::save(const acme::Record& record, Done done) {
 void FleetCertificateController::remove(const std::string& name) {
   append_entry(CertificateState::kRemovedKind, CertificateState::make_removal_payload(name),
                [this](const Result<void>& removed) {
-                 // On failure, rescan the log so that the record is added again if it still exists.
+                 // If the removal was not written to the log, make sync_records_from_log() start over, so
+                 // that it returns the record to `acme_controller_`.
                  if (!removed) revision_ = 0;
                });
 }

@@ -10,8 +10,9 @@
 namespace meridian::control {
 namespace {
 
-// If this node loses the store for longer than this, the verdict warm-up restarts. The node may have been
-// partitioned together with its region, and would then hold only reports that show all other regions as dead.
+// If this node cannot reach the log store for longer than this, it changes no health verdict for a warm-up
+// period after reconnecting. The node may have been partitioned together with its region. Its only reports
+// would then wrongly show all other regions as dead.
 constexpr std::int64_t kCutOffMs = 3000;
 
 // Maps each region with joined edges to whether any of them is serving (not draining).

@@ -30,9 +30,10 @@ struct RegionHealth {
   VoteTally count;  // current tally of the health votes
 };
 
-// Tallies the regions' health votes on each other, several times a second on every node. While this node is
-// the leader, it appends each changed verdict to the log. A new leader therefore already has the votes, and
-// reads the verdicts from the log. Runs on the log's event loop; owns neither the log nor the reports.
+// Tallies the regions' health votes on each other, several times a second. Only the leader appends changed
+// verdicts to the log. Every node tallies, though, so that a new leader can take over at once: it already has
+// the votes, and reads the current verdicts from the log. Runs on the log's event loop; owns neither the log
+// nor the reports.
 class HealthController final : private EdgeReportObserver {
  public:
   static constexpr std::int64_t kTickMs = 200;

@@ -80,8 +80,8 @@ void LeaderElection::announce_leadership() {
     announcing_ = false;
     if (epoch != this->epoch()) return;
     announced_ = receipt.has_value();
-    // kRefused means that another node is already the leader. After any other error, the next lease renewal
-    // repeats the announcement.
+    // Step down if the store refused this "leader" entry because another node has since become the leader.
+    // After any other error, the next lease renewal appends the entry again.
     if (!receipt && receipt.error().code == ErrorCode::kRefused && log_.head().epoch > epoch) step_down();
   });
 }
@@ -101,7 +101,8 @@ void LeaderElection::renew_lease() {
 }
 
 void LeaderElection::step_down() {
-  // Release the lease explicitly, because a store whose leases never expire cannot grant another until then.
+  // Release the lease explicitly. In some stores a lease never expires, so no node could become the leader
+  // again.
   store_.release_lease(*std::exchange(lease_, std::nullopt), [](Result<void>) {});
   timer_.arm(std::max<std::int64_t>(store_.lease_ttl_ms() / 4, 10));
 }
@@ -127,7 +128,8 @@ void LeaderElection::on_entries_applied(const std::shared_ptr<const ClusterState
 }
 
 void LeaderElection::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
-  // Another node has compacted the log past the pending snapshot.
+  // The state was reloaded from another node's snapshot. That snapshot is newer than the one that we were
+  // waiting to store, so discard ours.
   pending_snapshot_ = nullptr;
   checkpoint_ = state;
   bytes_ = 0;

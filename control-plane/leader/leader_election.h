@@ -11,13 +11,17 @@
 
 namespace meridian::control {
 
-// Runs leader election on the store's lease, and records each change of leader in the log. The leader's
-// entries carry its epoch, and the store rejects them once a later epoch exists. This fencing token, not a
-// clock, prevents two active leaders. A leader that cannot renew its lease in time steps down.
+// Elects the leader among the control nodes, using a lease in the log store. Records each change of leader in
+// the log. A leader that cannot renew its lease in time steps down.
 //
-// The leader also compacts the log: a window of recent entries is retained, and a snapshot replaces the older
-// entries. The leader-only controllers query this class for leadership. Runs on the log's event loop; owns
-// neither the log nor the store.
+// Each lease has an increasing number, the epoch, which serves as a fencing token. The leader's entries carry
+// its epoch, and the store rejects them once a later epoch exists. This, not a clock, prevents two active
+// leaders.
+//
+// The leader also compacts the log: recent entries are retained, and a snapshot replaces the older ones.
+//
+// The leader-only controllers query this class for leadership. Runs on the log's event loop; owns neither the
+// log nor the store.
 class LeaderElection final : private LogObserver {
  public:
   struct Options {
@@ -25,8 +29,9 @@ class LeaderElection final : private LogObserver {
     std::function<void(const std::string&)> on_compaction_error =
         nullptr;  // called with the reason when compaction fails
   };
-  // How much of the log is retained by compaction; the smaller limit applies. Under a stable leader, the log
-  // holds between one and two such windows.
+  // How much of the log compaction retains; whichever limit is reached first applies. Compaction runs each
+  // time the log has grown by this amount, so under a stable leader the log holds one to two times this
+  // amount.
   struct RetentionWindow {
     std::uint64_t entries = 100'000;
     std::uint64_t bytes = std::uint64_t{128} * 1024 * 1024;  // total payload size
@@ -88,7 +93,7 @@ class LeaderElection final : private LogObserver {
   // State to store as the next snapshot; nullptr once it is stored.
   std::shared_ptr<const ClusterState> pending_snapshot_;
   std::shared_ptr<const ClusterState>
-      checkpoint_;           // state that becomes the snapshot after `pending_snapshot_`
+      checkpoint_;  // state saved when compaction was last due; becomes `pending_snapshot_` next time
   std::uint64_t bytes_ = 0;  // payload bytes appended since `checkpoint_`
   Timer timer_;
   Timer retry_;  // retries a failed compaction

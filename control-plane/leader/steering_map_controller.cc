@@ -42,7 +42,8 @@ std::vector<std::string> draining_regions(const ClusterState& state) {
 SteeringMap current_steering_map(const std::shared_ptr<const std::string>& logged,
                                  const SteeringSnapshot& now) {
   if (logged != nullptr) {
-    // Remove dead regions from the logged map, because the current inputs may be newer than the map.
+    // Use the steering map stored in the log, but remove the regions that are dead in `now`. They may have
+    // died after that map was computed.
     if (const Result<SteeringMap> read = meridian::steering::parse_steering_map(*logged))
       return steering::remove_dead_regions(*read, now);
   }
@@ -94,7 +95,8 @@ void SteeringMapController::schedule_recompute() {
 void SteeringMapController::recompute_if_needed() {
   timer_.arm(kStepMs);
   if (!leadership_.can_write_as_leader()) {
-    // Discard the local map: every new leader, including this node later, starts from the map in the log.
+    // This node cannot act as leader, so discard the map that it computed. If it leads again, it must start
+    // from the map stored in the log.
     map_ = nullptr;
     has_changed_ = true;
     return;

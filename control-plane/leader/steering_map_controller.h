@@ -15,8 +15,9 @@
 
 namespace meridian::control {
 
-// Returns the steering map in the log, without dead regions; it stays in use while the leader computes the
-// next map. Computes an initial map if the log has none that this release can parse.
+// Returns the steering map to use until the leader computes the next one: the map stored in the log
+// (`logged`), with dead regions removed. If the log has no map that this release can parse, computes an
+// initial map instead.
 steering::SteeringMap current_steering_map(const std::shared_ptr<const std::string>& logged,
                                            const steering::SteeringSnapshot& now);
 
@@ -25,7 +26,8 @@ steering::SteeringMap current_steering_map(const std::shared_ptr<const std::stri
 // leader can continue from it. Runs on the log's event loop; owns neither the log nor the thread.
 class SteeringMapController final : private LogObserver {
  public:
-  // Minimum interval between maps, and the recompute interval while traffic is being shifted.
+  // The steering map is recomputed at most once per this interval. While traffic is being shifted gradually,
+  // it is recomputed at exactly this rate.
   static constexpr std::int64_t kStepMs = 1000;
 
   // Maps are computed on `thread`, or on the event loop if it is nullptr.
@@ -62,7 +64,8 @@ class SteeringMapController final : private LogObserver {
   struct ComputeResult {
     CachedLogMap logged;
     SharedMap map;
-    // Log payloads of the new map; empty if it routes exactly like the map in the log.
+    // The new steering map, serialized as log entries to append. Empty if it routes clients exactly like the
+    // stored map.
     std::vector<std::string> entries;
     bool is_settled = false;  // true if the map no longer changes over time
   };
@@ -84,9 +87,11 @@ class SteeringMapController final : private LogObserver {
   BlockingThread* const thread_;
   FleetInputs fleet_;
   CachedLogMap logged_;
-  SharedMap map_;                // the last computed map; nullptr if this node was not the leader
-  std::uint64_t seen_load_ = 0;  // last seen value of the client load's update counter
-  bool has_changed_ = false;     // an input has changed since the last map was computed
+  SharedMap map_;  // the last computed map; nullptr if this node was not the leader
+
+  // `load_.update_count()` at the last check, to detect new traffic measurements.
+  std::uint64_t seen_load_ = 0;
+  bool has_changed_ = false;  // an input has changed since the last map was computed
   bool is_settled_ = false;
   bool is_busy_ = false;               // a map is being computed or written
   std::size_t entries_in_flight_ = 0;  // log entries of the current map that are still in flight

@@ -12,8 +12,9 @@ namespace meridian::control {
 
 namespace {
 
-// Returns the number of an era that begins with this entry: the entry's time in microseconds. That unit is
-// fine enough that one era's sequence numbers end before the next era's begin.
+// Returns the number for a log generation (era) that begins with this entry: the entry's time in
+// microseconds. Edges order purges by era + sequence number. The log grows by less than one entry per
+// microsecond, so these sums never overlap between eras.
 std::uint64_t era_starting_at(const LogEntry& entry) {
   return static_cast<std::uint64_t>(entry.time_ms) * 1000;
 }
@@ -191,8 +192,8 @@ std::string ClusterState::new_era_payload(std::uint64_t was, std::uint64_t seen,
 }
 
 bool ClusterState::apply_new_era_entry(const LogEntry& entry) {
-  // Minimum increase of the era, in case the clock has gone back. Larger than any plausible number of lost
-  // entries.
+  // Minimum increase of the log's generation number (era), in case the clock has gone back. Era + sequence
+  // number must exceed that of every lost entry, so this is larger than any plausible number of lost entries.
   constexpr std::uint64_t kMinStep = 1'000'000'000;
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   if (!json) return false;

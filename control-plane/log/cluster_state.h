@@ -32,15 +32,18 @@ enum class ApplyError : std::uint8_t {
 std::string_view name_of(ApplyError reason);
 
 // The cluster state after applying all log entries up to `seq`. Deterministic: all nodes that have read the
-// same entries have the same state. Copies share the large parts. One copy is made per batch of entries and
-// then published as shared_ptr<const ClusterState> for any thread to read.
+// same entries have the same state. Size limits such as kMaxPurges are therefore constants, because nodes
+// that evicted differently would diverge.
 //
-// The limits are constants rather than parameters, because nodes that evicted differently would diverge.
+// Copying is cheap, because copies share the large members. One copy is made per batch of entries, and
+// published as shared_ptr<const ClusterState> for any thread to read.
 class ClusterState {
  public:
-  // Limits on the count and size of purges retained for edges that have not applied them.
-  // wire::PurgeRetention decides which to discard. An edge that missed a purge at or below
-  // last_discarded_purge_seq() must revalidate everything that it cached earlier.
+  // Limits on the purges that are kept so that lagging edges can catch up. Beyond these limits,
+  // wire::PurgeRetention discards old purges.
+  //
+  // An edge that missed a discarded purge (one at or below last_discarded_purge_seq()) must revalidate
+  // everything that it cached earlier.
   static constexpr std::size_t kMaxPurges = 50'000;
   static constexpr std::size_t kMaxPurgeBytes = 16 * 1024 * 1024;
 
@@ -53,7 +56,7 @@ class ClusterState {
   // Returns the API token with this ID, or nullptr if it does not exist or was revoked.
   const ApiToken* token(std::string_view id) const;
   bool has_admin_token() const { return admin_token_count() > 0; }
-  // Returns true if this is the only admin token, which cannot be revoked.
+  // Returns true if `id` is the only remaining admin token. Revoking the last admin token is not allowed.
   bool is_last_admin_token(std::string_view id) const;
   // Returns true if a token has this name. Names must be unique, because the log identifies authors by name.
   bool has_token_named(std::string_view name) const;
@@ -65,9 +68,12 @@ class ClusterState {
   std::uint64_t last_seq_sent_to_edges() const { return last_seq_sent_to_edges_; }
   std::uint64_t chain_checksum() const { return chain_checksum_; }
   const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }
-  // Returns the log's era (generation number): the Unix time in microseconds, by the writer's clock, at which
-  // the log started or resumed after losing entries. Edges add the era to sequence numbers, so that purges in
-  // a new era apply to everything cached before.
+  // Returns the log's era, which identifies one generation of the log. A new era begins when the log is
+  // created, or resumes after losing entries. The value is the Unix time of that event in microseconds, by
+  // the writer's clock.
+  //
+  // Edges order purges by era + sequence number. A purge in a new era thus applies to everything cached
+  // before, even if its sequence number is reused.
   std::uint64_t era() const { return era_; }
   // Returns the highest sequence number of a discarded purge. Every later purge is in purges(), either itself
   // or merged into a broader purge.
@@ -78,8 +84,8 @@ class ClusterState {
 
   // Returns the fleet configuration, with its version history and rollout state.
   const ConfigHistory& config() const { return *config_; }
-  // Returns the cluster membership: the edges, the CAs that sign their certificates, and the purges that an
-  // edge could apply only in a broader form.
+  // Returns the cluster membership: the edges and the CAs that sign their certificates. It also holds the
+  // edges' reports of purges that they could not parse (DeadLetterPurge).
   const Membership& members() const { return members_; }
 
   // Returns the current health verdicts: which regions are degraded, dead or partly unreachable.
@@ -94,9 +100,11 @@ class ClusterState {
   // Applies the next log entry. Returns nullopt on success; otherwise returns the reason and leaves the state
   // unchanged. kDuplicate is not an error.
   [[nodiscard]] std::optional<ApplyError> apply(const LogEntry& entry);
-  // Builds the payload of an "era" log entry, which starts a new log generation after era `was`. This is
-  // needed when the log has lost entries: an edge has read up to entry `seq` of era `seen`, and this log
-  // lacks that entry. Only the first such entry for a given `was` is applied.
+  // Builds the payload of an "era" log entry, which starts a new generation of the log (see era()). This is
+  // needed when an edge has read an entry that the log has since lost.
+  //
+  // - `was`: the log's current era. If several entries name the same `was`, only the first is applied.
+  // - `seen`, `seq`: the era and sequence number of the last entry that the edge has read.
   static std::string new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
   // Returns the hash of a command's kind and payload that is stored with its idempotency key.
   static std::uint64_t command_digest(std::string_view kind, std::string_view payload);
@@ -109,11 +117,15 @@ class ClusterState {
   // Returns a JSON summary for the API, without token digests and with only the lengths of long lists. A
   // site-scoped `caller` sees only its own token.
   std::string summary_json(const ApiToken& caller = {}) const;
-  // Returns the JSON snapshot for edges:
-  // {"purges":{"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]},"config":{...},
-  // "edges":[...],"authority":{...},"verdicts":[...],"map":{...},"drains":[...]}. "config" (written by
-  // wire::FleetConfig) and "verdicts" appear only once they exist; SteeringState writes the last two. If some
-  // purges are summarized, "purges" also has "older", with its own floor and list.
+  // Returns the state snapshot for edges, as a JSON object with these members:
+  //
+  // - "purges": {"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]}. E is era(), and "kept"
+  //   lists every purge with a sequence number above F. If earlier purges were merged into summaries, they
+  //   are under "older", with its own "floor" and "kept".
+  // - "config": written by wire::FleetConfig, once a configuration exists.
+  // - "edges" and "authority": the edges and their CAs.
+  // - "verdicts": region health, once a verdict exists.
+  // - "map" and "drains": written by SteeringState.
   std::string snapshot_for_edges() const;
 
   ClusterState();

@@ -166,8 +166,9 @@ std::string ClusterState::snapshot_for_edges() const {
     }
     writer.end_array();
   };
-  // List the summarized purges separately under "older". Edges of earlier releases ignore that member, and
-  // expect every purge above "floor" to be listed unchanged.
+  // Edges of earlier releases expect every purge with a sequence number above "floor" to be listed unchanged.
+  // So put the range in which purges were merged into per-site summaries under "older", which those edges
+  // ignore.
   write_purges(retention_.complete_after_seq(), UINT64_MAX);
   if (retention_.complete_after_seq() > last_discarded_purge_seq()) {
     writer.key("older").begin_object();

@@ -30,8 +30,8 @@ struct ConfigVersion {
   std::uint64_t restores = 0;  // if nonzero, this version is a rollback to that version number
   std::uint64_t plan = 0;      // digest of this version's rollout plan; see rollout_plan_digest()
   ConfigRolloutStatus outcome = ConfigRolloutStatus::kRollingOut;
-  // True if a rollback replaced this configuration text, possibly under another version number. Such a
-  // version is restored only if requested by number.
+  // True if a rollback abandoned this version, or another version with identical text. Later rollbacks skip
+  // such a version unless it is requested by number.
   bool was_rolled_back = false;
 };
 

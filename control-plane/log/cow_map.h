@@ -10,8 +10,9 @@
 
 namespace meridian::control {
 
-// A copy-on-write sorted map. Copies share the items in chunks, so a modification copies only one chunk. Copy
-// only a map that no longer changes; see CowList. Any modification invalidates pointers to items.
+// A copy-on-write sorted map. Copies share the items in chunks, so a modification copies only one chunk.
+// After copying a map, modify only the copy and never the original, as with CowList. Any modification
+// invalidates pointers to items.
 template <class Key, class Value>
 class CowMap {
  public:

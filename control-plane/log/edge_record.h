@@ -33,9 +33,9 @@ struct EdgeRecord {
   bool draining = false;
   // Serials of the edge's valid certificates, newest first. Empty if the edge has not joined or was revoked.
   std::vector<std::string> serials;
-  std::string key;                 // digest of the certificates' public key
+  std::string key;                 // digest of the public key that the certificates in `serials` share
   std::int64_t until_ms = 0;       // expiry time of the newest certificate
-  std::optional<JoinToken> token;  // never sent outside the control plane
+  std::optional<JoinToken> token;  // the edge's join token; never sent outside the control plane
   std::uint64_t seq = 0;           // record version: sequence number of the last log entry that changed it
   bool operator==(const EdgeRecord&) const = default;
 

@@ -19,12 +19,16 @@ struct IdempotencyRecord {
   bool operator==(const IdempotencyRecord&) const = default;
 };
 
-// Remembers the most recent idempotency keys, in three generations of maps that copies of this object share.
-// New keys go into a small young map, which is cloned on first write. A full young map is merged into the
-// middle map, and a full middle map becomes an old map. The oldest map is dropped whole.
+// Remembers the most recent idempotency keys. To make copies cheap, the keys are kept in three generations of
+// maps, which copies share:
 //
-// Eviction is thus deterministic: two instances given the same keys in the same order retain the same keys.
-// Copy only an instance that no longer changes; see CowList.
+// - New keys go into a small young map, which a copy clones on its first write.
+// - A full young map is merged into the middle map.
+// - A full middle map becomes an old map. The oldest map is dropped whole.
+//
+// Eviction is deterministic: two instances given the same keys in the same order retain the same keys.
+//
+// Do not modify an instance after copying it: it may still write to the young map that the copy shares.
 class IdempotencyKeyCache {
  public:
   static constexpr std::size_t kYoung = 512;

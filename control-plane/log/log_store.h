@@ -106,9 +106,9 @@ class LogStore {
   // Loads the snapshot. `done` receives nullopt if the log has never been compacted.
   virtual void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) = 0;
 
-  // Prepares an empty log to continue another log, after the snapshot `base` or from the start if there is
-  // none. `epoch` must be at least that of every entry that will follow. Fails with kRefused if the log is
-  // not empty.
+  // Initializes an empty store so that another log's entries can be copied into it. The entries will follow
+  // the snapshot `base`, or start from the beginning if there is none. Pass an `epoch` no lower than the
+  // highest leader epoch in those entries. Fails with kRefused if the log is not empty.
   virtual void restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) = 0;
 
   // Acquires the leader lease for `node` and increments the epoch. Fails with kRefused if another node holds

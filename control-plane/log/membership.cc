@@ -148,7 +148,8 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
   const std::uint64_t signs = fields.read_number("signs");
   const wire::Json* const trusted = fields.read_array("trusted", kMaxCas);
   if (!fields.finish() || was != ca_list_version_) return false;
-  // Only known CAs can be announced. CAs missing from the list are dropped together with their keys.
+  // Keep only the CAs that the entry lists in "trusted"; drop the others with their private keys. Reject the
+  // entry if it lists an unknown CA.
   auto kept = std::make_shared<std::vector<CaRecord>>();
   for (const wire::Json& item : trusted->items()) {
     wire::JsonObjectReader each(item, "");
@@ -160,8 +161,8 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
     if (!each.finish() || known == ca_records_->end() || known->number > signs) return false;
     if (!kept->empty() && kept->back().number >= known->number) return false;
     kept->push_back(*known);
-    // This CA stops signing now. Record the expiry of its last certificate, so that later changes to the
-    // certificate lifetime do not affect it.
+    // This CA stops signing now. Record when the last edge certificate expires, so that the CA stays trusted
+    // until then, even if the configured certificate lifetime changes.
     if (known->number == signing_ca_number_ && signs > signing_ca_number_)
       kept->back().until_ms = last_until_ms(*edges_);
   }

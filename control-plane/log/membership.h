@@ -35,7 +35,7 @@ struct CaRecord {
 // A purge that an edge could not parse. The edge purged a wider scope instead, and reported that to the
 // control plane.
 struct DeadLetterPurge {
-  std::uint64_t entry = 0;   // sequence number of the log entry that reports this
+  std::uint64_t entry = 0;   // sequence number of the log entry that holds the edge's report
   std::int64_t time_ms = 0;  // timestamp of the reporting log entry
   std::uint64_t purge = 0;   // sequence number of the purge
   std::string edge, to, why;
@@ -43,17 +43,19 @@ struct DeadLetterPurge {
 };
 
 // Cluster membership: the edges, the CAs that sign their certificates, and the purges that edges could not
-// parse. Part of ClusterState, derived deterministically from the log; copies share the large parts. Entry
-// kinds:
+// parse. Part of ClusterState, derived deterministically from the log. Copies share the large members.
 //
-//   edge-added      {"edge": {...}, "token": {"digest", "expires_ms"}}            not sent to edges
-//   edge-token      {"name", "was", "digest", "expires_ms"}                       not sent to edges
-//   edge            {"was", ...the whole record} or {"name", "was", "removed": true}
+// These kinds of log entries change it. Only "edge" and "authority" are sent to edges.
+//
+//   edge-added      declares an edge: {"edge": {...}, "token": {"digest", "expires_ms"}}
+//   edge-token      issues a new join token: {"name", "was", "digest", "expires_ms"}
+//   edge            updates an edge: {"was", ...the whole record}
 //                   with "join": true    the edge has joined, which consumes its token
 //                   with "revoked": true its token is revoked too
-//   authority-key   {"number", "certificate", "cross", "sealed"}                  not sent to edges
-//   authority       {"was", "signs", "trusted": [{"number", "certificate", "cross"}]}
-//   dead-letter     {"edge", "purge", "to", "why"}                                not sent to edges
+//                   or removes it: {"name", "was", "removed": true}
+//   authority-key   creates a CA: {"number", "certificate", "cross", "sealed"}
+//   authority       publishes the CAs: {"was", "signs", "trusted": [{"number", "certificate", "cross"}]}
+//   dead-letter     reports an unparsable purge: {"edge", "purge", "to", "why"}
 //
 // "was" is the record version that a change is based on (compare-and-swap). An entry based on an older
 // version is rejected, so if two nodes change a record concurrently, one must retry. A join token therefore
@@ -70,17 +72,18 @@ class Membership {
   const Edges& edges() const { return *edges_; }
   const EdgeRecord* edge(std::string_view name) const;
 
-  // ca_records() returns the CAs, oldest first. signing_ca_number() identifies the CA that signs new
-  // certificates, or is 0 if there is none yet. If the last CA has a higher number, it has been created but
-  // not yet announced to the edges.
+  // ca_records() returns the CAs, oldest first.
+  //
+  // signing_ca_number() identifies the CA that signs new certificates, or is 0 if there is none yet. A CA
+  // with a higher number is new, and the edges have not yet been told to trust it; see unannounced_ca().
   const std::vector<CaRecord>& ca_records() const { return *ca_records_; }
   std::uint64_t signing_ca_number() const { return signing_ca_number_; }
   const CaRecord* signing_ca() const;
   const CaRecord* unannounced_ca() const;
-  // Returns the concatenated PEM certificates of all announced CAs.
+  // Returns the concatenated PEM certificates of all CAs that the edges have been told to trust.
   std::string trusted_ca_pem() const;
-  // Returns the version of the list of announced CAs. The next change to the list must name this version in
-  // its "was" member (compare-and-swap).
+  // Returns the version of the list of CAs that edges trust. A log entry that changes the list must quote
+  // this version in its JSON field "was", or it is rejected (compare-and-swap).
   std::uint64_t ca_list_version() const { return ca_list_version_; }
 
   const CowList<std::shared_ptr<const DeadLetterPurge>>& dead_letter_purges() const {
@@ -110,9 +113,11 @@ class Membership {
   void store_dead_letter_purge(DeadLetterPurge letter);
 
   CowValue<Edges> edges_;
-  // For each edge, the time at which it started or stopped owning cache keys in its region, according to the
-  // log entries that this node has read. Only the last half hour matters. Not stored in the snapshot, because
-  // nodes of older releases read the snapshot too.
+  // For each edge, the time at which it started or stopped owning cache keys in its region. Only the last
+  // half hour matters.
+  //
+  // Known only from the log entries that this node has read. The store's snapshot omits it, because nodes of
+  // older releases must be able to parse that snapshot.
   CowValue<std::map<std::string, std::int64_t, std::less<>>> since_ms_;
   std::shared_ptr<const std::vector<CaRecord>> ca_records_;
   std::uint64_t signing_ca_number_ = 0;

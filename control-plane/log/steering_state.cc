@@ -20,8 +20,8 @@ bool SteeringState::apply_region_drain_entry(const LogEntry& entry) {
   if (!drain) return false;
   const auto known = drains_->find(drain->region);
   const bool is_known = known != drains_->end();
-  // Reject ending a drain that does not exist, as when two callers end it concurrently, and starting one
-  // beyond kMaxDrains.
+  // Reject a request to end a drain that does not exist; this happens when two callers end it concurrently.
+  // Also reject a new drain if kMaxDrains are already active.
   if (!drain->draining ? !is_known : !is_known && drains_->size() >= kMaxDrains) return false;
   if (!drain->draining) {
     if (drain->until_ms && known->second.drain.until_ms != drain->until_ms) return false;

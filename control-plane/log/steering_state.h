@@ -23,10 +23,14 @@ struct DrainRecord {
   std::string author;
 };
 
-// The traffic steering state: the leader's latest steering map, the client load that it was computed from,
-// and the draining regions. Part of ClusterState. It is derived from the "map", "client-load" and
-// "region-drain" log entries, which are written only while the fleet configuration has `steering`. Only the
-// latest values are kept. Copies share the large parts.
+// The traffic steering part of ClusterState. Holds only the latest value of each of these:
+//
+// - the leader's steering map, from "map" log entries
+// - the client traffic that the map was computed from, from "client-load" entries
+// - the draining regions, from "region-drain" entries
+//
+// These entries are written only while the fleet configuration has `steering`. Copying is cheap, because
+// large members are shared between copies.
 class SteeringState {
  public:
   // Maximum number of active drains, equal to the maximum number of regions in a fleet configuration.

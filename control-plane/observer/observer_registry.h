@@ -10,10 +10,12 @@
 
 namespace meridian::control {
 
-// The name servers that have registered with this control node as health observers. Only callers from an
-// address in `steering.name_servers` may register and receive the observers' shared secret, so an API token
-// alone grants no health vote. The registry is kept in memory, because name servers re-register every few
-// seconds. The caller supplies monotonic time.
+// The name servers that have registered with this control node as health observers. Registering yields the
+// shared secret needed to vote on region health. An API token is not enough for that: the caller's address
+// must also be listed in `steering.name_servers`.
+//
+// The registry is kept in memory, because name servers re-register every few seconds. The caller supplies
+// monotonic time.
 class ObserverRegistry {
  public:
   static constexpr std::int64_t kExpiryMs = 30'000;

@@ -38,7 +38,7 @@ void EdgeErrorRateTracker::record_reports(std::int64_t now_ms, std::span<const O
     while (known.marks.size() > 1 && now_ms - known.marks.front().at_ms > kWindowMs) known.marks.pop_front();
     next.emplace(edge.name, std::move(known));
   }
-  // This drops the edges that are no longer registered in the log.
+  // `next` holds only the edges in `edges`, so this forgets edges that were removed from the fleet.
   edges_ = std::move(next);
 }
 

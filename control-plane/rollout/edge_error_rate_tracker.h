@@ -20,8 +20,9 @@ struct ErrorCounts {
     requests += other.requests, errors += other.errors;
     return *this;
   }
-  // Returns the error rate in parts per million, capped at 1,000,000 because the log rejects more. An edge
-  // may report more errors than requests, if earlier requests failed later or its report is wrong.
+  // Returns the error rate in parts per million. Capped at 1,000,000, because a log entry with a higher rate
+  // is invalid. Errors can outnumber requests if a request began before the counted period and failed within
+  // it, or if an edge's report is wrong.
   std::uint64_t error_rate_ppm() const {
     return requests == 0 ? 0 : std::min(errors, requests) * 1'000'000 / requests;
   }
@@ -50,8 +51,8 @@ class EdgeErrorRateTracker {
   };
   struct EdgeHistory {
     std::int64_t started_ms = 0;  // start time of the edge process that reported `seen`
-    ErrorCounts seen;             // counters in the last report of the current edge process
-    ErrorCounts total;            // sum over all of the edge's processes that have reported
+    ErrorCounts seen;   // raw counters from the edge's latest report; they reset when the edge restarts
+    ErrorCounts total;  // requests and errors accumulated across restarts of the edge
     std::uint64_t version = 0;
     ErrorCounts at_version;  // value of `total` when the edge first reported `version`
     std::uint64_t crashes = 0;

@@ -24,7 +24,8 @@ struct RolloutDecision {
   Kind kind = Kind::kNone;
   std::string why;  // reason for kHalt and kRollBack
 
-  // For kStage: current error rate of the edges that the stage adds.
+  // For kStage: the error rate of the next stage's edges before they get the new version, but at least the
+  // previous baseline.
   std::optional<std::uint64_t> baseline_ppm;
 };
 
@@ -44,17 +45,18 @@ struct StageProgress {
   std::optional<std::uint64_t> compared_ppm;  // baseline error rate to compare with; nullopt if unknown
 };
 
-// Decides the next step of a configuration rollout from only the log, the edges' reports and the time. The
-// caller supplies monotonic time, so wall clock jumps have no effect. Counters and stage start times are
-// local to each node, not in the log: every node tracks them continuously, and a new leader restarts the
-// stage's waiting period.
+// Decides the next step of a configuration rollout. Its only inputs are the replicated log, the edges'
+// reports and the time. The caller supplies monotonic time, so wall clock jumps have no effect.
+//
+// Error counters and stage start times are not replicated. Every node tracks them itself, continuously. A new
+// leader restarts the current stage's waiting period.
 class RolloutEvaluator {
  public:
   // A version is considered faulty once a single edge has crashed this many times with it.
   static constexpr std::uint64_t kMaxCrashes = 3;
 
-  // An edge counts as silent after `silent_ms` without a report. A node that has just started does not know
-  // which edges to wait for until all have reported or `silent_ms` has passed.
+  // `silent_ms` is how long an edge may go without a report before it counts as silent. The same limit bounds
+  // the wait after this node starts, when it needs a first report from each edge to learn which are alive.
   explicit RolloutEvaluator(std::int64_t silent_ms) : silent_ms_(silent_ms) {}
   bool has_stopped_reporting(std::int64_t now_ms, const ObservedEdge& edge) const {
     return !edge.report || now_ms - edge.last_report_ms > silent_ms_;
@@ -92,7 +94,7 @@ class RolloutEvaluator {
   std::uint64_t stage_ = 0;
   bool was_halted_ = false;
   std::int64_t began_ms_ = 0;
-  std::optional<std::int64_t> good_since_ms_;  // time since which all edges of the stage have run the version
+  std::optional<std::int64_t> good_since_ms_;  // when all of the stage's edges began to run `version_`
   std::uint64_t crashes_ = 0;
 };
 

@@ -73,9 +73,12 @@ void ClientLoad::apply_to_snapshot(SteeringSnapshot& to) const {
   to.latencies = compute_area_rtts(to);
 }
 
-// Returns the RTT from each measured geographic area to each region. A measured RTT includes the client's
-// access network, but an estimated RTT does not. The difference is therefore added to the area's estimated
-// RTTs. Otherwise a region would look slower as soon as it served clients.
+// Returns the RTT from each measured geographic area to each region. Pairs without a measurement use an
+// estimate.
+//
+// Measured RTTs include the client's access network, but estimates do not. So the area's access delay
+// (measured minus estimated RTT) is added to its estimates. Otherwise a region would look slower as soon as
+// it served clients and was measured.
 std::vector<MeasuredLatency> ClientLoad::compute_area_rtts(const SteeringSnapshot& to) const {
   const SteeringModel world(to);
   std::vector<MeasuredLatency> all;
@@ -88,7 +91,8 @@ std::vector<MeasuredLatency> ClientLoad::compute_area_rtts(const SteeringSnapsho
       const bool is_known = known != rtts_.end() && known->second[i].count >= kMinRttSamples;
       measured.push_back(is_known ? std::optional(known->second[i].sum_ms / known->second[i].count)
                                   : std::nullopt);
-      // Take the offset from the nearest region that has measurements.
+      // `addition` is the area's access network delay: measured minus estimated RTT, at the nearest region
+      // with measurements.
       if (is_known && !addition)
         addition = std::max(0.0, *measured.back() - std::max(0.0, world.rtt_cost_ms(region, area)));
     }

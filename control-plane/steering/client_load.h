@@ -14,11 +14,13 @@
 namespace meridian::control::steering {
 
 // The request rate from each geographic area, and the RTT from there to each region, as measured by edges.
-// These measurements replace the estimate based on an area's population.
+// The caller supplies the time.
 //
-// Rising load takes effect within minutes, while falling load decays over days, so that a map sized for the
-// peak hour need not change at night. During the first day the estimate still applies, with decreasing
-// weight. The caller supplies the time.
+// These measurements replace an estimate based on the area's population. The estimate fades out during the
+// first day.
+//
+// Rising load takes effect within minutes, while falling load decays over days. The assignment of clients to
+// regions thus stays sized for the peak hour, and need not change at night.
 class ClientLoad {
  public:
   // Adds the traffic that a region's edges have counted since their previous reports.

@@ -26,8 +26,8 @@ std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, c
     SteeringMap::Region next = known ? before.regions()[*known] : SteeringMap::Region{region->name};
     const bool is_out = region->health != RegionHealthState::kUp;
     const std::int64_t back_ms = now.now_ms + wait_ms(*region, now.ttl_ms);
-    // Cap the time at which the region gets clients again, so that a clock set backwards cannot exclude it
-    // forever.
+    // `back_ms` is when a recovered region starts to get clients again. Keep it at most one waiting period
+    // from now, so that a clock set backwards cannot exclude the region forever.
     next.back_ms = next.is_excluded && !is_out ? back_ms : std::min(next.back_ms, back_ms);
     next.is_excluded = is_out;
     regions.push_back(std::move(next));

@@ -10,16 +10,20 @@
 // the same map on every node, regardless of the order of the snapshot's lists.
 namespace meridian::control::steering {
 
-// Returns the steering map that succeeds `before`, which is empty if there is no map yet. Clients go to the
-// nearest region with free capacity, and stay there as long as possible:
+// Returns the next steering map. `before` is the current map, or empty if there is none yet. Clients go to
+// the nearest region with free capacity, and stay there as long as possible.
 //
-// - Clients leave at once if their region is dead, may no longer serve them, or is unreachable for them.
-// - Clients leave a degraded, draining or overloaded region, or one whose weight was lowered, as far as other
-//   regions have capacity. They return to a much nearer region that has capacity again. At most
-//   kMaxPartsPerStep parts of an area move per TTL, because the effect shows only after that time.
-// - If no region is healthy, all are used.
+// Clients move at once if their region is dead, may no longer serve them, or is unreachable for them.
 //
-// Idempotent: calling it again with its own result changes nothing.
+// Clients move gradually, as far as the destination has capacity:
+//
+// - away from a region that is degraded, draining or overloaded, or whose weight was lowered
+// - back to a much nearer region that has capacity again
+//
+// Gradual moves shift at most kMaxPartsPerStep percent of a geographic area's clients per DNS TTL, because
+// the effect shows only after that time.
+//
+// If no region is healthy, all are used. Idempotent: calling it again with its own result changes nothing.
 SteeringMap compute_next_steering_map(const SteeringMap& before, const SteeringSnapshot& now);
 inline constexpr unsigned kMaxPartsPerStep = 25;
 
@@ -27,17 +31,18 @@ inline constexpr unsigned kMaxPartsPerStep = 25;
 // snapshot's time.
 SteeringMap compute_converged_map(SteeringMap map, SteeringSnapshot& now);
 
-// Returns true if the map no longer changes over time, given that compute_next_steering_map() just computed
-// `after` from `before`: all clients have moved, and no region is out of service or still ramping up.
+// Returns true if the map will not change again until its inputs do. That is the case when all clients have
+// moved and no region is out of service or still ramping up. `after` must be the result of
+// compute_next_steering_map() on `before`.
 bool has_map_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
 
-// Returns true if both maps send every client to the same region, including clients pinned to a region that
-// is out of service.
+// Returns true if both maps send every client to the same region. Also compares which regions are out of
+// service, because that affects clients that an operator has pinned to a fixed region.
 bool have_same_routing(const SteeringMap& a, const SteeringMap& b);
 
 // Returns a copy of the map `before` in which only the clients of dead regions are reassigned. Nodes apply
-// this to the leader's map, which may lack the latest health verdicts, or the regions and site classes of a
-// new configuration.
+// this to the leader's map, which can be out of date. That map may predate a region's failure, or a
+// configuration that adds regions or `serve_from` restrictions.
 SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now);
 
 // Returns the region to which an operator has pinned some clients (geo::Place::region). Returns nullptr,

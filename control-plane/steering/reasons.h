@@ -14,8 +14,8 @@ struct SkippedRegion {
   std::string region;
   std::string why;  // reason text, such as "is dead"
 };
-// Returns the regions that are nearer to `area` than its serving `region`, each with the reason why it is not
-// used. `map` must have been computed from the snapshot.
+// Explains why `map` sends clients in `area` to `region`: returns each nearer region with the reason why it
+// is not used. `map` must have been computed from `now`.
 std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const SteeringSnapshot& now,
                                                    SteeringMap::ClassId of, geo::AreaId area,
                                                    std::string_view region);

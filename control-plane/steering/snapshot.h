@@ -24,7 +24,7 @@ struct Region {
   geo::Country country;
   std::optional<geo::Coordinates> location;  // nullopt if only the country is known
   double capacity = 0;                       // in requests/s; 0 means no limit
-  unsigned weight = 100;                     // percentage of the nearest clients that this region accepts
+  unsigned weight = 100;  // this region accepts at most this percentage of each geographic area's clients
   std::vector<geo::AreaId>
       preferred_for_areas;  // areas that this region serves in preference to any nearer region
   std::vector<SocketAddress> addresses;

@@ -21,7 +21,7 @@ class SteeringModel {
 
   struct SiteClassInfo {
     RegionConstraint region_constraint;
-    std::vector<double> demand;  // per area, the requests/s of one of its SteeringMap::kParts equal parts
+    std::vector<double> demand;  // indexed by area: the area's requests/s divided by SteeringMap::kParts
     std::vector<bool> allows;    // whether each region may serve this class
   };
 
@@ -30,8 +30,8 @@ class SteeringModel {
   // Returns the regions, sorted by name.
   const std::vector<const Region*>& regions() const { return regions_; }
   std::optional<RegionId> find_region(std::string_view name) const;
-  // Returns one site class per distinct region constraint, sorted. The first allows all regions, even if
-  // every site has a constraint.
+  // Returns the site classes, sorted. A class groups the sites that may be served from the same regions. The
+  // first class always allows all regions, even if no site belongs to it.
   const std::vector<SiteClassInfo>& classes() const { return classes_; }
   std::size_t area_count() const { return area_count_; }
 
@@ -60,7 +60,8 @@ class SteeringModel {
   std::vector<SiteClassInfo> classes_;
   std::vector<double> costs_;
   std::vector<RegionId> regions_by_rtt_;
-  std::vector<bool> unreachable_;  // empty if every region is reachable from everywhere
+  // area-by-region matrix for is_reachable_from(); empty if all are reachable.
+  std::vector<bool> unreachable_;
 };
 
 }  // namespace meridian::control::steering

@@ -17,7 +17,8 @@ constexpr double kRefillUtilization = 0.9;
 // Minimum RTT improvement, relative and absolute, for which clients move to a nearer region.
 constexpr double kMinGain = 0.2;
 constexpr double kMinGainMs = 5;
-// Number of an area's traffic parts (out of SteeringMap::kParts) that may return to a nearer region per TTL.
+// After a nearer region becomes available again, at most this percentage of an area's clients moves back to
+// it per DNS TTL.
 constexpr unsigned kReturnStep = 10;
 constexpr double kAllOfThem = -std::numeric_limits<double>::infinity();
 
@@ -67,7 +68,8 @@ void TrafficAssignment::import_previous_map(const SteeringMap& before) {
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     Cell& cell = cells_[i];
     if (!ids.empty()) {
-      // Sites with a new region constraint start from the assignment of the unconstrained sites.
+      // Look up where the previous map sent these sites' clients. If their set of allowed regions is new,
+      // fall back to class 0, the sites that any region may serve.
       const SteeringMap::ClassId of =
           before.find_site_class(model_.classes()[i / model_.area_count()].region_constraint).value_or(0);
       for (const SteeringShare& share : before.region_shares(of, cell_area(i)))
@@ -97,7 +99,8 @@ bool TrafficAssignment::can_region_serve_cell(std::size_t cell, RegionId region)
   const std::vector<bool>& is_open = cell_region_limits(cell).is_open;
   if (!is_open[region]) return false;
   if (model_.is_reachable_from(region, cell_area(cell))) return true;
-  // If no allowed region appears reachable from the area, moving its clients gains nothing.
+  // This region appears unreachable from the clients' location. Use it anyway if all other permitted regions
+  // do too, because moving the clients would gain nothing.
   for (std::size_t i = 0; i < is_open.size(); ++i) {
     if (is_open[i] && model_.is_reachable_from(static_cast<RegionId>(i), cell_area(cell))) return false;
   }
@@ -163,8 +166,8 @@ unsigned TrafficAssignment::move_traffic_parts(std::size_t cell, RegionId from, 
   return sent;
 }
 
-// Returns the cells (area and site class) that have unassigned clients. Cells whose RTT would suffer most
-// without their nearest region come first.
+// Returns the indexes in `cells_` that have unassigned clients, in priority order. The priority is the RTT
+// gap between the nearest and second-nearest available region, largest first.
 std::vector<std::size_t> TrafficAssignment::cells_with_unassigned_traffic(
     const SearchCriteria& search) const {
   std::vector<std::pair<double, std::size_t>> found;
@@ -174,7 +177,7 @@ std::vector<std::size_t> TrafficAssignment::cells_with_unassigned_traffic(
     const auto first = nearest_available_region(i, kNowhere, search);
     if (!first) continue;
     const auto second = nearest_available_region(i, *first, search);
-    // Cells with only one candidate region come first.
+    // With no second-choice region, use an infinite RTT, so that these clients are assigned first.
     const double other = second ? model_.rtt_cost_ms(*second, area) : std::numeric_limits<double>::infinity();
     found.emplace_back(model_.rtt_cost_ms(*first, area) - other, i);
   }

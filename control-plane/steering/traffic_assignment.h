@@ -17,9 +17,10 @@ class TrafficAssignment {
  public:
   using RegionId = SteeringModel::RegionId;
 
-  // Keeps clients in their previous region if it may still serve them; the others stay unassigned until
-  // assign_unassigned_clients(). `ramps` gives each region's slow-start percentage, where 100 means its full
-  // share of clients.
+  // Starts from the assignment in `before`. Clients whose region may no longer serve them stay unassigned
+  // until assign_unassigned_clients().
+  //
+  // `ramps` gives each region's slow-start percentage after a recovery; 100 means its full share of clients.
   TrafficAssignment(const SteeringModel& model, const SteeringMap& before,
                     const std::vector<unsigned>& ramps);
 
@@ -32,26 +33,30 @@ class TrafficAssignment {
   double drain_region(RegionId region);
 
   double region_load(RegionId region) const { return loads_[region]; }
-  // Returns the assignment in the steering map's format. As many parts of each area as possible keep their
-  // previous region, so that few clients move.
+  // Returns the assignment in the steering map's format. Each geographic area's clients are hashed into
+  // SteeringMap::kParts buckets. As many buckets as possible keep their previous region, so that few clients
+  // move.
   std::vector<std::vector<SteeringShare>> shares() const;
 
  private:
   // Per-region limits for serving one class of sites.
   struct RegionLimits {
     std::vector<bool> is_open;
-    std::vector<unsigned> accept_limit;  // per region: maximum parts of an area that it accepts
-    std::vector<unsigned> retain_limit;  // per region: maximum parts of an area that may stay once assigned
-    bool all_dead = false;               // true if all allowed regions are dead
+    std::vector<unsigned> accept_limit;  // per region: takes on clients up to this percentage of an area
+
+    // Per region: may keep existing clients up to this percentage of an area.
+    std::vector<unsigned> retain_limit;
+    bool all_dead = false;  // true if all allowed regions are dead
   };
-  // The assignment of one area's clients for one class of sites.
+  // Records which regions serve one geographic area's clients, for one group of sites with the same allowed
+  // regions.
   struct Cell {
-    // The area's shares in the previous map, in their old order. kNowhere marks a region that no longer
-    // exists.
+    // How the previous steering map split this area's clients among regions, in that map's order. kNowhere
+    // marks a region that no longer exists.
     std::vector<SteeringShare> previous;
-    std::vector<SteeringShare> current;  // current shares, one per region, unordered
+    std::vector<SteeringShare> current;  // percentage of the clients that each region serves now; unsorted
     unsigned unassigned = 0;
-    unsigned moved = 0;  // number of the area's traffic parts moved in the current step
+    unsigned moved = 0;  // percentage of the area's clients moved in this rebalancing step
   };
   // Selects which regions are candidates for receiving clients.
   enum class Candidates : std::uint8_t { kWithinWeight, kHealthy, kAll };
@@ -60,7 +65,7 @@ class TrafficAssignment {
     double max_utilization = 1;  // fraction of its capacity up to which a region accepts clients
     double nearer_than = std::numeric_limits<double>::infinity();
   };
-  // Clients that should move to another region.
+  // A proposal to move some of an area's clients from their current region to another.
   struct CandidateMove {
     double loss = 0;  // added RTT at the other region; moves with the smallest increase go first
     std::size_t cell = 0;
@@ -84,14 +89,15 @@ class TrafficAssignment {
     return model_.classes()[cell / model_.area_count()].demand[cell_area(cell)];
   }
   bool can_region_serve_cell(std::size_t cell, RegionId region) const;
-  // Returns how many more traffic parts of the cell (one area and site class) the region can accept.
+  // Returns how much more of the cell's traffic the region can accept, in percent. A cell is one geographic
+  // area's traffic for one group of sites.
   unsigned free_capacity_in_parts(std::size_t cell, RegionId region, const SearchCriteria& search) const;
   std::optional<RegionId> nearest_available_region(std::size_t cell, RegionId except,
                                                    const SearchCriteria& search) const;
 
   void assign_traffic_parts(std::size_t cell, RegionId region, unsigned parts);
-  // Moves up to `parts` traffic parts of a cell from region `from` to the nearest regions that accept them.
-  // Returns the number of parts moved.
+  // Moves up to `parts` percent of the traffic in `cells_[cell]` from region `from` to the nearest regions
+  // that accept it. Returns the percentage moved.
   unsigned move_traffic_parts(std::size_t cell, RegionId from, unsigned parts, const SearchCriteria& search);
   void spread_overload(std::size_t cell);
 
@@ -99,11 +105,12 @@ class TrafficAssignment {
   bool enforce_share_limits();
   bool shed_overload(RegionId region);
   bool return_to_nearer_regions();
-  // Adds a candidate move, if any region would accept these clients.
+  // Appends a proposal to move the clients in share `from` out of their region, if another region would
+  // accept them.
   void add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell, const SteeringShare& from,
                           const SearchCriteria& search) const;
-  // Performs the moves, stopping when the source region's load has fallen to `down_to`. Returns true if any
-  // clients moved.
+  // Applies `candidates`, smallest RTT increase first. Stops once the region that the clients are leaving is
+  // down to `down_to` requests/s. Returns true if any clients moved.
   bool apply_candidate_moves(std::vector<CandidateMove> candidates, double down_to);
 
   const SteeringModel& model_;

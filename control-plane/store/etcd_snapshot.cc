@@ -13,8 +13,8 @@ namespace {
 // Chunk size. Even in base64, it stays well below etcd's request limit of 1.5 MiB.
 constexpr std::size_t kPieceBytes = 768 * 1024;
 // Maximum number of chunks in a snapshot. Each chunk needs one comparison in the commit transaction, and etcd
-// allows 128 by default. The total of 90 MiB exceeds the size limits of the state
-// (docs/internals/control-log.md).
+// allows 128 by default. 120 chunks of 768 KiB hold 90 MiB, which is enough for the largest permitted cluster
+// state (docs/internals/control-log.md).
 constexpr std::size_t kMaxPieces = 120;
 // Timeout for requests that transfer a megabyte or delete a hundred thousand keys.
 constexpr std::int64_t kLongAttemptMs = 5000;
@@ -72,9 +72,9 @@ class EtcdStore::SnapshotWriter {
         {etcd::compare_value_equals(store_.prefixed_key("base"), serialize(manifest_))}, {},
         {etcd::make_delete_range_operation(own, etcd::prefix_range_end(own))});
   }
-  // Returns the transaction that deletes all other snapshots' chunks and the entries that this snapshot
-  // covers. It applies only while this snapshot is current: after a stall, the other chunks may belong to a
-  // newer snapshot.
+  // Returns the transaction that deletes obsolete data: all other snapshots' chunks, and the log entries that
+  // this snapshot covers. The transaction does nothing unless this snapshot is still the current one. If this
+  // node is delayed, another may have written a newer snapshot, whose chunks must survive.
   std::string cleanup_transaction() const {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
     return etcd::transaction_body(
@@ -138,16 +138,16 @@ void EtcdStore::compact(LogSnapshot base, Done<void> done) {
     place.compare.push_back(
         head->first == 1 ? etcd::compare_key_absent(prefixed_key("first"))
                          : etcd::compare_value_equals(prefixed_key("first"), std::to_string(head->first)));
-    // Pass the cleanup transactions through a separate pointer, because the writer's callback must not
-    // own the writer.
+    // The completion callback needs the SnapshotWriter's cleanup transactions. Capturing the writer, which
+    // owns the callback, would create a shared_ptr cycle, so pass them through `remains`.
     struct Remains {
       std::string when_done, when_not;
     };
     auto remains = std::make_shared<Remains>();
     const auto writing = std::make_shared<SnapshotWriter>(
         *this, std::move(base), std::move(place), [this, remains, done](const Result<bool>& written) {
-          // If another node committed its snapshot first, report success anyway, because that snapshot is not
-          // older.
+          // If another node committed its snapshot first, report success anyway: its snapshot is at least as
+          // recent as ours.
           const bool is_base = written && *written;
           Result<void> result;
           if (!written) result = Failure(written.error());
@@ -171,7 +171,8 @@ void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Do
   SnapshotWriter::CommitSpec place;
   place.compare = {etcd::compare_key_absent(prefixed_key("head")),
                    etcd::compare_key_absent(prefixed_key("first"))};
-  // A log that was never written has no head key; see head_equals_condition().
+  // The "head" key stores the log's last sequence number and epoch. Do not write it if both are 0, because
+  // head_equals_condition() expects the key to be absent then.
   if (to != LogHead())
     place.changes = {etcd::make_put_operation(prefixed_key("head"), format_head_value(to.seq, to.epoch))};
   if (base)
@@ -180,7 +181,8 @@ void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Do
       etcd::transaction_body(place.compare, place.changes, {etcd::make_get_operation(prefixed_key("head"))}),
       [finish, to](Result<etcd::TransactionResponse> answer) {
         if (!answer) return finish(Failure(answer.error()));
-        // If an attempt succeeded but its response was lost, the retry finds our own head.
+        // Count it as success if the "head" key already has the value that we meant to write. An earlier
+        // attempt then succeeded, and only its response was lost.
         const bool is_ours = !answer->succeeded && !answer->results.empty() && !answer->results[0].empty() &&
                              answer->results[0][0].value == format_head_value(to.seq, to.epoch);
         finish(answer->succeeded || is_ours);

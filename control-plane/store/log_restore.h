@@ -20,9 +20,10 @@ struct RestoredLog {
 // first. After a crash, either the old or the new log is in place, intact.
 [[nodiscard]] Result<RestoredLog> restore_backup(const std::string& backup, const std::string& path);
 
-// Starts a new era (log generation) in a restored log. The restored log reuses the sequence numbers of lost
-// entries, so without a new era edges could consider cached responses newer than its purges. Returns the
-// sequence number of the era entry, or 0 if the log is empty and needs none.
+// Starts a new generation (era) of the log after a restore. The restored log reuses the sequence numbers of
+// lost entries. Without a new era, a new purge could get a number that edges have already passed, and would
+// miss responses cached since then. Returns the sequence number of the era entry, or 0 if the log is empty
+// and needs none.
 [[nodiscard]] Result<std::uint64_t> start_era_after_restore(SqliteLogFile& file, const std::string& node,
                                                             std::int64_t wall_ms);
 

@@ -47,12 +47,13 @@ class SqliteLogFile {
   [[nodiscard]] Result<void> compact(const LogSnapshot& base);
   [[nodiscard]] Result<std::optional<LogSnapshot>> load_snapshot();
   [[nodiscard]] Result<LogHead> restore(const std::optional<LogSnapshot>& base, std::uint64_t epoch);
-  // Increments the leader epoch and returns it. No other process can have the file open, so the lease is
-  // always free.
+  // Increments the leader epoch and returns it. This is all that acquiring the leader lease takes here,
+  // because no other process can have the file open.
   [[nodiscard]] Result<std::uint64_t> increment_epoch();
 
-  // Returns true if this file has replaced another log, as after a restore, and no new era has started yet.
-  // The file would then reuse that log's sequence numbers; see sqlite_replaced.h.
+  // Returns true if this file has replaced another log, as after a restore from backup. New entries would
+  // reuse the old log's sequence numbers, so the caller must start a new log generation (era) and call
+  // on_new_era(). See sqlite_replaced.h.
   bool has_replaced_another_log() const { return has_replaced_another_log_; }
   void on_new_era();
   // Starts an online copy to `path`. This object must outlive the copy operation.

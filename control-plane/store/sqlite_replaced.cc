@@ -52,8 +52,9 @@ std::optional<std::uint64_t> read_stored_epoch(const std::string& path) {
   return epoch;
 }
 
-// Returns true if the file is an intact log with an older epoch. A file left inconsistent by an interrupted
-// checkpoint is not a replacement: it still needs its write-ahead log.
+// Returns true if the file is an intact log whose leader epoch is below `noted`, which means that an older
+// copy was put in its place. A file left inconsistent by an interrupted checkpoint returns false: it is the
+// original, and still needs its write-ahead log.
 bool is_older(const std::string& path, std::uint64_t noted) {
   const auto epoch = read_stored_epoch(path);
   if (!epoch || *epoch >= noted) return false;
@@ -85,7 +86,7 @@ std::string immutable_sqlite_uri(const std::string& path) {
 
 Result<bool> detect_replaced_log(const std::string& path) {
   const std::string note = epoch_marker_path(path);
-  // The file is new, so remove any epoch marker left by an earlier log.
+  // The database is new, so delete any `PATH-epoch` file left by an earlier log at this path.
   if (file_size_or_zero(path) == 0) {
     if (remove_if_there(note)) return false;
     return cannot("cannot remove " + note);
@@ -99,7 +100,8 @@ Result<bool> detect_replaced_log(const std::string& path) {
   if (!is_another) return noted == kReplaced;
   if (file_size_or_zero(wal) > 0 && ::rename(wal.c_str(), (wal + ".unused").c_str()) != 0)
     return cannot(wal + " belongs to another log, and cannot be renamed");
-  // Update the marker before any new write, so that new data is not attributed to the replaced log.
+  // Overwrite the old log's epoch in `PATH-epoch` before anything writes to the database. Otherwise the next
+  // start could mistake the new write-ahead log for the old file's.
   if (!write_private_file(note, kReplaced) && !remove_if_there(note)) return cannot("cannot remove " + note);
   return true;
 }
@@ -107,8 +109,8 @@ Result<bool> detect_replaced_log(const std::string& path) {
 void clear_replacement_marker(const std::string& path) { (void)remove_if_there(epoch_marker_path(path)); }
 
 void write_epoch_marker(const std::string& path, std::uint64_t epoch) {
-  // Ignore a failure to write the marker. Without it, a replaced log is still detected, but only by the
-  // edges.
+  // Ignore a write failure. Without this file, a replaced log is still detected later, when an edge reports
+  // an entry that the log lacks.
   (void)write_private_file(epoch_marker_path(path), std::to_string(epoch));
 }
 

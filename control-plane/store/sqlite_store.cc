@@ -33,8 +33,8 @@ SqliteStore::SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, s
 }
 
 void SqliteStore::poll_free_space() {
-  // While the disk counts as full, check it with a test allocation; only a successful allocation clears that
-  // state.
+  // `full_` is set while the disk is considered full. In that case, test it by really allocating space, and
+  // clear `full_` only if the allocation succeeds.
   const auto check_space = [path = path_, tries = !full_.empty()] {
     return std::pair(tries, check_free_space(path, kMinFreeBytes, tries));
   };

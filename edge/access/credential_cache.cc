@@ -10,7 +10,8 @@ std::size_t estimate_memory_bytes(const wire::Json& json) {
   return bytes;
 }
 
-// Estimates an entry's memory use. The URL patterns come from the cache key, so its size bounds theirs.
+// Estimates a cache entry's memory use. The URL patterns were parsed from the cache key `name`, so their text
+// is at most as long as `name`.
 std::size_t estimate_memory_bytes(std::string_view name, const VerifiedCredential& verified) {
   constexpr std::size_t kOfTable = 96;
   const std::size_t patterns = verified.grant.urls.size() * sizeof(signing::UrlPattern);

@@ -32,7 +32,7 @@ class CredentialCache {
   // next call.
   const VerifiedCredential* find(std::string_view name, std::uint64_t max_bytes);
   const VerifiedCredential& add(std::string_view name, VerifiedCredential verified, std::uint64_t max_bytes);
-  // Returns the number of evicted generations since the last call.
+  // Returns how often the cache has dropped its older half of entries for lack of space since the last call.
   unsigned take_eviction_count() { return std::exchange(overflows_, 0); }
 
  private:

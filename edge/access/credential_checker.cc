@@ -38,8 +38,8 @@ struct SentSignature {
     has_repetition = has_repetition || !to->empty();
     if (to->empty()) *to = value;
   }
-  // Returns true if the signature covers exactly one URL. Returns false for a signature with URL patterns,
-  // which is verified once for all matching URLs.
+  // Returns true if the signature covers exactly one URL. Returns false if it carries URL patterns. Its cache
+  // key then omits the URL, so one verification serves all matching URLs.
   bool is_for_one_url() const {
     return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_akamai_acl(token);
   }
@@ -129,8 +129,8 @@ const VerifiedCredential& CredentialChecker::cache_verified_credential(VerifiedC
   return kept;
 }
 
-// If the keys change between begin_cache_key() and this call, the result is cached under an obsolete version
-// and never used.
+// The signing keys may change between begin_cache_key() and this call. That is harmless: the result is cached
+// under the old version, which no later request looks up.
 template <class Verify>
 Expected<const VerifiedCredential*, AccessDenialReason> CredentialChecker::find_or_verify_credential(
     const KeySource& source, stats::Credential credential, const AccessCheckInput& input,

@@ -37,7 +37,8 @@ struct AdmittedRequest {
   bool has_cloudfront_cookies = false;
   bool has_authorization = false;
 
-  std::shared_ptr<const wire::Json> claims;  // claims of the first token, or {"sub": name} for a login
+  // Claims of the first JWT that was verified, or {"sub": user name} for Basic authentication.
+  std::shared_ptr<const wire::Json> claims;
   std::vector<std::pair<std::string_view, std::string>> headers;  // headers to add to the origin request
   bool is_personal = false;                                       // the origin request identifies the user
 
@@ -66,10 +67,11 @@ class CredentialChecker {
   AdmittedRequest& admitted_request() { return admitted_request_; }
 
  private:
-  // Starts the cache key of a credential with the key source's version and the credential format.
+  // Starts building `cache_key_`, under which a verified credential is cached. Writes the version of `source`
+  // and the credential type `format`.
   void begin_cache_key(const KeySource& source, char format);
-  // Returns the cached result for the current cache key, or calls `verify` with the source's keys and caches
-  // the result.
+  // Looks up the credential in the cache under `cache_key_`. On a miss, calls `verify` with the signing keys
+  // from `source`, and caches a successful result.
   template <class Verify>
   Expected<const VerifiedCredential*, AccessDenialReason> find_or_verify_credential(
       const KeySource& source, stats::Credential credential, const AccessCheckInput& input,

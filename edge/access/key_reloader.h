@@ -24,7 +24,8 @@ class KeyReloader {
   KeyReloader& operator=(const KeyReloader&) = delete;
 
   KeySourceRegistry& key_registry() { return key_registry_; }
-  // Starts watching the sources of a new configuration. Call after its sites have opened them.
+  // Starts watching the key files, user files and key URLs of a new configuration. Call after the sites have
+  // opened them through key_registry().
   void apply_config(const config::EdgeConfig& config);
   // Blocks until each key set has been fetched once, or for a few seconds, so that a new process does not
   // reject tokens for lack of keys after an upgrade.

@@ -89,8 +89,9 @@ class KeySource {
 // keys and cached verifications survive a reload. Thread-safe.
 class KeySourceRegistry {
  public:
-  // Returns the source for `place`, creating it if needed. A new file must be valid. A file already in use
-  // that has become invalid does not block a reload.
+  // Returns the KeySource for the file or URL `place`, creating it if needed. Fails if a file that no site
+  // uses yet is invalid. A file that is already in use is accepted even if it has become invalid, so that it
+  // does not block a reload.
   [[nodiscard]] Result<std::shared_ptr<KeySource>> open(const KeySource::Location& place) EXCLUDES(mutex_);
   // While enabled, open() also accepts a missing or invalid file. Requests that need the file get 503.
   void set_accepts_bad_files(bool on) { accepts_bad_files_.store(on, std::memory_order_relaxed); }

@@ -26,8 +26,8 @@ class KeyFetchSchedule {
 
   explicit KeyFetchSchedule(std::int64_t refresh_ms) : refresh_ms_(refresh_ms) {}
 
-  // Returns true if a fetch should start now. `is_wanted` is true if a token has named an unknown key since
-  // the last call.
+  // Returns true if a fetch should start now. Set `is_wanted` to ask for an early fetch, because a token has
+  // named an unknown key since the last call.
   bool should_fetch(std::int64_t now_ms, bool is_wanted);
   void record_result(std::int64_t now_ms, bool has_succeeded);
   // Sets the expiry of keys restored from an earlier process.

@@ -18,7 +18,9 @@ class HtpasswdUsers {
   [[nodiscard]] static Result<HtpasswdUsers> read(std::string_view text);
 
   struct Entry {
-    std::string_view hash;  // the password hash to check; empty if the file has no users
+    // The hash to check the password against; another user's hash if the name is unknown, so it is empty only
+    // if there are no users.
+    std::string_view hash;
     bool user_exists = false;
   };
   // Looks up a user. For an unknown name, returns a deterministic decoy hash of another user, so that timing
@@ -27,7 +29,9 @@ class HtpasswdUsers {
 
  private:
   std::vector<std::pair<std::string, std::string>> users_;  // (name, hash) pairs, sorted by name
-  std::uint64_t seed_ = 0;  // secret seed for choosing decoys; the same on all edges
+
+  // Secret seed that picks which user's hash find() returns for an unknown name; the same on all edges.
+  std::uint64_t seed_ = 0;
 };
 
 // Returns true if `password` matches `hash`. Supports bcrypt, SHA-256 and SHA-512 crypt, yescrypt, Apache

@@ -54,8 +54,8 @@ std::string_view without_default_stream(std::string_view segment) {
   return segment;
 }
 
-// Removes empty segments, spaces around segments, and trailing stream names and dots. Returns false for a dot
-// segment or a NUL.
+// Removes empty segments. From each other segment, removes surrounding spaces, trailing dots, and an NTFS
+// stream suffix such as "::$data". Returns false if the path has a "." or ".." segment or a NUL.
 bool tidy_path(std::string_view text, std::string& to) {
   to.clear();
   bool is_clear = text.find('\0') == std::string_view::npos;
@@ -116,8 +116,8 @@ bool has_unambiguous_dot_segments(std::string_view path) {
 }
 
 std::string_view strip_cgi_path_info(std::string_view reading, std::span<const std::string> patterns) {
-  // Return the whole path if a pattern matches it exactly or ends in "*". A pattern such as "*.php" does not
-  // count here, because it could be matching the path info.
+  // Strip nothing if the whole path equals a pattern, or matches a pattern that ends in "*". A pattern such
+  // as "*.php" is not enough: in "/a.php/b.php", it would match the path info "/b.php" instead of the script.
   const auto names_whole = [&](const std::string& pattern) {
     return pattern.ends_with('*') ? http::matches_pattern(pattern, reading) : pattern == reading;
   };

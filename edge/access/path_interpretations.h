@@ -38,12 +38,12 @@ class UrlPathInterpretations {
 // Returns true if all servers that resolve the dot segments of this path get the same result.
 bool has_unambiguous_dot_segments(std::string_view path);
 
-// Strips CGI-style path info, as in "/admin.php/x": returns the prefix of the path `reading` that matches one
-// of `patterns`, or the whole path if no prefix matches.
+// Strips CGI-style path info: "/admin.php/x" becomes "/admin.php" if that prefix matches one of `patterns`.
+// Returns the whole path if no prefix matches. `reading` is one interpretation of the request's path.
 std::string_view strip_cgi_path_info(std::string_view reading, std::span<const std::string> patterns);
 
-// Returns the variants of a path pattern (decoded, lower-cased, cleaned) that match the normalized versions
-// of its paths. "/admin/*" also yields "/admin".
+// Normalizes a path pattern in the same ways as request paths (percent-decoded, lower-cased, cleaned), so
+// that the two can be compared. Returns all resulting patterns: "/Admin/*" yields "/admin/*" and "/admin".
 std::vector<std::string> normalize_path_pattern(std::string_view pattern);
 // Like normalize_path_pattern(), but also covers subpaths, because many servers route "/admin.php/x" to
 // "/admin.php".

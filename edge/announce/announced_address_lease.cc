@@ -47,8 +47,8 @@ bool AnnouncedAddressLease::check_workers_alive() {
   return all_run;
 }
 
-// Renews the addresses. Unless `restores` is true, skips missing addresses, which the new process or another
-// program has removed.
+// Resets the lifetime of the addresses. An address that is missing from its device is added again only if
+// `restores` is true, because another program or the new process of an upgrade may have removed it.
 Result<void> AnnouncedAddressLease::renew_addresses(unsigned lifetime_s, bool restores) {
   for (const LeasedAddresses& leased : leased_) {
     if (leased.addresses.empty()) continue;
@@ -78,8 +78,8 @@ void AnnouncedAddressLease::run() {
     if (age_ms >= kLifetimeMs && !std::exchange(has_lapsed, true))
       logger_.error("the edge or one of its workers has hung, so the announced addresses have expired");
     if (!check_workers_alive()) continue;
-    // Renew the addresses. If they were close to expiry, also re-add any that are missing, because the kernel
-    // may remove them slightly early.
+    // Renew the addresses. The kernel may remove an address slightly before its lifetime ends. So if this
+    // renewal is late, also add back any address that is missing.
     const Result<void> renewed = renew_addresses(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
     if (!renewed) {
       if (std::exchange(trouble, renewed.error().context) != renewed.error().context) logger_.error(trouble);

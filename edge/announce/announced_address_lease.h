@@ -43,8 +43,8 @@ class AnnouncedAddressLease {
 
   // Replaces the set of addresses to renew. No other address is renewed after this call returns.
   void set_addresses(std::vector<LeasedAddresses> leased) EXCLUDES(mutex_);
-  // Stops renewing and makes the addresses permanent, because the new process may be an older release that
-  // does not renew them.
+  // Removes the expiry time from the addresses and stops renewing them. For a binary upgrade: the new process
+  // may be an older release that does not renew addresses, so they would expire.
   void make_permanent() EXCLUDES(mutex_);
 
  private:

@@ -52,9 +52,10 @@ DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& conf
   const RoutePreference own =
       fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
   for (const SocketAddress& address : config.announce->addresses) desired.all.push_back({address, own});
-  // Take over no dead region's addresses without `health` (any verdicts are outdated) or if this edge is
-  // drained. A drained edge leaves the takeover to the other edges of its region, unless the whole region is
-  // draining.
+  // Take over the addresses of dead regions only if both conditions hold:
+  // - `health` is configured. Without it, any health verdicts are outdated.
+  // - This edge is not drained on its own. If it is, the other edges of its region take over. A drain of the
+  //   whole region does not prevent the takeover.
   if (!config.health || fleet.is_drained) return desired;
   for (const auto& [region, addresses] : config.stands_in_for) {
     if (!fleet.dead.contains(region)) continue;

@@ -21,8 +21,8 @@ inline constexpr unsigned kPermanent = 0xffff'ffff;
 // Returns the addresses of the device with interface index `device`, using rtnetlink(7). The kernel replies
 // immediately.
 [[nodiscard]] Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device);
-// Adds an address without a prefix route, which would divert the machine's own traffic from other devices.
-// Adding an existing address renews its lifetime.
+// Adds an address to the device. Creates no route for its prefix, because such a route would divert the
+// machine's own traffic from other devices. Adding an existing address renews its lifetime.
 [[nodiscard]] Result<void> add_device_address(unsigned device, const DeviceAddress& added,
                                               unsigned lifetime_s);
 // Removes an address. Succeeds if the address is already absent.

@@ -25,7 +25,8 @@ const RouteAnnouncer::AddressState* RouteAnnouncer::find_address_state(
 Result<void> RouteAnnouncer::add_local_addresses(const std::optional<config::AnnounceConfig>& next) {
   if (!next || is_ending_) return {};
   if (address_states_.empty() && !devices_[0]) config_ = *next;
-  // Let new addresses expire, so that nothing remains if the configuration is rejected later.
+  // Give new addresses a removal time, which a later announce() clears. If the configuration is rejected
+  // instead, they are removed again.
   const std::int64_t until_ms = max_preference_ == RoutePreference::kNone
                                     ? 0
                                     : loop_.clock().mono_ms() + std::max<std::int64_t>(config_.settle_ms, 1);
@@ -63,7 +64,8 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
     next.push_back({entry.address, std::min(entry.preference, max_preference_), 0});
   for (const AddressState& old : address_states_) {
     if (find_address_state(old.address, next) != nullptr) continue;
-    // Keep the address local, because clients still arrive until all routers have seen the withdrawal.
+    // Stop announcing the address, but keep it assigned to this machine for `settle_ms`. Clients still arrive
+    // until all routers have seen the withdrawal.
     const std::int64_t until_ms = old.until_ms == 0 ? now_ms + config_.settle_ms : old.until_ms;
     if (until_ms > now_ms) next.push_back({old.address, RoutePreference::kNone, until_ms});
   }
@@ -82,9 +84,11 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
   return done;
 }
 
-// Opens a TUN device for each allowed route preference. Opens the devices needed for shutdown now, because no
-// file descriptor may be free then. A new process that is not serving yet skips the announced devices, so
-// that they disappear if the old process dies.
+// Opens one TUN device for each route preference up to `max_preference_`. This includes the devices that only
+// the shutdown needs, because no file descriptor may be free by then.
+//
+// During an upgrade, a new process that is not serving yet opens only the kNone device, whose addresses BGP
+// does not announce. The other devices then disappear if the old process dies.
 Result<void> RouteAnnouncer::open_devices() {
   for (const RoutePreference preference : kPreferences) {
     std::optional<TunDevice>& device = devices_[preference_index(preference)];
@@ -101,8 +105,8 @@ Result<void> RouteAnnouncer::sync_device_addresses(bool removes_others) {
   for (const AddressState& state : address_states_) {
     const DeviceAddress address{state.address,
                                 config::bgp_prefix_for_address(config_, state.address).prefix_length()};
-    // Also keep every address permanently on the unannounced device, so that connections survive when the
-    // announced copy expires.
+    // Assign every address permanently to the kNone device, which BGP does not announce. Connections then
+    // survive if the address expires on the device that announces it.
     wanted[preference_index(RoutePreference::kNone)].push_back(address);
     if (state.preference != RoutePreference::kNone)
       wanted[preference_index(state.preference)].push_back(address);
@@ -183,8 +187,8 @@ void RouteAnnouncer::hand_over_devices() {
   stop_renewing_addresses();
   address_states_.clear();
   for (std::optional<TunDevice>& device : devices_) device.reset();
-  // Complete a pending withdrawal at once. The addresses now lead to the new process, so routers need no time
-  // to converge.
+  // If withdraw_gracefully() is in progress, call its callback now. The new process serves the same
+  // addresses, so routers need no time to converge.
   if (on_withdrawn_) std::exchange(on_withdrawn_, nullptr)();
 }
 

@@ -32,19 +32,22 @@ class RouteAnnouncer {
 
   // Shares the devices with the old process, which serves until this process is ready.
   void share_devices_with_old_process() { sharing_ = TunDevice::Sharing::kWithPredecessor; }
-  // Sets the workers whose liveness keeps the announced addresses from expiring (see AnnouncedAddressLease).
-  // Call before announce().
+  // Sets the workers to watch. The announced addresses have a short lifetime in the kernel, which is renewed
+  // only while all these workers respond (see AnnouncedAddressLease). Call before announce().
   void watch_workers(std::vector<AnnouncedAddressLease::Worker> workers) { workers_ = std::move(workers); }
-  // Stops renewing the addresses. Call before the workers stop.
+  // Stops extending the kernel lifetime of the announced addresses, so that they expire. Call before the
+  // workers stop.
   void stop_renewing_addresses();
-  // Makes the addresses local, so that listeners can bind to them, without announcing any new address.
+  // Assigns the addresses to a network device that is not announced over BGP, so that listeners can bind to
+  // them. Announces no new address.
   [[nodiscard]] Result<void> add_local_addresses(const std::optional<config::AnnounceConfig>& next);
   // Announces the addresses. Call when the edge starts serving and after every change. Undoes changes that
   // other programs made to the devices. The device name cannot change after the first call.
   [[nodiscard]] Result<void> announce(const std::optional<config::AnnounceConfig>& config,
                                       DesiredBgpAnnouncements desired);
-  // Lowers the route preference, then withdraws the routes, and calls `done` once routers have had time to
-  // converge, or immediately if nothing is announced. Call before closing listeners.
+  // Withdraws the routes in two steps: first lowers their preference, then removes them. Calls `done` once
+  // the routers have had time to converge. If nothing is announced, calls `done` immediately. Call before
+  // closing listeners.
   void withdraw_gracefully(std::function<void()> done);
   // Hands the devices over to the new process. Completes a pending withdraw_gracefully() immediately.
   void hand_over_devices();
@@ -80,7 +83,7 @@ class RouteAnnouncer {
   TunDevice::Sharing sharing_ = TunDevice::Sharing::kAlone;
   config::AnnounceConfig config_;  // the most recent announce configuration
   DesiredBgpAnnouncements desired_;
-  // Highest preference currently allowed for any address.
+  // Upper limit for the BGP route preference of all addresses. Lowered step by step during shutdown.
   config::RoutePreference max_preference_ = config::RoutePreference::kNone;
   std::vector<AddressState> address_states_;
   std::array<std::optional<TunDevice>, 3> devices_;  // one TUN device per route preference

@@ -110,8 +110,8 @@ std::optional<std::uint64_t> BodyIdentity::refetched_body_start_offset(const Fil
     return is_rest ? std::optional(offset) : std::nullopt;
   }
   if (head.status != status_ || (length_ && head.length && *length_ != *head.length)) return std::nullopt;
-  // Reject a refetched response of unknown length, because a longer body with the same prefix would be
-  // silently truncated.
+  // Reject a refetched body of unknown length if the digests cover only a prefix of the original. It could
+  // start with the same bytes but be longer, and would then be silently cut to the original length.
   if (validator_.empty() && length_ && !head.length && digests_.back().bytes < *length_) return std::nullopt;
   return 0;
 }

@@ -16,8 +16,9 @@ namespace meridian::edge {
 // proof is a strong validator (RFC 9110 section 8.8.1) or, without one, digests of the bytes already read.
 class BodyIdentity {
  public:
-  // Builds the identity of a response's body. Returns nullopt for a 206 without a validator or a complete
-  // length. `via_name` is the edge's name in the Via header of stored responses.
+  // Both overloads build the identity of a response's body. They return nullopt for a 206 without a validator
+  // or a complete length. The second overload takes a cached object, and `via_name` is the edge's name in
+  // that object's Via header.
   static std::optional<BodyIdentity> from_response(const FillHead& head, std::int64_t now_s);
   static std::optional<BodyIdentity> from_response(const Object& object, std::string_view via_name,
                                                    std::int64_t now_s);

@@ -11,11 +11,12 @@
 
 namespace meridian::edge {
 
-// Reads a body that was fetched again from its start, and compares it with the digests of the first copy. The
-// last piece of a range is held back until all digests match, so a different body never completes a response.
+// Verifies that a refetched body is the same one that the client has partly received. Reads it from its
+// start, and compares it with the hashes of prefixes of the original body. Holds back the last bytes of a
+// range until all hashes match, so a different body never completes a response.
 class BodyPrefixVerifier {
  public:
-  // `digests` must be in ascending order of length.
+  // `digests` must be sorted by the length of the body prefix that each covers, shortest first.
   explicit BodyPrefixVerifier(std::vector<PrefixDigest> digests) : digests_(std::move(digests)) {}
 
   // Reads like BodySource::read(). Until the digests are verified, offsets must not decrease.

@@ -13,7 +13,8 @@ void BodyRangeCursor::select_parts(std::vector<Part> parts, std::string suffix) 
   position_ = {0, parts_[0].begin};
 }
 
-// Returns the earliest position within `max_bytes` of output before the current one, and its distance.
+// Finds how far the cursor can move back, by at most `max_bytes` output bytes. Returns that position and the
+// distance in bytes.
 std::pair<BodyRangeCursor::Position, std::uint64_t> BodyRangeCursor::find_rewind_position(
     std::uint64_t max_bytes) const {
   if (is_whole_body()) {

@@ -48,8 +48,8 @@ class BodyRangeCursor {
   // Marks the end of the body when no range is selected.
   void mark_end_of_body() { position_.is_done = true; }
 
-  // Returns how many of the last `max_bytes` emitted bytes can be emitted again. The result is smaller if the
-  // position would lie inside a multipart delimiter.
+  // Returns how far the cursor can move back in the output, at most `max_bytes`. The result is reduced if
+  // necessary, because the cursor cannot resume in the middle of a multipart delimiter.
   std::uint64_t rewindable_bytes(std::uint64_t max_bytes) const {
     return find_rewind_position(max_bytes).second;
   }

@@ -35,8 +35,8 @@ struct BodyReadResult {
   Status status = Status::kPending;
   bool is_last = false;  // the body ends with this piece
 
-  // The position of the piece in the body. A source derives it from its own storage and never copies it from
-  // the request, so that the reader can detect a wrong piece.
+  // The offset of `bytes` in the body. A BodySource must derive it from its own storage and not copy it from
+  // BodyReadRequest::offset, so that the caller can detect bytes from the wrong position.
   std::uint64_t offset = 0;
   SharedBytes bytes = {};
   // True if no more data is available yet. The source will then call on_body_ready(), as it does after
@@ -62,18 +62,21 @@ struct BodyReadResult {
 
 // Limits on the bytes that may be queued for the client. They depend on the memory that those bytes pin.
 struct ClientQueueLimits {
-  // Maximum bytes queued for a client when their memory is shared with other clients.
+  // Maximum bytes queued for a client if the queued buffers are shared with other clients.
   static constexpr std::size_t kSharedBytes = std::size_t{256} << 10U;
-  // Maximum bytes queued for a client when their memory is held for that client alone.
+  // Maximum bytes queued for a client if the queued buffers stay in memory only for this client.
   static constexpr std::size_t kPrivateBytes = std::size_t{4} << 10U;
   // Queue limit for a response of unknown length, whose queued bytes cannot be discarded and reread.
   static constexpr std::size_t kChunkedBytes = std::size_t{16} << 10U;
-  // Maximum size at which copying a body or its tail is cheaper than reading it again.
+  // Up to this size, copying a body or its unsent tail is cheaper than reading it again from the cache or the
+  // origin.
   static constexpr std::size_t kCopyBytes = std::size_t{64} << 10U;
 
-  // Client queue size above which the reader stops reading data and only polls the source.
+  // While more than this many bytes are queued for the client, no more body data is read. The BodySource is
+  // only checked for its end or a failure.
   std::size_t read_bytes = 0;
-  // Client queue size above which the response is not yet marked as finished.
+  // After the last body byte is queued, finishing the response waits until at most this many bytes remain in
+  // the client's queue.
   std::size_t finish_bytes = SIZE_MAX;
 };
 
@@ -86,17 +89,20 @@ struct ClientStall {
   std::uint64_t resume_offset =
       0;  // body offset at which the reader continues after StallReleaseAction::kRewind
 
-  // Returns true after a stall of 8 seconds. Only then may data be released that might have to be fetched
-  // again.
+  // Returns true if the client has read nothing for 8 seconds. Only after such a stall may the edge free body
+  // data that it might have to fetch again.
   bool is_long_stall() const { return duration_ms >= 8000; }
 };
 
-// The result of BodySource::release_for_stalled_client(), as an instruction for the reader.
+// The result of BodySource::release_for_stalled_client(). Tells the caller what to do with the bytes that are
+// queued for the stalled client.
 enum class StallReleaseAction : std::uint8_t {
-  kKeep,    // the source keeps its memory; the queue stays as it is
-  kRewind,  // the reader discards the queued bytes and rereads them later
-  kCopy,    // the source cannot repeat bytes, so the reader copies the queued bytes
-  kFail,    // the body is lost; see BodySource::error()
+  kKeep,  // nothing was freed; the caller leaves the client's send queue as it is
+
+  // The caller discards the bytes in the client's send queue, and reads them from the source again later.
+  kRewind,
+  kCopy,  // the source cannot supply the bytes in the client's send queue again, so the caller copies them
+  kFail,  // the body is lost; see BodySource::error()
 };
 
 class BodyListener {
@@ -120,7 +126,8 @@ class BodySource {
   // return more than requested.
   virtual BodyReadResult read(const BodyReadRequest& wanted) = 0;
   virtual ClientQueueLimits limits() const = 0;
-  // Frees the memory that is held for a stalled client, if its bytes can be obtained again.
+  // Frees the body buffers that stay in memory for a client that has stopped reading, if the data can be read
+  // again later from the cache or the origin.
   virtual StallReleaseAction release_for_stalled_client(const ClientStall& stall) = 0;
   // Returns the trailer lines. They are valid from the end of the body until the next call.
   virtual std::string_view trailers() const { return {}; }

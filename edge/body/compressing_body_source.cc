@@ -23,8 +23,8 @@ std::string without_digests(std::string_view trailers) {
 BodyReadResult CompressingBodySource::read(const BodyReadRequest& wanted) {
   for (;;) {
     if (!read_input(wanted.is_poll())) return BodyReadResult::failed();
-    // Wait for this request's own end of input, which carries the trailers, even if another request finished
-    // the output.
+    // All output is produced, possibly by another request that shares the compressor. Still wait until
+    // `input_` has ended too, because it supplies the trailers.
     if (has_all_output_)
       return has_all_input_ ? BodyReadResult::end(output_bytes_) : BodyReadResult::pending();
     if (wanted.is_poll()) return BodyReadResult::pending();
@@ -37,7 +37,8 @@ BodyReadResult CompressingBodySource::read(const BodyReadRequest& wanted) {
   return BodyReadResult::pending();
 }
 
-// Reads up to one piece beyond the encoded input. Returns false if the input has failed.
+// Reads from `input_` until about kPieceBytes are waiting to be compressed. Returns false if the input has
+// failed.
 bool CompressingBodySource::read_input(bool is_poll) {
   while (!has_all_input_) {
     const bool is_full = is_poll || input_bytes_ >= encoded_bytes_ + kPieceBytes;

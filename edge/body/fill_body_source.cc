@@ -24,7 +24,8 @@ BodyReadResult FillBodySource::read(const BodyReadRequest& wanted) {
 
 BodyReadResult FillBodySource::read_from_ssd(const BodyReadRequest& wanted) {
   const Ref<const RefCounted> backing = fill_.fill().body().backing_store();
-  // Retry from the buffer if the producer thread has just stopped writing to SSD.
+  // The fetching thread may have removed the SSD copy since read() checked for it. In that case, repeat
+  // read() to get the buffer's new state.
   if (!backing) return read(wanted);
   BodyReadRequest in_fill = wanted;
   in_fill.offset -= base_;
@@ -49,7 +50,8 @@ ClientQueueLimits FillBodySource::limits() const {
 
 StallReleaseAction FillBodySource::release_for_stalled_client(const ClientStall& stall) {
   if (fill_.fill().body().backing_store()) {
-    // Also cancel a running read, which may be waiting for the buffers that this client's queue pins.
+    // Also cancel a running SSD read. It may be waiting for a free read buffer, while the buffers are
+    // occupied by data queued for this stalled client.
     chunks_.clear();
     return StallReleaseAction::kRewind;
   }

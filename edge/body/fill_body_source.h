@@ -11,8 +11,9 @@
 namespace meridian::edge {
 
 // Reads the body of a running fill (an origin fetch shared by concurrent requests) from its buffer, or from
-// SSD for bytes that have left the buffer. Buffer pieces are never split, because a reader that falls behind
-// can get a digest only at a piece boundary.
+// SSD for bytes that have left the buffer. Always returns whole buffer pieces. A reader that falls behind
+// needs a hash of the bytes it has read, to verify a refetch. The buffer can supply that hash only at the
+// boundary between two pieces.
 class FillBodySource final : public BodySource {
  public:
   // The fill's response head must be published, and `fill` must stay subscribed while this source is used.

@@ -15,17 +15,18 @@
 
 namespace meridian::edge {
 
-// Repeats the lookup and the fetch of a request whose response has already started.
+// Obtains the rest of a partly sent response body after its source was lost, by repeating the request's cache
+// lookup and fetch.
 class RemainingBodySupplier {
  public:
   virtual const config::EdgeConfig& config() const = 0;
-  // Returns the cache key of the response, assuming that it has no variants.
+  // Returns the request's primary cache key, which has no suffix for a Vary variant.
   virtual std::string primary_cache_key() const = 0;
 
   // Resets the cache lookup, so that each cold tier can be queried again.
   virtual void restart_lookup() = 0;
   // Returns the cached response, fresh or stale, or an empty Ref on a miss. Returns nullopt while a lookup in
-  // a slower tier (memcached, SSD) is pending; the body's listener is woken afterwards.
+  // a slower tier (memcached, SSD) is pending. BodyListener::on_body_ready() is called when that lookup ends.
   virtual std::optional<Ref<const Object>> find_cached_response() = 0;
 
   // Returns true if the fetch of the remaining body may be shared with other requests.
@@ -34,7 +35,7 @@ class RemainingBodySupplier {
     std::string_view validator;
     bool is_range = false;    // request the bytes from `begin` on, with If-Range
     std::uint64_t begin = 0;  // first byte to fetch; 0 unless `is_range`
-    std::uint64_t skip = 0;   // bytes after `begin` that the subscriber does not need
+    std::uint64_t skip = 0;   // bytes at the start of the fetched range that this request does not need
     bool is_shared = false;
   };
   // Subscribes the request to a running or new fetch.
@@ -48,7 +49,8 @@ class RemainingBodySupplier {
 struct BodySourceContext {
   LoopContext& loop;
   BodyListener& listener;
-  FillSubscription& fill;  // the request's subscription to a fetch; its progress must wake `listener`
+  // The request's subscription to a fetch; its owner must call `listener` whenever the fetch makes progress.
+  FillSubscription& fill;
   SliceSupplier& slices;
   RemainingBodySupplier& rest;
 };
@@ -66,7 +68,8 @@ class ReplacementSourceFinder {
     bool is_partial = false;        // for kObject: some slices are missing
     std::uint64_t base = 0;         // for kFill: the offset at which the subscribed fill starts
   };
-  // Continues the search for the bytes from `wanted.offset` on. A poll does not start a search.
+  // Starts or continues looking for a cached copy or a new fetch that has the body from `wanted.offset` on.
+  // If `wanted.is_poll()` is true, starts nothing new.
   FindResult find(const BodyIdentity& identity, const BodyReadRequest& wanted);
   // Returns the error message after find() has returned kFailed.
   std::string error() const;

@@ -141,8 +141,9 @@ bool ResumingBodySource::try_resume_after_drop() {
   }
   BodyIdentity& identity = resumption_->identity;
   if (identity.validator().empty()) {
-    // Record a digest for each source, because the client may have received bytes from each. A source that
-    // has already matched a digest of the whole body needs none.
+    // Without a validator, record a hash of the bytes read from the fetch that just dropped this reader. The
+    // client may have bytes from several fetches, and the next one must match them all. No new hash is needed
+    // if this fetch has already matched a hash of the whole body.
     if (const std::optional<PrefixDigest>& digest = context_.fill.read_prefix_digest())
       identity.add_digest(*digest);
     else if (identity.digests().back().bytes < resumption_->length || !resumption_->verifier->is_verified())
@@ -177,9 +178,9 @@ bool ResumingBodySource::replace_lost_chunk(Ref<const Object> object, std::uint6
                                                   context_.fill, std::move(object), offset);
     return true;
   }
-  // The read may have failed only because the disk is busy. If the chunk is really missing, remove the
-  // object: Store::has_whole_body_on_ssd() only samples a large body, so the next response would be truncated
-  // too.
+  // The SSD read may have failed only because the disk is busy, so check whether the chunk is really missing.
+  // If so, remove the object. Store::has_whole_body_on_ssd() checks only a sample of a large body's chunks.
+  // It could miss the gap, and the next response would be truncated too.
   Store& store = context_.loop.store();
   if (!store.has_chunk_at(*object, offset)) store.remove_if_current(*object);
   return false;
@@ -198,8 +199,8 @@ StallReleaseAction ResumingBodySource::release_for_stalled_client(const ClientSt
   return is_dropped && !try_resume_after_drop() ? StallReleaseAction::kKeep : release;
 }
 
-// Replaces a complete fill with an Object, which can be released; the fill's buffer would stay in memory for
-// its remaining readers.
+// If the fetch is complete, switches from reading its buffer to reading an Object with the same body. An
+// Object can be freed for a stalled client, whereas the buffer stays in memory as long as it has readers.
 void ResumingBodySource::switch_to_completed_object() {
   Fill& fill = context_.fill.fill();
   if (fill.current_status().body != BodyState::kComplete ||
@@ -229,8 +230,8 @@ StallReleaseAction ResumingBodySource::release_object(const Object& object, cons
   std::optional<BodyIdentity> identity =
       BodyIdentity::from_response(object, context_.loop.name(), context_.loop.now_s());
   if (!identity || !can_release_and_reread(object, *identity, stall)) return StallReleaseAction::kKeep;
-  // Add a prefix digest, because the whole-body digest would reveal a change only after most of the body has
-  // been sent.
+  // Also record a hash of the bytes sent so far. If the refetched body differs, the hash of the whole body
+  // would reveal that only after most of it has been sent.
   identity->add_prefix_digest(object, stall.resume_offset);
   if (resumption_)
     resumption_->identity = *std::move(identity);
@@ -240,14 +241,16 @@ StallReleaseAction ResumingBodySource::release_object(const Object& object, cons
   return StallReleaseAction::kRewind;
 }
 
-// Returns true if an object that was evicted from RAM or replaced may be released and reread later. A
-// replaced body exists nowhere else, so it is held as long as the budget allows.
+// Decides about a stalled client's object that the RAM cache no longer holds. Returns true if it may be freed
+// now and read again later. If a different body has replaced it, it cannot be read again. It is then kept
+// until the memory budget for slow readers is exhausted.
 bool ResumingBodySource::can_release_and_reread(const Object& object, const BodyIdentity& identity,
                                                 const ClientStall& stall) {
   Store& store = context_.loop.store();
   const std::int64_t now_s = context_.loop.now_s();
-  // Hold the object in memory if it has no validator and is hard to refetch. With several ranges, each would
-  // need its own fetch of the whole body.
+  // Keep an object without a validator in memory if refetching it is costly or unreliable. For a multi-range
+  // response, every range would need its own fetch of the whole body. A body compressed on the fly may yield
+  // different bytes.
   const bool is_hard_to_fetch =
       stall.has_several_ranges || is_compressed_on_the_fly(StoredFields(object, context_.loop.name()).get());
   if (identity.validator().empty() && is_hard_to_fetch && try_charge_slow_reader_budget(object)) return false;

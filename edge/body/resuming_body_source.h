@@ -43,8 +43,9 @@ class ResumingBodySource final : public BodySource {
   std::string_view trailers() const override;
   std::string error() const override;
 
-  // Call when the whole body is queued. An object in memory stays open, so that a later stall can still
-  // release it.
+  // Call when the whole body is queued for the client. Closes the source, unless it is an object in RAM. The
+  // queue still references such an object, and release_for_stalled_client() needs the source to free it if
+  // the client stalls.
   void finish() {
     if (!std::holds_alternative<MemoryBodySource>(source_)) close();
   }
@@ -58,8 +59,8 @@ class ResumingBodySource final : public BodySource {
     ResumeState(const BodySourceContext& context, BodyIdentity first)
         : identity(std::move(first)), finder(context) {}
     BodyIdentity identity;
-    // The response's body is `length` bytes at offset `shift` of the whole representation, which replacement
-    // sources hold.
+    // A replacement source holds the whole representation. This response's body is the `length` bytes at
+    // offset `shift` in it.
     const std::uint64_t shift = identity.range_offset();
     const std::uint64_t length = identity.range_length().value_or(UINT64_MAX);
     ReplacementSourceFinder finder;
@@ -83,8 +84,11 @@ class ResumingBodySource final : public BodySource {
   BodySource* current_ = nullptr;  // points to the active alternative of `source_`
   bool is_edge_made_ = false;
   std::unique_ptr<ResumeState> resumption_;
-  std::optional<SlowReaderBudget> budget_;  // accounts for an object that only this reader keeps alive
-  std::string trailers_;                    // trailers of a fill that was replaced by its completed object
+  // Charges an object that only this reader keeps alive to the memory budget for slow readers.
+  std::optional<SlowReaderBudget> budget_;
+  // The fetch's trailers, saved when the source switches from the finished fetch to an Object with the same
+  // body.
+  std::string trailers_;
   std::string error_;
 };
 

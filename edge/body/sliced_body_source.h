@@ -27,9 +27,11 @@ class SliceSupplier {
   virtual void subscribe_to_fetch(const Ref<const Object>& object, const ByteSpan& wanted) = 0;
   // Returns the byte range covered by the fetch of the last subscribe_to_fetch().
   virtual ByteSpan subscribed_range() const = 0;
-  // Unsubscribes from the fetch. The next subscribe_to_fetch() for the same slice starts an unshared fetch.
+  // Leaves the slice fetch that subscribe_to_fetch() joined. The next subscribe_to_fetch() for the same slice
+  // starts a fetch for this request alone.
   virtual void unsubscribe_from_shared_fetch() = 0;
-  // Starts a fetch of the slice without a subscription, if its result can be shared.
+  // Starts fetching the slice in the background; this request does not wait for it. Does nothing unless the
+  // result can be shared with other requests.
   virtual void prefetch(const Ref<const Object>& object, const ByteSpan& slice) = 0;
 
  protected:
@@ -44,8 +46,9 @@ bool needs_unshared_fetch(const FillSubscription& fill);
 // the order in which the client reads them, at most one slice ahead.
 class SlicedBodySource final : public BodySource {
  public:
-  // `fill` may already be subscribed through `supplier`. The chunk that contains `lost_offset` is not read
-  // from disk.
+  // `fill` may already be subscribed to a slice fetch through `supplier`.
+  // `lost_offset` is a body offset at which a disk read has failed. The chunk that contains it is fetched
+  // instead of read from disk.
   SlicedBodySource(LoopContext& context, BodyListener& listener, SliceSupplier& supplier,
                    FillSubscription& fill, Ref<const Object> object, std::uint64_t lost_offset = UINT64_MAX)
       : context_(context),
@@ -61,8 +64,9 @@ class SlicedBodySource final : public BodySource {
   std::string error() const override { return error_; }
 
  private:
-  // read_from_slice_fetch() reads from the running slice fetch; read_from_cached_slice() reads from RAM or
-  // SSD. Both return nullopt if the bytes must come from another source.
+  // read_from_slice_fetch() reads from the running fetch of a slice. read_from_cached_slice() reads a slice
+  // from RAM or SSD.
+  // Each returns nullopt if it cannot supply the requested bytes.
   std::optional<BodyReadResult> read_from_slice_fetch(const BodyReadRequest& wanted);
   std::optional<BodyReadResult> read_from_cached_slice(const BodyReadRequest& wanted);
   void prefetch_next_slice(const ByteSpan& slice, const BodyReadRequest& wanted);

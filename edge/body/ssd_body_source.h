@@ -20,8 +20,8 @@ class SsdBodySource final : public BodySource {
     read.is_last = read.has_data() && read.end_offset() == object_->body_size();
     return read;
   }
-  // Keeps the response open until the client's queue is empty, so that the SSD read buffers can still be
-  // freed if the client stalls.
+  // Delays finishing the response until the client's queue is empty. This source stays open until then, so it
+  // can still free its SSD read buffers if the client stalls.
   ClientQueueLimits limits() const override { return {ClientQueueLimits::kSharedBytes, 0}; }
   StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     chunks_.clear();

@@ -13,9 +13,11 @@
 
 namespace meridian::edge {
 
-// Reports this edge's position in the certificate stream to every control node, so that the leader can wait
-// for the edge before the CA validates a challenge. The responses also show whether all nodes support ACME; a
-// first-release node would stop at certificate log entries. Used on one event loop.
+// Tells every control node how far this edge has read the control plane's stream of certificate updates. The
+// leader uses that to wait until the edge has an ACME challenge, before the CA validates it.
+//
+// The responses also show whether all nodes support ACME. A node that runs the first release of Meridian
+// would stop at a certificate entry in the log. Used on one event loop.
 class CertificateProgressReporter {
  public:
   static constexpr const char* kRoute = "/v1/edges/self/certificates";
@@ -38,8 +40,8 @@ class CertificateProgressReporter {
 
   // Schedules an immediate report, because the leader may be waiting for it.
   void schedule_report() { timer_.arm(0); }
-  // Returns true if certificate entries may be added to the log: it already has some, or every node has
-  // confirmed support.
+  // Returns true if certificate entries may be added to the control plane's log. That is safe if the log
+  // already has such entries, or if every control node has confirmed that it supports ACME.
   bool nodes_support_acme() const;
 
  private:
@@ -47,7 +49,7 @@ class CertificateProgressReporter {
     std::unique_ptr<Operation> running;
     bool wants_more = false;
     bool supports_acme = false;
-    std::string obstacle;  // error message if the node has not confirmed support
+    std::string obstacle;  // why this control node has not confirmed that it supports ACME; empty if it has
   };
   void send_report(std::size_t index);
   void on_response(std::size_t index, const Result<http::ClientResponse>& response);

@@ -19,8 +19,8 @@ class CrlExpiry {
   explicit CrlExpiry(const config::EdgeConfig& config);
 
   // warnings() and report_metrics() cover only CRLs that expire soon
-  // (config::certificate_validity_warning()), because many CRLs have a shorter lifetime than the certificate
-  // alert threshold.
+  // (config::certificate_validity_warning()). Many CRLs have a shorter lifetime than the alert threshold for
+  // certificates, so reporting them all would trigger that alert permanently.
   std::vector<std::string> warnings(std::int64_t now_ms) const;
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 

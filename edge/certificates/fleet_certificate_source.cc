@@ -51,7 +51,8 @@ void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::Settings
         std::make_unique<CertificateProgressReporter>(CertificateProgressReporter::Dependencies{
             deps_.loop, *servers_, link_, position_, deps_.logger, [this] { request_timer_.arm(0); }});
   }
-  // Reconnect now, because a new configuration shows that a control node is reachable.
+  // If the certificate stream is down, reconnect now. The new configuration came from a control node, so one
+  // is reachable.
   if (stream_ == nullptr) follow_.arm(0);
 }
 
@@ -153,8 +154,8 @@ Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
 }
 
 void FleetCertificateSource::apply_record(acme::Record record) {
-  // Keep this edge's certificate if the record has none or an expired one, as after the log was restored from
-  // a backup.
+  // Keep this edge's current certificate if the received record has no certificate, or an older one that has
+  // expired. That happens after the control plane's log was restored from a backup.
   const std::shared_ptr<const acme::Record> held = deps_.certificates.find(record.name);
   if (held != nullptr && record.not_after_ms < std::min(deps_.loop.wall_ms(), held->not_after_ms)) {
     record.chain = held->chain;
@@ -208,8 +209,8 @@ std::unique_ptr<Operation> FleetCertificateSource::request_certificates(const st
       });
 }
 
-// Sends the pending hosts. A node accepts a host once the configuration version that names it is active on
-// all edges.
+// Asks the control node to obtain certificates for the hosts in `pending_hosts_`. The node accepts a host
+// once the configuration version that names it is active on all edges.
 void FleetCertificateSource::request_pending_certificates() {
   if (!can_request_certificates() || pending_hosts_request_ != nullptr || pending_hosts_.empty()) return;
   std::vector<std::string> hosts;
@@ -251,7 +252,8 @@ void FleetCertificateSource::save_pending_records() {
   if (!written || !unstored_.empty()) store_.arm(written ? 0 : kStoreAgainMs);
 }
 
-// Drops obsolete records by the same rule as the leader, which therefore sends no removal events.
+// Drops obsolete certificate records (see acme::ExpiryGracePeriod::can_remove_record()). The control plane's
+// leader applies the same rule to its own records, and sends no removal events.
 void FleetCertificateSource::drop_obsolete_records() {
   sweep_.arm(kSweepMs);
   if (settings_ == nullptr) return;
@@ -274,9 +276,9 @@ void FleetCertificateSource::drop_obsolete_records() {
   if (can_request_certificates()) order_certs_missing_from_log(all);
 }
 
-// Orders again the on-demand certificates that are missing from a restored or lost control plane log, which
-// would otherwise never be renewed. Goes round-robin, so that hosts denied by the application do not starve
-// the others.
+// Requests the renewal of on-demand certificates that this edge has but the control plane does not. This
+// happens after its log was lost or restored from a backup, and nothing else would renew them. Visits the
+// hosts round-robin, so that hosts that the application denies do not starve the others.
 void FleetCertificateSource::order_certs_missing_from_log(const ManagedCertificates::Records& all) {
   if (!settings_->on_demand) return;
   const std::int64_t now_ms = deps_.loop.wall_ms();

@@ -74,9 +74,11 @@ class FleetCertificateSource final : public CertificateSource {
 
   acme::ExpiryGracePeriod grace_;
   std::int64_t dropped_ms_ = 0;  // time at which the edge last dropped a record
-  acme::HostNameSet logged_;     // names of the records received from the log of the current era
+
+  // Names of the certificates received from the control plane; cleared when its log is replaced.
+  acme::HostNameSet logged_;
   OnDemandCertificateAuthorizer forgotten_gate_;
-  // round-robin cursor: the last host whose certificate was ordered again because the log lacked it.
+  // Round-robin cursor of order_certs_missing_from_log(): the last host for which it requested a certificate.
   std::string last_reordered_host_;
 
   Timer follow_;

@@ -42,7 +42,8 @@ ApplicablePurge parse_or_widen_purge(const wire::Json& payload) {
     Result<wire::PurgeTarget> target = wire::parse_purge_target(item, "target");
     if (!target) {
       target = widen_target(item);
-      // A target widened to everything makes the other targets irrelevant.
+      // An unparsable target that names no site must purge the whole cache, which covers all other targets
+      // too.
       if (target->scope == wire::PurgeScope::kAll) return purge_everything(purge.error().context);
       read.widened->to = "site " + target->value;
     }

@@ -11,8 +11,9 @@ constexpr std::int64_t kLockPauseMs = 10;
 constexpr const char* kTakenOver = "another process of this edge is taking over; repeat the request";
 constexpr std::int64_t kFirstRecoveryBackoffMs = 500;
 constexpr std::int64_t kMaxRecoveryBackoffMs = 30'000;
-// Lowest possible era (log generation) of a control plane, whose eras are Unix microseconds. An edge without
-// a control plane uses Unix milliseconds, which are always lower.
+// Lowest possible era of a control plane. An era identifies a generation of the purge log by its start time.
+// A control plane uses Unix microseconds. An edge without one uses Unix milliseconds, which are always below
+// this value.
 constexpr std::uint64_t kMinControlEra = 100'000'000'000'000;
 
 }  // namespace
@@ -95,8 +96,8 @@ void ControlLink::release_journal_lock() {
 }
 
 void ControlLink::on_events_applied() {
-  // Publish the status first, so that a client that sees the purge confirmed also finds it in this edge's
-  // metrics and reports.
+  // Publish this connection's status before confirming purges to clients. A client that sees its purge
+  // confirmed then also finds it in this edge's metrics and reports.
   if (deps_.on_change) deps_.on_change();
   if (forwarder_) forwarder_->on_events_applied();
   if (reporter_) reporter_->schedule_report();
@@ -136,9 +137,9 @@ void ControlLink::purge(ForwardedPurge request, PurgeForwarder::Done done) {
   forwarder_->forward_purge(std::move(request), std::move(done));
 }
 
-// Starts a new local purge history if the journal of an edge without a control plane is damaged or missing.
-// Its era (log generation) is the Unix time in milliseconds, so that the era of any future control plane is
-// higher.
+// For an edge without a control plane: starts a new, empty purge log if the journal is damaged or missing.
+// The log's era (generation number) is the Unix time in milliseconds. A control plane uses microseconds, so
+// one that is added later always has a higher era.
 void ControlLink::begin_local_purge_history() {
   ControlState& state = deps_.state;
   if (!state.owns_journal() || was_control_plane_removed() ||
@@ -149,15 +150,17 @@ void ControlLink::begin_local_purge_history() {
   event.epoch = 1;
   event.seq = 1;
   event.time_ms = deps_.loop.wall_ms();
-  // Choose an era above the purge sequence numbers of all objects cached under an earlier history.
+  // The era is the base that is added to the new log's sequence numbers. Choose it above the purge sequence
+  // number of every cached object, so that new purges apply to them all.
   const std::uint64_t era =
       std::max(static_cast<std::uint64_t>(event.time_ms), state.log_cursor().max_global_seq() + 1);
   event.body = R"({"purges":{"era":)" + std::to_string(era) + R"(,"floor":0,"kept":[]}})";
   state.apply_events({&event, 1}, true);
 }
 
-// Returns true if the edge once followed a control plane and is now configured without one. Local purges
-// would reuse sequence numbers of the old log, which would conflict if that control plane returned.
+// Returns true if the edge once followed a control plane and is now configured without one. Such an edge
+// refuses local purges. They would take the next sequence numbers of the control plane's log, which that
+// control plane would assign to other events if it returned.
 bool ControlLink::was_control_plane_removed() const {
   return !stream_ && deps_.state.log_cursor().era() >= kMinControlEra;
 }
@@ -168,8 +171,9 @@ std::string ControlLink::control_plane_removed_message() const {
          config_.data_folder + " and the files of cache.ssd";
 }
 
-// Returns the sequence number for the next local purge, based on the milliseconds since the era began. So a
-// restarted process never reuses the number of an applied but unsaved purge, which cached objects may carry.
+// Returns the sequence number for the next local purge: at least the milliseconds since the purge log began.
+// A plain counter could repeat a number after a restart, if a purge was applied but not saved. Cached objects
+// may already carry that number, and would escape the new purge.
 std::uint64_t ControlLink::next_local_purge_seq() {
   const auto now_ms = static_cast<std::uint64_t>(deps_.loop.wall_ms());
   const std::uint64_t era = deps_.state.log_cursor().era();

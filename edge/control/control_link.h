@@ -34,7 +34,7 @@ struct ControlLinkStatus {
   LogPosition durable;
   std::uint64_t epoch = 0;
   std::uint64_t era = 0;
-  std::uint64_t seen = 0;  // highest sequence number that any node has reported
+  std::uint64_t seen = 0;  // highest sequence number of the event log that any control node has reported
   ControlState::Counts state;
   EventStreamClient::Counts stream;
   EdgeStatusReporter::Counts reports;
@@ -43,9 +43,14 @@ struct ControlLinkStatus {
   std::uint64_t rejected_live_queries = 0;  // number of rejected operator queries for live requests
 };
 
-// An edge's connection to its control plane: event stream, reports, client purges, catch-up from neighbors,
-// and journal repair. Without servers, the edge acts as its own control plane and records client purges as a
-// local history in the same journal. Used on one event loop; the state and the loop must outlive it.
+// An edge's connection to its control plane. It has these tasks:
+// - follow the event stream, or fetch events from neighboring edges while the stream is down
+// - send status reports
+// - forward the purge requests of clients
+// - retry failed writes to the journal
+//
+// If no control nodes are configured, the edge numbers its clients' purges itself and writes them to the same
+// journal. Used on one event loop; the state and the loop must outlive it.
 class ControlLink {
  public:
   struct Dependencies {
@@ -75,7 +80,8 @@ class ControlLink {
   // Starts the link. `has_credentials` is true if the edge has credentials for the nodes; otherwise the link
   // connects only after reconnect().
   void start(bool has_credentials);
-  // Releases the journal to another process. This process keeps following the nodes but writes nothing.
+  // Releases the journal to another process. This process still receives and applies the control plane's
+  // events, but writes nothing.
   void release_journal_lock();
   // Schedules a report, because its content has changed.
   void schedule_status_report() {
@@ -114,7 +120,8 @@ class ControlLink {
   std::unique_ptr<EdgeStatusReporter> reporter_;
   std::unique_ptr<PurgeForwarder> forwarder_;
   std::unique_ptr<NeighbourEventFetcher> neighbour_fetcher_;
-  std::uint64_t own_seq_ = 0;  // last sequence number of the edge's local history
+  // Sequence number of the last purge that this edge numbered itself, without a control plane.
+  std::uint64_t own_seq_ = 0;
   bool has_credentials_ = false;
   bool has_released_journal_ = false;
   std::int64_t recovery_backoff_ms_;

@@ -165,8 +165,8 @@ void ControlState::load_journal() {
     if (!loading.is_damaged) ++loading.taken;
   });
   if (!condition) record_write_result(Failure(condition.error()));
-  // Check the journal for damage. A truncated record does not count while another process is appending to the
-  // journal.
+  // Check the journal for damage. While another process holds the lock, a truncated record is not treated as
+  // damage, because that process may still be appending it.
   const bool is_damaged = !condition || ((loading.is_damaged || *condition == Journal::Integrity::kDamaged) &&
                                          !is_locked_elsewhere_);
   may_lack_purges_ = loading.is_suspect || is_damaged;
@@ -176,12 +176,13 @@ void ControlState::load_journal() {
   durable_ = log_cursor_.position();
   durable_epoch_ = log_cursor_.epoch();
   if (is_damaged) salvage_damaged_journal(loading.taken);
-  // Rewrite the journal, so that only events really on disk are acknowledged, not events in the page cache.
+  // The data just read may exist only in the page cache, after a failed fsync. Rewrite the journal to make it
+  // durable; until that succeeds, acknowledge no events.
   is_durability_unknown_ =
       owns_journal() && !is_fresh_ &&
       !(is_damaged ? append_to_journal({}) : record_write_result(journal_.rewrite_to_disk()));
-  // Apply the purges before trusting the cache again, because the edge is already serving when it takes over
-  // a journal.
+  // Apply the journal's purges before update_revalidation_flag() allows cache hits without revalidation.
+  // During an upgrade, this process is already serving when it acquires the journal.
   sink_.revalidate_objects_before(log_cursor_.purge_floor());
   apply_purges(std::move(loading.purges), durable_.seq);
   update_revalidation_flag();
@@ -304,8 +305,8 @@ bool ControlState::retry_journal_write() {
   return !has_unsaved_events_;
 }
 
-// Applies purges to the cache. Converts their log sequence numbers to the global numbers (which include the
-// log era) that cached objects carry.
+// Applies purges to the cache. First adds the log's era (a base number that grows when the log is replaced)
+// to each sequence number, because cached objects carry numbers of that form.
 void ControlState::apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq) {
   for (SequencedPurge& purge : purges) purge.seq = log_cursor_.to_global_seq(purge.seq);
   if (!purges.empty()) sink_.apply(purges);
@@ -332,11 +333,11 @@ std::vector<Journal::Record> ControlState::journal_records_for_snapshot(const wi
   kept.floor = {log_cursor_.era(), log_cursor_.purge_floor(), log_cursor_.dropped_up_to_seq()};
   kept.members = snapshot.members;
   kept.position = event;
-  // Keep purges that the control plane has dropped but this edge still has, because they still identify
-  // purged objects.
+  // Keep the journal's old purges that the snapshot no longer lists. Objects that they match may still be in
+  // the cache.
   if (!is_other_history) {
-    // Check that the journal is complete: purges that were applied but not saved may be missing from both the
-    // journal and the snapshot.
+    // Check that the journal has every applied purge. An old purge that was never saved may be absent from
+    // the snapshot too. In that case, raise the floor below, so that older objects are revalidated.
     bool has_all = journal_.is_open() && !has_unsaved_events_;
     if (journal_.is_open()) {
       const auto was_read = journal_.read([&](Journal::Kind kind, std::string_view text) {
@@ -356,14 +357,15 @@ std::vector<Journal::Record> ControlState::journal_records_for_snapshot(const wi
 
 void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot,
                                   bool is_other_history, ApplyResult& taken) {
-  // Apply only the newer purges, unless the history or the log era has changed. Then all must be reapplied,
-  // because existing entries carry the old era's numbers.
+  // Usually only the snapshot's purges after this edge's position are new. Apply all of them if the log was
+  // replaced or its era (the base of its sequence numbers) has changed. The purges applied earlier are then
+  // numbered from the old base.
   const bool has_all =
       !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == log_cursor_.era();
   const std::uint64_t before = log_cursor_.position().seq;
   log_cursor_.apply_snapshot(event, snapshot, is_other_history);
-  // Invalidate objects in persistent tiers that were cached under another log history, or without one,
-  // because it is unknown which purges apply to them.
+  // If the journal was missing or damaged, SSD and memcached may hold objects from before the current log
+  // began. It is unknown which purges apply to those objects, so require their revalidation.
   if ((is_fresh_ || may_lack_purges_) && options_.has_persistent_tiers)
     log_cursor_.raise_purge_floor(log_cursor_.era());
   // Replace the journal with the snapshot. A snapshot is complete, so this also repairs a journal with
@@ -388,8 +390,8 @@ void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot
     mark_durable();
   } else {
     has_unsaved_events_ = true;
-    // Acknowledge nothing if the log history changed, because the unreplaced journal's position refers to the
-    // old history.
+    // The snapshot could not be saved. If it comes from a different log, acknowledge nothing, because the
+    // position in the journal on disk still refers to the old log.
     is_durability_unknown_ = is_durability_unknown_ || is_other_history;
   }
   update_revalidation_flag();

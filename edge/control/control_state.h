@@ -37,13 +37,16 @@ class ControlSubscriber {
 // Returns the JSON limits for parsing the data that subscribers receive.
 wire::JsonLimits snapshot_json_limits();
 
-// The edge's persistent copy of the control plane's state. Events are made durable, then applied, then
-// acknowledged. An event that cannot be made durable is still applied but not acknowledged, because a purge
-// must work even if the disk fails. When the disk recovers, the missing events are requested again.
+// The edge's persistent copy of the control plane's state. Each event is written to disk, then applied, then
+// acknowledged.
 //
-// Only the process that holds the directory lock writes. The other process in an upgrade reads the directory,
-// follows the nodes itself and acknowledges nothing. It trusts no cached object, because the lock holder may
-// have acknowledged purges that it has not seen yet.
+// If the write fails, the event is applied but not acknowledged, because a purge must work even if the disk
+// fails. When the disk recovers, the missing events are requested again.
+//
+// During an upgrade, two processes share the directory. Only the one that holds its lock writes. The other
+// reads the directory, receives events from the control nodes itself, and acknowledges nothing. It
+// revalidates every cached object, because the lock holder may have acknowledged purges that it has not seen
+// yet.
 //
 // Blocks on disk I/O; not thread-safe. The sink and the subscribers must outlive it.
 class ControlState {
@@ -77,7 +80,7 @@ class ControlState {
   // Tries to acquire the journal lock. Returns true if this call acquired it, in which case the state has
   // been reloaded.
   bool try_lock_journal();
-  // Returns true if events were applied that are missing from the journal because a write failed.
+  // Returns true if a write has failed, so that the journal lacks some of the applied events.
   bool has_unsaved_events() const { return has_unsaved_events_; }
   // Retries writing the journal. Returns true on success; resume_position() is then the end of the journal.
   bool retry_journal_write();
@@ -89,10 +92,12 @@ class ControlState {
   LogPosition durable_position() const { return is_durability_unknown_ ? LogPosition{} : durable_; }
   // Returns the position from which to request further events, or nullopt if the edge needs a snapshot.
   std::optional<LogPosition> resume_position() const;
-  // Returns the query string for a stream request. It includes the edge's position, if there is any, so that
-  // the first event shows whether that position is in the node's history. `wants_snapshot` forces a snapshot.
+  // Returns the query string for requesting the event stream. It includes the last event that this edge has
+  // applied, if any. The node's first event then shows whether its log contains that event. `wants_snapshot`
+  // forces a snapshot.
   std::string event_stream_query_string(bool wants_snapshot) const;
-  // Returns true if a snapshot would shrink the journal.
+  // Returns true if the journal holds many non-purge events, which only a new snapshot of the full state can
+  // replace.
   bool should_request_snapshot() const { return should_request_snapshot_; }
   const EventLogCursor& log_cursor() const { return log_cursor_; }
   std::uint64_t epoch() const { return log_cursor_.epoch(); }
@@ -105,8 +110,8 @@ class ControlState {
     bool all_applied = true;  // every event was applied or already known
     std::size_t applied = 0;  // number of deltas and snapshots applied
   };
-  // Persists and applies events from the control plane. `is_answer` is true if the first event is the start
-  // of a newly opened stream; see EventLogCursor::classify_event().
+  // Persists and applies events from the control plane. Set `is_answer` if the first event is the first of a
+  // stream that was requested from this edge's current log position; see EventLogCursor::classify_event().
   ApplyResult apply_events(std::span<const wire::Event> events, bool is_answer);
 
   // Returns the reason why the journal cannot be written, or "" if it can.
@@ -161,9 +166,11 @@ class ControlState {
   std::vector<Journal::Record> salvaged_;
   EventLogCursor log_cursor_;
   LogPosition durable_;
-  bool is_durability_unknown_ = false;  // the journal data read at startup may exist only in the page cache
+  // True while the journal may not be on disk, for example only in the page cache; nothing is acknowledged
+  // then.
+  bool is_durability_unknown_ = false;
   std::uint64_t durable_epoch_ = 0;
-  bool has_unsaved_events_ = false;  // events were applied that the journal lacks
+  bool has_unsaved_events_ = false;  // true if some applied events are missing from the journal
   bool is_fresh_ = true;             // true until the first event is applied
   bool may_lack_purges_ = false;     // purges may be missing until a snapshot arrives
   bool should_request_snapshot_ = false;

@@ -174,8 +174,8 @@ ControlLinkStatus ControlThread::status() const {
 
 void ControlThread::release_journal() {
   loop_->post([this] {
-    // Mark the journal as locked elsewhere before releasing it, because the other process may then
-    // acknowledge purges at once.
+    // Set the flag before releasing the lock. The other process may acknowledge purges as soon as it has the
+    // lock, and by then this process must know that it may be missing them.
     is_locked_elsewhere_.store(true, std::memory_order_release);
     link_->release_journal_lock();
   });

@@ -44,8 +44,8 @@ class ControlThread {
     // Called on the control thread when the certificate for peer connections has changed, so that they must
     // be reopened.
     std::function<void()> on_credentials = {};
-    // Source of the live requests that operators may query; nullptr disables queries. Used on the control
-    // thread.
+    // Supplies data about current client requests when an operator queries them through the control plane.
+    // nullptr disables such queries. Used on the control thread.
     live::LiveRequestSource* requests = nullptr;
     // Supplies per-site request counts for reports; may be nullptr. Called on the control thread.
     UnreportedSiteCounts::CountFunction count_sites = nullptr;
@@ -76,8 +76,8 @@ class ControlThread {
   std::shared_ptr<TlsClientContext> identity_tls() const { return identity_ ? identity_->tls() : nullptr; }
   // Returns true if control nodes are configured for this edge.
   bool has_control_nodes() const { return !deps_.config.servers.empty(); }
-  // Returns true if another process of this edge holds the journal, and may acknowledge purges that this
-  // process has not received yet.
+  // Returns true if another process of this edge holds the journal, as during an upgrade. That process
+  // acknowledges purges for the whole edge, possibly before this process has received them.
   bool is_journal_locked_elsewhere() const { return is_locked_elsewhere_.load(std::memory_order_acquire); }
   // Returns true if the event stream is open and this edge has caught up with the fleet's state.
   bool is_caught_up() const { return is_caught_up_.load(std::memory_order_relaxed); }

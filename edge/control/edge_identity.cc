@@ -118,8 +118,8 @@ void EdgeIdentity::on_certificate_rejected() {
   if (!has_joined() || operation_ != nullptr) return;
   const std::string token = join_token();
   if (token.empty()) return;
-  // Rate-limit retries of a used join token. The token becomes valid again only if the control plane's log is
-  // restored from an earlier backup.
+  // Retry an already used join token at most once per kUsedTokenPauseMs. The retry can succeed only if the
+  // control plane's log was restored from a backup that predates the token's use.
   if (token == used_token_) {
     if (loop_.clock().mono_ms() - used_ms_ < kUsedTokenPauseMs) return;
     used_ms_ = loop_.clock().mono_ms();
@@ -162,7 +162,8 @@ void EdgeIdentity::report_certificate_expiry() {
 
 void EdgeIdentity::report_error_and_retry(const std::string& message) {
   ++failures_;
-  // Stop trusting the CA fingerprint of a token that failed.
+  // A join token carries the fingerprint of a CA to trust. The attempt to join again has failed, so stop
+  // trusting that CA.
   if (has_joined() && !pin_.empty()) {
     pin_.clear();
     if (const auto used = update_tls_context(); !used) listener_.on_error(used.error().context);
@@ -267,8 +268,8 @@ Result<void> EdgeIdentity::install_certificate(const std::string& key, const wir
   if (auto written = write_private_file(paths_.ca_bundle, answer.ca_bundle); !written) return written;
   if (auto written = write_private_file(paths_.identity, identity); !written) return written;
   ::remove(paths_.joining.c_str());
-  // Keep presenting the old certificate to peers for half of its remaining lifetime; it stays accepted until
-  // the next renewal.
+  // After a renewal, keep presenting the old certificate to other edges for half of its remaining lifetime.
+  // That gives them time to learn of the new one. They accept the old certificate until the next renewal.
   const std::int64_t left_ms = renews ? std::max<std::int64_t>(expires_at_ms_ - loop_.wall_ms(), 0) : 0;
   peer_rollover_ms_ = loop_.wall_ms() + left_ms / 2;
   identity_ = identity;

@@ -18,10 +18,10 @@
 namespace meridian::edge {
 
 // Paths of an edge's identity files, which only their owner can read:
-//   identity.pem   private key, certificate and chain, in one file so that they always match
-//   authority.pem  the cluster CAs that the edge trusts
-//   joining.key    the key used for joining; reused on every attempt, because a join token is valid for one
-//   key only
+// - identity.pem holds the private key, certificate and chain. They share one file so that they always match.
+// - authority.pem holds the cluster CAs that the edge trusts.
+// - joining.key holds the key for joining. Every attempt reuses it, because a join token is valid for one key
+//   only.
 struct IdentityPaths {
   explicit IdentityPaths(const std::string& folder)
       : identity((folder + "/").append(config::kIdentityFile)),
@@ -77,9 +77,9 @@ class EdgeIdentity {
   const std::string& trusted_cas_pem() const { return trusted_cas_pem_; }
   // Stores and trusts a new set of cluster CAs received from the event stream.
   [[nodiscard]] Result<void> set_trusted_cas(const std::string& ca_bundle_pem);
-  // Call when a node has rejected the edge's certificate, or the edge has rejected the node's. The node may
-  // be lagging, or the edge may have been revoked or moved to another cluster with a new join token. Tries
-  // the join token, and keeps the old identity until that succeeds.
+  // Call when a control node has rejected the edge's certificate, or the edge has rejected the node's. Tries
+  // to join again with the join token, in case the edge was revoked or moved to another cluster. Keeps the
+  // old identity until that succeeds, because the node may merely be lagging.
   void on_certificate_rejected();
 
  private:
@@ -110,14 +110,16 @@ class EdgeIdentity {
   std::string identity_;         // content of identity.pem
   std::string trusted_cas_pem_;  // trusted CA certificates in PEM
   std::string peer_identity_pem_;
-  std::int64_t peer_rollover_ms_ = 0;  // time at which `peer_identity_pem_` switches to `identity_`
+  // Time at which the edge starts presenting its renewed certificate to other edges.
+  std::int64_t peer_rollover_ms_ = 0;
   std::string used_token_;    // the join token that obtained the certificate, if this process knows it
   std::int64_t used_ms_ = 0;  // time at which `used_token_` was last tried
   std::string pin_;           // CA fingerprint from the join token in use
   std::string name_;
   std::int64_t obtained_at_ms_ = 0;  // when the certificate was obtained
   std::int64_t expires_at_ms_ = 0;
-  // Result of has_joined() at the last check; true while the certificate is presented to control nodes.
+  // Result of has_joined() at the last check. When the result changes, the certificate is added to or removed
+  // from the TLS context.
   bool was_joined_ = false;
   bool is_refused_ = false;
   bool has_reported_expiry_ = false;

@@ -44,8 +44,8 @@ void EdgeStatusReporter::schedule_report() {
 }
 
 void EdgeStatusReporter::send_report_to_all_nodes() {
-  // Only the process that writes the journal reports. During an upgrade, the other process may not have
-  // applied the same events.
+  // Send reports only from the process that owns the journal. During an upgrade, the other process may not
+  // have applied the same events.
   if (!state_.owns_journal()) return;
   for (std::size_t i = 0; i < nodes_.size(); ++i) send_report(i);
 }

@@ -39,9 +39,11 @@ class EdgeStatusReporter {
   // Called when a control node accepts a report, with the node's index and the response body.
   using AcceptedCallback = std::function<void(std::size_t server, std::string_view body)>;
 
-  // `fill` adds the data that does not come from the control state: name, region, version, load, counts and
-  // configuration. `logger` is told why the cluster no longer accepts this edge. `reached` is called with the
-  // index of a node that starts accepting reports again.
+  // Parameters:
+  // - `fill` is a callback that adds the edge's own data to a report: name, region, version, load, counts and
+  //   configuration.
+  // - `logger` receives the reason if the cluster no longer accepts this edge.
+  // - `reached` is called with the index of a node that starts accepting reports again.
   EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
                      std::function<void(wire::EdgeStatusReport&)> fill, Logger logger,
                      std::function<void(std::size_t)> reached, AcceptedCallback on_accepted = nullptr);
@@ -59,8 +61,8 @@ class EdgeStatusReporter {
   struct Node {
     std::unique_ptr<Operation> running;
     std::int64_t not_before_ms = 0;
-    // Sequence number of the last purge that the report in flight lists as widened (applied more broadly than
-    // requested).
+    // A report lists the purges that this edge applied more broadly than requested. This is the sequence
+    // number of the last such purge in the report being sent.
     std::uint64_t widened_up_to = 0;
     bool wants_more = false;     // true if another report is needed after the report in flight
     bool accepted_last = false;  // the node accepted the last report

@@ -17,8 +17,8 @@ std::uint64_t EventLogCursor::max_global_seq() const {
   return std::max(to_global_seq(position_.seq), purge_floor_ > 0 ? purge_floor_ - 1 : 0);
 }
 
-// Returns true if the snapshot has the same purges as this edge in the range that both retain, up to the
-// current position.
+// Returns true if the snapshot and this edge agree on past purges. Compares only the purges that this edge
+// has already applied and that neither side has discarded.
 bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
   if (era_ != 0 && snapshot.era != era_) return false;
   const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, dropped_up_to_seq_});
@@ -31,7 +31,8 @@ bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
     if (ours == purges_.end() || ours->seq != theirs->seq || ours->digest != hash_bytes(theirs->payload))
       return false;
   }
-  // A damaged journal may contain purges beyond its position.
+  // Ignore known purges after the last applied sequence number. They can remain from loading a damaged
+  // journal.
   return ours == purges_.end() || ours->seq > position_.seq;
 }
 
@@ -60,8 +61,8 @@ EventRelation EventLogCursor::classify_event(const wire::Event& event, const Str
   const bool is_further = event.seq > position_.seq || at == position_;
   if (is_further && !is_old_leader)
     return has_same_purges(*snapshot) ? EventRelation::kSnapshot : EventRelation::kOtherHistory;
-  // Do not roll back for a lagging node. Only a direct response to this edge's position can prove a different
-  // history.
+  // The snapshot is behind this edge, which usually means a lagging node, so do not roll back. It proves that
+  // the log was replaced only if the node sent it in reply to a request for this edge's position.
   return is_answer ? EventRelation::kOtherHistory : EventRelation::kBehind;
 }
 
@@ -83,8 +84,8 @@ void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapsh
   const std::uint64_t before = max_global_seq();
   era_ = snapshot.era;
   if (is_other_history) {
-    // The log was replaced, so raise the purge floor above every object cached so far. This forces their
-    // revalidation.
+    // The log was replaced. Objects with a sequence number below `purge_floor_` must be revalidated, so raise
+    // it above the number of every object cached so far.
     purge_floor_ = std::max(before + 1, to_global_seq(snapshot.floor));
     purges_.clear();
     dropped_up_to_seq_ = snapshot.floor;

@@ -19,13 +19,14 @@ struct LogPosition {
 
 // How a received event relates to the edge's current log position.
 enum class EventRelation : std::uint8_t {
-  kNext,      // the next delta in sequence
+  kNext,      // the incremental change (delta event) that directly follows the current position
   kKnown,     // an event that is already known
-  kSnapshot,  // a later snapshot of the same history
+  kSnapshot,  // a later snapshot of the same log that this edge has been following
 
-  // A snapshot of a different history: objects cached under the old history cannot be trusted.
+  // A snapshot of a different log, as after a restore from backup. Objects cached under the old log must be
+  // revalidated.
   kOtherHistory,
-  kGap,         // earlier events are missing; request them from the current position
+  kGap,  // earlier events are missing; ask the control node again for all events after the last applied one
   kWrongChain,  // the event's hash chain does not match; request a snapshot
   kBehind,      // the node is behind this edge, or follows a former leader
   kBroken,      // the event cannot be parsed
@@ -33,12 +34,18 @@ enum class EventRelation : std::uint8_t {
 std::string_view name_of(EventRelation follows);
 
 // Tracks an edge's position in the control plane's event log. Events may be duplicated, late, reordered or
-// missing, or come from another history or an old epoch; the state always reflects them in log order. No I/O,
-// clock or threads: classify_event() classifies an event, and apply_delta(), apply_snapshot() and
-// apply_heartbeat() apply it. ControlState handles the journal, purge index and requests.
+// missing; the state always reflects them in log order.
+//
+// Terms:
+// - The epoch increases with each new leader of the control plane.
+// - The era is a base number that a new log adds to its sequence numbers.
+// - Another history is a log that differs from the one followed so far, as after a restore from backup.
 //
 // Histories are distinguished by their hash chain where possible. Otherwise, a snapshot belongs to another
 // history if its era differs, or if its purges differ in the range that both sides retain.
+//
+// classify_event() classifies an event, and apply_delta(), apply_snapshot() and apply_heartbeat() apply it.
+// No I/O, clock or threads: ControlState handles the journal, purge index and requests.
 class EventLogCursor {
  public:
   // Maximum number of retained purge digests. Must be at least the number in a snapshot, so that all can be
@@ -47,20 +54,25 @@ class EventLogCursor {
 
   const LogPosition& position() const { return position_; }
   std::uint64_t epoch() const { return epoch_; }
-  // Adds the era to a sequence number, making it comparable with cached objects and purges of any history.
+  // Adds the log's era (a base number that is higher for each new log) to a sequence number. The result can
+  // be compared with the numbers of cached objects and purges from earlier logs.
   std::uint64_t to_global_seq(std::uint64_t seq) const { return era_ + seq; }
   std::uint64_t era() const { return era_; }
   // Returns the purge floor: the sequence number up to which this edge may have missed purges. Objects cached
   // before it must be revalidated.
   std::uint64_t purge_floor() const { return purge_floor_; }
   void raise_purge_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
-  // Returns the sequence number up to which purges are no longer retained for comparing histories.
+  // This edge remembers hashes of recent purges, to check whether a snapshot comes from the same log. Returns
+  // the sequence number up to which it lacks those hashes.
   std::uint64_t dropped_up_to_seq() const { return dropped_up_to_seq_; }
-  // Returns the highest purge sequence number (including the era) that any cached object can carry.
+  // Returns the highest purge sequence number that any cached object can carry, in the form that
+  // to_global_seq() returns.
   std::uint64_t max_global_seq() const;
-  // Classifies a delta, heartbeat or snapshot; `snapshot` is the result of parse_snapshot(). `is_answer` is
-  // true if the event begins a node's response to this edge's position, so the node has read at least that
-  // far or reached the end of its log.
+  // Classifies a delta, heartbeat or snapshot; `snapshot` is the result of parse_snapshot().
+  //
+  // `is_answer` is true for the first event of a stream that was requested from this edge's current position.
+  // The node has then read its log up to that position or to its end. So an older snapshot means a different
+  // log, and not a lagging node.
   EventRelation classify_event(const wire::Event& event, const StreamSnapshot* snapshot,
                                bool is_answer) const;
 

@@ -9,8 +9,8 @@ namespace {
 
 // A stream that stays up this long resets the reconnect backoff.
 constexpr std::int64_t kStableStreamMs = 5000;
-// Snapshot requests for shrinking the journal are jittered over this period, because all edges need the large
-// snapshot at the same time.
+// Maximum random delay before requesting a snapshot to replace a large journal. The journals of all edges
+// grow alike, so without jitter all would request the large snapshot at the same time.
 constexpr std::uint64_t kSnapshotJitterMs = 10 * 60 * 1000;
 
 bool is_stream(const http::ResponseHead& head) {
@@ -35,8 +35,8 @@ EventStreamClient::EventStreamClient(EventLoop& loop, ControlServers& servers, C
       stable_timer_(loop, [this] { tries_ = 0; }),
       snapshot_timer_(loop, [this] {
         if (!is_up_ || !state_.should_request_snapshot()) return;
-        // Request the snapshot only once. If neighbors deliver newer events first, the stream continues
-        // without it.
+        // Ask for a snapshot of the full state in the next stream request only. If neighboring edges deliver
+        // newer events first, the stream continues without the snapshot.
         wants_snapshot_ = true;
         reopen_stream();
       }) {}
@@ -90,18 +90,20 @@ void EventStreamClient::apply_pending_events() {
   std::span<const wire::Event> events = taken_now;
   last_event_ms_ = loop_.now_ms();
   for (const wire::Event& event : events) highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
-  // Check that the log position is still the requested position. If neighboring edges have advanced it, an
-  // older event does not prove that the log was replaced.
+  // Check whether this edge's log position has changed since it requested the stream. Events from neighboring
+  // edges may have advanced it. An older event from the node is then expected, and does not prove that the
+  // log was replaced.
   const std::optional<LogPosition> asked_from = std::exchange(asked_from_, std::nullopt);
   const bool is_answer = asked_from == state_.log_cursor().position();
-  // Skip an outdated initial heartbeat, so that the node is not considered to be behind.
+  // If this edge has advanced since the request, skip the stream's first heartbeat. Its older sequence number
+  // would make the node appear to lag behind this edge.
   if (asked_from && !is_answer && events.front().type == wire::Event::Type::kHeartbeat)
     events = events.subspan(1);
   if (events.empty()) return;
   const ControlState::ApplyResult taken = state_.apply_events(events, is_answer);
   counts_.events += taken.applied;
-  // The stream is up only once it reaches this edge's position, which verifies the events received from
-  // neighbors.
+  // The stream counts as up only once it reaches this edge's log position. The matching hash chain there
+  // confirms any events that this edge received from its neighbors.
   if (taken.all_applied && !is_up_ && events.back().seq == state_.log_cursor().position().seq) {
     is_up_ = true;
     down_reason_.clear();
@@ -164,7 +166,8 @@ void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   logged_reason_ = why;
   down_reason_ = std::move(why);
   ++tries_;
-  // After a gap in the events, retry the same control node once. Otherwise move to the next node.
+  // Move to the next control node. If `for_next` is false, as after a gap in the events, first retry the same
+  // node once.
   if (for_next || tries_ > 1) ++server_;
   retry_.arm(std::max<std::int64_t>(
       1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().next_u64())));

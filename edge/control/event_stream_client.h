@@ -46,7 +46,7 @@ class EventStreamClient {
   // Reopens the stream from the current position. Call when the state was reset to the end of its journal, or
   // when the edge has a new certificate.
   void reopen_stream();
-  // Reopens the stream at the given node, unless such a request is already running.
+  // Reopens the stream at the given node. Does nothing if a stream to that node is already being established.
   void reopen_stream(std::size_t server);
 
   // Cuts the reconnect backoff short, because `server` is reachable again.
@@ -54,7 +54,7 @@ class EventStreamClient {
     if (stream_ == nullptr && retry_.armed()) reopen_stream(server);
   }
 
-  // Returns true if the stream is open and has delivered an event at this edge's position.
+  // Returns true if the stream is open and has caught up with the last event that this edge has applied.
   bool is_up() const { return is_up_; }
   // Returns the URL of the node that the edge follows, or followed last.
   const std::string& server() const { return servers_.url(server_); }
@@ -88,7 +88,8 @@ class EventStreamClient {
   std::unique_ptr<wire::EventStreamParser> lines_;
   std::vector<wire::Event> pending_;
   bool is_answered_ = false;
-  std::optional<LogPosition> asked_from_;  // log position sent in the request, until the first event arrives
+  // The log position from which the stream was requested; cleared when its first event arrives.
+  std::optional<LogPosition> asked_from_;
   bool is_up_ = false;
   bool wants_snapshot_ = false;
   std::uint64_t tries_ = 0;  // connection attempts since the last stable stream
@@ -100,7 +101,8 @@ class EventStreamClient {
   DeferredCall deferred_apply_;
   Timer retry_;
   Timer stable_timer_;
-  Timer snapshot_timer_;  // timer for requesting a snapshot, which shrinks the journal
+  // Timer for requesting a snapshot of the full state, which replaces the events accumulated in the journal.
+  Timer snapshot_timer_;
 };
 
 }  // namespace meridian::edge

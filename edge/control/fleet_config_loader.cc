@@ -25,7 +25,8 @@ std::string serialize_overlay(const FleetConfigOverlay& overlay) {
   writer.key("digest").string(overlay.fleet_config.digest).key("self").string(overlay.self);
   writer.key("region").string(overlay.region).key("members").begin_array();
   for (const config::FleetMember& member : overlay.members) {
-    // Omit departing members; recent joins and departures are restored from the journal at each start.
+    // Do not save edges that are leaving the fleet. That state is temporary, and each start restores recent
+    // joins and departures from the journal.
     if (member.until_ms != 0) continue;
     writer.begin_object().key("name").string(member.name).key("region").string(member.region);
     writer.key("address").string(member.address.valid() ? member.address.to_string() : "");
@@ -180,16 +181,17 @@ Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOve
   const std::shared_ptr<const FleetConfigOverlay> refused_before = refused_;
   const std::uint64_t version = overlay->fleet_config.version;
   is_trying_ = current_ == nullptr || current_->fleet_config.digest != overlay->fleet_config.digest;
-  // When the active version is replayed, keep a newer rejected version, because the journal may have lost it
-  // in a crash. This cannot be a rollback, which gets a new version number.
+  // Keep `refused_` if the active version is only being replayed and the rejected version is newer. The
+  // journal may have lost the newer version in a crash, and its access rules must stay in force. A rollback
+  // never looks like this, because it gets a new version number.
   const bool is_behind = !is_trying_ && current_->fleet_config.version == version && refused_ != nullptr &&
                          refused_->fleet_config.version > version;
   if (!is_behind) refused_ = nullptr;
   Result<void> tried = try_activate_version(overlay, swap);
   is_trying_ = false;
   if (!tried && !is_behind) refused_ = overlay;
-  // Persist the rejected version. A write error is ignored, because the next start recovers the version from
-  // the journal.
+  // Save the rejected configuration, so that its access control rules also apply after a restart. A write
+  // error is ignored, because the next start recovers that configuration from the journal.
   if (refused_ != refused_before) static_cast<void>(write_overlay_file(refused_path_, refused_.get()));
   if (tried) {
     publish_status(std::nullopt);

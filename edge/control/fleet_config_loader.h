@@ -32,15 +32,18 @@ class FleetConfigLoader {
   // Returns the current configuration. The first call reads the last valid version from its file.
   [[nodiscard]] Result<config::EdgeConfig> load();
   // Validates a new fleet configuration against the local file, persists it, and activates it by calling
-  // `swap`. On failure, the previous version stays active. load() then still adds the rejected version's
-  // access control rules, so that a newly protected path never stays open.
+  // `swap`. On failure, the previous version stays active.
+  //
+  // The access control rules of a rejected version take effect nevertheless, through load(). Otherwise a path
+  // that this version protects would stay open.
   [[nodiscard]] Result<void> apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
                                    const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
-  // Adds the access control rules of the rejected fleet configuration to `to`. Returns true if any rule was
-  // added.
+  // Adds the access control rules of the rejected fleet configuration to `to`, so that paths that it protects
+  // do not stay open. Returns true if any rule was added.
   bool add_rejected_access_rules(config::EdgeConfig& to) const;
-  // Returns true if the result of load() must be applied even if its key or user files are unreadable,
-  // because there is no safe fallback.
+  // Returns true if the result of load() must be applied even if its key or user files are unreadable.
+  // Falling back to another configuration could leave protected paths open. Returns false while a new version
+  // is being validated.
   bool must_apply_config() const { return (current_ != nullptr || refused_ != nullptr) && !is_trying_; }
   // Returns true if the edge follows a control plane that has not sent any configuration yet.
   bool is_awaiting_first_config() const { return is_awaiting_first_config_; }
@@ -60,7 +63,7 @@ class FleetConfigLoader {
 
   ssd::Disk& disk_;
   const Load load_local_;
-  std::string path_;  // file of the last valid version; empty until the first load
+  std::string path_;  // file that stores the last valid fleet configuration; empty until the first load
   std::string refused_path_;
   bool was_read_ = false;
   bool is_trying_ = false;  // a new version is being validated

@@ -33,8 +33,8 @@ void FleetConfigTracker::on_delta(const wire::Event& delta) {
   if (!is_config && delta.kind != "edge") return;
   const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
-  // Skip entries that cannot be applied. They come from a newer control plane, and the next snapshot contains
-  // their effect.
+  // Skip a configuration entry that cannot be applied, because it comes from a newer control plane release.
+  // The next snapshot carries the full configuration, including this change.
   if (is_config && !fleet_.apply(delta.kind, *json)) return;
   if (!is_config) apply_edge_record(*json, delta.time_ms);
   if (delta.kind != "config-part") recompute_overlay();
@@ -54,7 +54,8 @@ void FleetConfigTracker::apply_edge_record(const wire::Json& json, std::int64_t 
     std::int64_t& changed_ms = edge.takes_keys ? edge.member.since_ms : edge.member.until_ms;
     changed_ms = followed.since_ms != 0 ? followed.since_ms : time_ms;
   }
-  // A revoked edge must not receive any peer requests.
+  // A nonzero `until_ms` marks a former owner of cache keys, which other edges still query. Clear it for a
+  // revoked edge too, which must not receive any peer requests.
   if (edge.takes_keys || !followed.has_joined) edge.member.until_ms = 0;
   edge.member.name = std::move(followed.name);
   edge.member.region = std::move(followed.region);
@@ -78,8 +79,11 @@ void FleetConfigTracker::recompute_overlay() {
   const bool is_leaving = self != edges_.end() && self->second.draining;
   for (const auto& [name, edge] : edges_) {
     config::FleetMember member = edge.member;
-    // Leave draining edges out of the member list, so that their cache keys move to other edges. This edge
-    // always stays in its own list, and while draining it takes over no keys from other draining edges.
+    // Draining edges give up their cache keys to the other edges:
+    // - This edge always stays a full member of its own list.
+    // - Another draining edge is listed only as a former owner, which needs its `until_ms`.
+    // - If this edge is draining too, it omits the other draining edges, because it takes over none of their
+    //   keys.
     if (name == self_) member.until_ms = 0;
     if (name != self_ && edge.draining && (is_leaving || member.until_ms == 0)) continue;
     overlay->members.push_back(std::move(member));

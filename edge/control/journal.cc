@@ -90,8 +90,8 @@ Result<Journal::Integrity> Journal::open(const RecordCallback& on_record) {
   if (!bytes) return Failure(bytes.error());
   if (bytes->empty()) return Integrity::kFresh;
   end_ = parse(*bytes, on_record);
-  // A torn append cannot be distinguished from damage to the last acknowledged record. In either case, the
-  // next append must rewrite the file.
+  // Invalid bytes at the end may be a torn append or a damaged, already acknowledged record. The two look the
+  // same, so report damage. The next append rewrites the file to remove those bytes.
   needs_rewrite_ = end_ < bytes->size();
   return needs_rewrite_ ? Integrity::kDamaged : Integrity::kIntact;
 }
@@ -141,7 +141,8 @@ Result<void> Journal::replace_file(std::string_view bytes) {
   int error = (*file)->write(0, bytes.data(), bytes.size());
   if (error == 0) error = (*file)->sync();
   if (error == 0) error = disk_.rename(next, path_);
-  // After a failure, the path may already refer to the new file, so appending to the old file could be lost.
+  // Even after an error, the rename may have taken effect. `file_` would then be an unlinked file, and
+  // records appended to it would be lost. So make the next append rewrite the journal.
   if (error != 0) needs_rewrite_ = true;
   if (error != 0) return failure("cannot replace " + path_, error);
   file_ = std::move(*file);

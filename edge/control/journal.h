@@ -12,26 +12,29 @@
 
 namespace meridian::edge {
 
-// The journal in which an edge stores the events of its control plane: one file of checksummed records. Many
-// records are appended with one write and one fsync. For a snapshot, or when the file has grown too large, a
-// new file replaces it by a rename. When an append or a replacement returns without an error, its data
-// survives a crash.
+// The file in which an edge stores the events of its control plane, as checksummed records. Once an append or
+// a replacement has succeeded, its data survives a crash.
 //
-// After a failed fsync it is unknown which pages the kernel has dropped (Rebello et al., "Can Applications
-// Recover from fsync Failures?", ATC 2020). The next append therefore writes the whole file again instead of
-// repeating the fsync.
+// An append adds many records with one write and one fsync. A replacement renames a new file over the old
+// one. It is used for a snapshot, and when the file has grown too large.
+//
+// After a failed fsync, the next append rewrites the whole file. Repeating the fsync is not enough, because
+// it is unknown which pages the kernel has dropped (Rebello et al., "Can Applications Recover from fsync
+// Failures?", ATC 2020).
 //
 // Blocking, one thread at a time.
 class Journal {
  public:
   enum class Kind : std::uint8_t {
-    kFloor = 1,  // {"era":E,"floor":N,"forgotten":N}: some purges up to the floor are missing
+    kFloor = 1,  // a PurgeFloorRecord: the sequence number up to which purges may be missing
     kMember,     // {"name":"config","value":{...}}: a snapshot section other than purges
-    kChange,     // a non-purge delta since the last snapshot
+    kChange,     // an event other than a purge, such as a configuration change, since the last snapshot
     kPurge,      // {"seq":N,"purge":{...}}: one retained purge
-    kPosition,   // a heartbeat event that records the log position reached by the preceding records
-    kDelta,      // the next delta event in sequence
-    kSuspect,    // {}: marks that unknown purges are missing
+
+    // The position in the control plane's log that the journal has reached, encoded as a heartbeat event.
+    kPosition,
+    kDelta,    // the next delta event in sequence
+    kSuspect,  // marks that the journal was damaged, so any purge may be missing; the payload is {}
   };
   struct Record {
     Kind kind;

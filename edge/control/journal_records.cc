@@ -122,7 +122,7 @@ void JournalCompactor::add_non_purge_delta(std::string_view text) {
 }
 
 void JournalCompactor::add_purge(PurgeRecord purge) {
-  // An unreadable purge may concern any site.
+  // An unreadable purge may concern any site, so pass an empty site list, which means no restriction.
   const Result<wire::Purge> parsed = wire::parse_purge(purge.payload);
   retention_.append(purges_, {purge.seq, purge.time_ms, std::move(purge.payload),
                               parsed ? wire::purge_target_sites(*parsed) : std::vector<std::string>()});

@@ -15,11 +15,14 @@
 
 namespace meridian::edge {
 
-// The payload of a journal record that states up to which sequence number purges may be missing.
+// The payload of a Journal::Kind::kFloor record. It marks the point in the log before which this edge may
+// lack purges.
 struct PurgeFloorRecord {
-  std::uint64_t era = 0;        // generation of the control plane's log; see StreamSnapshot
-  std::uint64_t floor = 0;      // era plus sequence number up to which purges may be missing
-  std::uint64_t forgotten = 0;  // sequence number up to which purges may have been dropped from the journal
+  // Base number of the control plane's log, which is higher for each new log; see StreamSnapshot.
+  std::uint64_t era = 0;
+  // Purges up to this number may be missing; it is a log sequence number with `era` added.
+  std::uint64_t floor = 0;
+  std::uint64_t forgotten = 0;  // the journal may have dropped purges with this or a lower sequence number
 };
 std::string serialize_purge_floor_record(const PurgeFloorRecord& floor);
 std::string serialize_snapshot_section(std::string_view name, std::string_view value);
@@ -40,11 +43,12 @@ class JournalCompactor {
  public:
   JournalCompactor(std::size_t max_purges, std::size_t max_bytes) : retention_(max_purges, max_bytes) {}
 
-  // Adds a record of the old journal. Records that cannot be parsed are ignored; the reader has already
-  // handled them.
+  // Adds a record of the journal that is being compacted. Ignores a record that cannot be parsed, because
+  // loading the journal has already handled that damage.
   void add_record(Journal::Kind kind, std::string_view text);
-  // Like add_record(), but adds only purge records up to sequence number `up_to`, and floor records of the
-  // current log era.
+  // Like add_record(), but considers only two kinds of record:
+  // - purges with a sequence number up to `up_to`
+  // - PurgeFloorRecords of the current log generation (`floor.era`)
   void add_purge_record_up_to(Journal::Kind kind, std::string_view text, std::uint64_t up_to);
   void add_purge(PurgeRecord purge);
 

@@ -12,7 +12,8 @@ namespace {
 // intervals if that is longer.
 constexpr std::int64_t kMinLifeMs = 10'000;
 constexpr std::int64_t kExpiryReportIntervals = 3;
-// Interval between two results of one query; shorter if the results have few lines.
+// Longest pause between two results of one query. The pause shrinks in proportion if the last result had
+// fewer lines than the query's limit.
 constexpr std::int64_t kPauseMs = 1000;
 
 live::QueryResult to_query_result(const live::PartialQueryResult& part, bool is_top) {

@@ -58,8 +58,8 @@ void NeighbourEventFetcher::query_next_neighbour() {
 
 void NeighbourEventFetcher::on_response(const Result<http::ClientResponse>& answer) {
   running_.reset();
-  // Ignore the neighbor's response if the control plane's event stream has reconnected, because the neighbor
-  // may be following a different log.
+  // Ignore the neighbor's response if the control plane's event stream has reconnected meanwhile. That stream
+  // is authoritative, and the neighbor may still have events of a log that has since been replaced.
   if (has_stream_()) return;
   std::vector<wire::Event> events;
   wire::EventStreamParser lines;

@@ -20,8 +20,8 @@ struct Neighbour {
 };
 
 // Fetches recent control plane events from the other edges of the region while this edge has no event stream
-// (anti-entropy). Neighbors send events in stream order with their hash chain, so the same rules apply and
-// the stream can later resume after them. Used on one event loop.
+// (anti-entropy). Neighbors send the events in log order with their hash chain. So they are validated like
+// events from a control node, and the stream can later resume after them. Used on one event loop.
 class NeighbourEventFetcher {
  public:
   // URL path for requesting events from a neighbor. The query holds the edge's log position.

@@ -90,16 +90,18 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
   if (pending->seq == 0)
     return complete_purge(pending,
                           {PurgeResult::Kind::kRefused, 0, answer->status, problem_detail(answer->body)});
-  // A sequence number that this edge has already passed means that the purge was logged earlier, or that the
-  // node has a different log. Reopen the stream at that node, because a stream of the old log may still
-  // appear open, or come from a node that does not know the new log yet.
+  // This edge had already passed the purge's sequence number. Either the purge was logged earlier, or the
+  // control plane's log was replaced and reuses numbers. To find out, reopen the event stream at the node
+  // that answered. The current stream cannot tell: it may only appear open, or come from a node that still
+  // has the old log.
   if (pending->seq <= pending->seq_at_attempt)
     link_.reopen_stream(pending->first_server + pending->tries - 1);
   on_events_applied();
 }
 
-// Completes the purges that this edge has applied. Requires an open event stream, because a log restored from
-// a backup reuses sequence numbers.
+// Completes the purges whose sequence numbers this edge has applied. Does so only while the event stream is
+// up, which shows that the edge follows the current log. A log restored from a backup reuses sequence
+// numbers, so the number alone proves nothing.
 void PurgeForwarder::on_events_applied() {
   if (!link_.is_up()) return;
   for (PendingIterator pending = pending_.begin(); pending != pending_.end();) {

@@ -12,10 +12,12 @@ namespace meridian::edge {
 class PurgeSink {
  public:
   virtual ~PurgeSink() = default;
-  // Applies purges: matching objects fetched before a purge's sequence number are removed or marked stale.
-  // Visible to all readers on return. Idempotent and order-independent.
+  // Applies purges. Each cached object records the sequence number of the last purge before its fetch. A
+  // matching object with a lower number than the purge is removed or marked stale. Visible to all readers on
+  // return. Idempotent and order-independent.
   virtual void apply(std::span<const SequencedPurge> purges) = 0;
-  // Requires revalidation of all objects fetched before `seq`. The floor is never lowered.
+  // Requires revalidation of every object that was fetched before the purge with sequence number `seq`. A
+  // later call with a lower number has no effect.
   virtual void revalidate_objects_before(std::uint64_t seq) = 0;
   // Records that all purges up to `seq` have been applied, so objects fetched from now on are newer than
   // these purges. The number only increases.

@@ -81,8 +81,8 @@ void SteeringMapTracker::on_delta(const wire::Event& delta) {
   if (!json) return;
   {
     const MutexLock lock(mutex_);
-    // Skip a map update that cannot be applied: it comes from a newer release, or a snapshot with its effect
-    // will follow.
+    // Skip a steering map update that cannot be applied. It may come from a newer release. Otherwise a
+    // snapshot will follow, which carries the complete map.
     if (is_map && !logged_.apply(*json)) return;
     if (!is_map) apply_record(delta.kind, *json);
     regions_ = nullptr;

@@ -17,7 +17,8 @@ wire::JsonLimits snapshot_limits() {
   return limits;
 }
 
-// Appends the purges of the JSON array "kept", which must be above `floor` and at most `seq`.
+// Appends the purges in the JSON array named "kept" to `to`. Fails unless their sequence numbers ascend, and
+// are greater than `floor` and at most `seq`.
 Result<void> read_kept_purges(wire::JsonObjectReader& list, std::uint64_t floor, std::uint64_t seq,
                               std::vector<StreamSnapshot::RetainedPurge>& to) {
   const wire::Json* const kept = list.read_array("kept", kMaxKept);

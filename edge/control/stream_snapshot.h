@@ -19,17 +19,22 @@ struct StreamSnapshot {
     std::int64_t time_ms = 0;  // time at which the purge was logged; 0 if unknown
     std::string payload;       // the purge's raw JSON
   };
-  // Generation of the control plane's log: 0, or its Unix start time (microseconds for a control plane,
-  // milliseconds for a standalone edge). The era is added to sequence numbers, so every purge of a newer log
-  // sorts after all objects cached earlier.
+  // Base number of the control plane's log, which is added to its sequence numbers. A newer log has a higher
+  // era, so its purges sort after all objects cached earlier.
+  //
+  // The value is 0 or the log's Unix start time: in microseconds for a control plane, and in milliseconds for
+  // a standalone edge.
   std::uint64_t era = 0;
-  // The snapshot's purges are complete after this sequence number: each later purge is in `kept`, or is
-  // covered by a summary there.
+  // Purges up to this sequence number may be missing from the snapshot. Each later purge is in `kept`, either
+  // itself or merged into a purge of whole sites.
   std::uint64_t floor = 0;
-  std::vector<RetainedPurge> kept;  // retained purges in ascending order, unique and above `floor`
+  // The retained purges, by strictly ascending sequence number; all numbers are greater than the field
+  // `floor`.
+  std::vector<RetainedPurge> kept;
 
-  // Sequence number up to which `kept` may contain merged purges (see wire::is_purge_summary()); 0 if there
-  // are none.
+  // The control plane may replace old purges by one purge of their whole sites (see
+  // wire::is_purge_summary()). The list `kept` may have such replacements up to this sequence number; 0 if it
+  // has none.
   std::uint64_t summarized = 0;
   // All other sections as (name, JSON): "config", "edges", "authority", and any that newer releases add.
   std::vector<std::pair<std::string, std::string>> members;

@@ -8,8 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Maximum number of removed sites whose last totals are remembered. Must exceed the number of removed sites
-// whose counters the edge retains.
+// Maximum number of removed sites that stay in `seen_`. The edge also keeps the counters of some removed
+// sites. This limit must be higher, or a restored site's old requests would be reported again.
 constexpr std::size_t kMaxRemovedSites = 1024;
 
 }  // namespace
@@ -18,7 +18,8 @@ void UnreportedSiteCounts::sample_totals(const std::vector<wire::SiteTraffic>& t
   for (const wire::SiteTraffic& total : totals) {
     wire::SiteCounts& before = seen_[total.site];
     wire::SiteCounts delta = total.counts;
-    // A lower total means that the counters were reset, because the site was removed for a long time.
+    // A total below the last sample means that the counters restarted from zero, so all of it is new. The
+    // edge discards the counters of a site that stays removed for a long time.
     if (before.requests <= delta.requests) delta -= before;
     before = total.counts;
     if (delta.requests == 0) continue;

@@ -23,7 +23,7 @@ class UnreportedSiteCounts {
 
   // Adds pending counts to a report, up to the report's limit. `count` may be nullptr.
   void add_to_report(wire::EdgeStatusReport& report, const CountFunction& count, std::int64_t now_ms);
-  // Clears the counts of the last report. Call when the node has accepted it.
+  // Clears the counts that the last report carried. Call when the control node has accepted that report.
   void on_report_accepted();
 
  private:

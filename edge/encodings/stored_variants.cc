@@ -33,8 +33,8 @@ void encoded_variant_key(const Object& response, const coding::Digest& body, con
 
 Ref<const Object> VariantWriter::create_variant(const EncodingJob& job) {
   const std::optional<BodyEncodingInfo> known = body_encoding_info(*job.response);
-  // Before creating a delta, compress the response once. That adds the BodyEncodingInfo through which
-  // requests find the delta.
+  // Requests find a dictionary-compressed variant (a delta) through the response's BodyEncodingInfo. A
+  // response gets that only when it is first compressed, so create a brotli variant first.
   if (!known && job.variant_id.coding == coding::Coding::kDelta)
     create_variant({job.response, {coding::Coding::kBrotli}});
   std::optional<std::string> plain;
@@ -96,7 +96,8 @@ Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, c
   return is_it(variant) ? variant : Ref<const Object>();
 }
 
-// Stores an encoded variant in RAM. It replaces the response's body only if the cache still holds this exact
+// Stores an encoded variant in RAM. The first compressed variant becomes the cached response's own body;
+// other variants become separate objects. The body is swapped only if the cache still holds this exact
 // response, so that a concurrent purge, 304 or newer response is not undone.
 Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const BodyEncodingInfo& encoding_info,
                                                std::vector<SharedBytes> body) {
@@ -122,8 +123,8 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
         (its && its->stored_hash == encoding_info.stored_hash))
       return packed;
   }
-  // Store the variant as a separate object without a status code. It inherits the response's purge metadata,
-  // so that purges free it too.
+  // Store the variant as a separate object. It is only a body, not a response, so it has no status code. It
+  // inherits the response's purge metadata, so that purges free it too.
   ObjectMeta own;
   own.fill_seq = meta.fill_seq;
   own.site = meta.site;
@@ -134,12 +135,12 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
   set_body_encoding_info(encoding_info, head, own);
   Ref<Object> variant = Object::from_fetched_body(key, own, head, body);
   if (!variant) return variant;
-  // Mark the variant as a hot copy to keep it out of the cold tiers: recreating it is cheaper than storing it
-  // there.
+  // Keep the variant out of SSD and memcached, because recreating it is cheaper than storing it there. Those
+  // tiers skip objects with the hot-copy flag.
   variant->mark_hot_copy();
   ram_.put_if(variant, [&] {
-    // Store the variant only if the response was not purged during encoding. If the purge index cannot tell,
-    // require that the response is still cached.
+    // Store the variant only if the response was not purged during encoding. The purge status is kUnknown if
+    // the index lacks some purges. In that case, require that the response is still cached.
     const PurgeStatus verdict = check_purges(purges_, response).status;
     return verdict != PurgeStatus::kHardPurged &&
            (verdict != PurgeStatus::kUnknown || ram_.holds_instance(response));

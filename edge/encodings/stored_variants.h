@@ -14,11 +14,12 @@
 
 // The encoded variants of a cached response: identity, gzip, brotli, zstd, and deltas.
 //
-// The response holds one variant as its body: initially the uncompressed one, then the first compressed one.
-// That variant moves through all tiers with the response, and every other variant can be derived from it.
-// Other variants are separate objects in RAM and are evicted independently. Their keys contain the SHA-256 of
-// the uncompressed body, which only the response records. So a variant is reachable only through an unpurged
-// response with the same content.
+// The response object holds one variant as its body: at first the uncompressed one, and later the first
+// compressed one. Only this body moves through all cache tiers. Every other variant can be derived from it.
+//
+// The other variants are separate objects in RAM, and are evicted independently. Their keys contain the
+// SHA-256 of the uncompressed body, which only the response object records. So a variant can be found only
+// through an unpurged response with the same content.
 namespace meridian::edge {
 
 // Identifies one encoded variant of a body.
@@ -37,7 +38,8 @@ struct EncodingJob {
   Ref<const Object> response;  // the cached response; its whole body must be in memory
   EncodedVariantId variant_id;
   coding::CompressionEffort effort = coding::CompressionEffort::kFast;
-  // For a delta: a cached response whose body may be the dictionary.
+  // For dictionary compression (Coding::kDelta): the cached response whose body should be the dictionary. The
+  // job verifies that by its digest.
   Ref<const Object> dictionary_source = {};
 };
 
@@ -45,14 +47,18 @@ struct EncodingJob {
 // on an event loop. Used on one thread only.
 class VariantWriter {
  public:
-  // `pages` may be nullptr. `count` is called for each variant that is encoded or decoded.
+  // Callback for each variant that is encoded or decoded. The constructor's `pages` is the storage for large
+  // bodies, and may be nullptr.
   using Count = std::function<void(coding::Coding, coding::CompressionEffort)>;
   VariantWriter(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages, Count count)
       : ram_(ram), purges_(purges), pages_(std::move(pages)), count_(std::move(count)) {}
 
-  // Returns an object with a BodyEncodingInfo whose body is the requested variant, or the uncompressed body
-  // if compression saves too little. Reuses a variant that is already in RAM. Returns an empty Ref if
-  // `dictionary_source` is not the dictionary or the codec fails.
+  // Creates the requested variant, or reuses it if it is already in RAM. Returns an object with a
+  // BodyEncodingInfo and the variant as its body. The body stays uncompressed if compression saves too
+  // little.
+  //
+  // Returns an empty Ref if the codec fails, or if the body of `dictionary_source` does not have the
+  // requested dictionary's digest.
   Ref<const Object> create_variant(const EncodingJob& job);
 
  private:

@@ -56,9 +56,12 @@ class VariantHeaders {
 // Removes Accept-Encoding from a canonical list of Vary names; see http::parse_vary().
 void remove_accept_encoding(std::string& names);
 
-// Appends the request headers for the origin of a site that the edge compresses: Accept-Encoding becomes
-// identity, and the ETags of encoded variants become the origin's ETags. Adds the replaced headers to
-// `without`, and skips those already in it. An Accept-Encoding in the site's `own` headers takes precedence.
+// Appends the request headers that make the origin send an uncompressed body, for a site that the edge
+// compresses:
+// - Accept-Encoding becomes "identity", unless the site's `own` headers set it.
+// - In If-Match and If-None-Match, the ETags of compressed variants become the origin's ETags. A header that
+//   is already in `without` is skipped.
+// Adds the replaced headers to `without`, the set of client headers that are not forwarded.
 void append_uncompressed_fetch_headers(const http::FieldList& request, const config::HeaderValues::Value& own,
                                        http::FieldIdSet& without, std::string& lines);
 

@@ -63,7 +63,8 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
     scope_.count_not_stored(decision.reason);
     store_hit_for_miss_marker(head.status, decision.reason);
   }
-  // Do not share the fill of a sliced body: other requests read its slices from the cache.
+  // If the body is cached as slices (fixed-size byte ranges), do not let other requests share this fetch.
+  // They read the slices from the cache.
   if (slices && writer_.try_begin_sliced_storage(fill_head, request_.head())) shareable = false;
   // Do not share a 206 that answers a revalidation, because other requests may need other ranges.
   if (scope_.plan.validate_range && head.status == 206) shareable = false;
@@ -74,8 +75,9 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
     store_hit_for_miss_marker(head.status, http::NotStoredReason::kTierRefused);
   }
   if (scope_.range_not_stored_reason != http::NotStoredReason::kNone) return false;
-  // A refetch for readers that were dropped as too slow is shared only if the response is cacheable or a 206.
-  // Without a validator only the body's prefix is verified, and the rest may be specific to the requester.
+  // A refetch for slow clients (`is_remainder`) may also be shared, but only if the response is cacheable or
+  // a 206. A 206 has matched the validator in If-Range. Without a validator, clients can verify only the
+  // bytes that they already have, and the rest may be specific to the requester.
   return shareable || (scope_.plan.is_remainder && (may_keep || head.status == 206));
 }
 
@@ -97,8 +99,8 @@ void CacheAdmission::build_fill_head(const http::ResponseHead& head,
     rules_.append_headers_for_client(head, decision.strip, to.stored_block);
 }
 
-// Returns the key under which to store the response. With Vary this is the variant's key, and the fill is
-// registered under it too.
+// Returns the key under which to store the response. With Vary, this is the variant's key. The running fetch
+// is then registered under that key too, so that requests for the same variant can join it.
 std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, bool is_partial,
                                                FillHead& fill_head) {
   LoopContext& context = scope_.context;
@@ -115,11 +117,12 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   const http::VaryKind kind = http::parse_vary(fields, with_ours, fill_head.vary);
   std::string key = plan.vary_index_key();
   if (kind == http::VaryKind::kNone) return key;
-  // Parsing cannot fail: a storable response has few enough Vary names, and the limit was raised for the
-  // names added above.
+  // Parsing cannot fail for too many names. A storable response stays within `names_max`, and `with_ours`
+  // raises that limit by the names added above.
   CHECK(kind == http::VaryKind::kNames);
-  // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Hot copies are exempt: the
-  // key's owner holds their other encoded variants.
+  // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Exception: a response from
+  // the edge of this region that is responsible for the key (a hot copy). That edge holds the other
+  // encodings.
   if (scope_.site().is_compression_enabled && !scope_.is_hot_copy() && !has_content_encoding(head.fields)) {
     remove_accept_encoding(fill_head.vary);
     if (fill_head.vary.empty()) return key;
@@ -139,8 +142,8 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   return key;
 }
 
-// Records in the cacheability predictor whether similar requests may be collapsed. If the response varies by
-// Cookie, requests with cookies cannot share it.
+// Records in the cacheability predictor whether this response was shareable, which decides whether similar
+// requests are collapsed later. A response with Vary: Cookie counts as unshareable for requests with cookies.
 void CacheAdmission::record_shareability(bool shareable, std::string_view vary, bool is_guessed) {
   using Last = CacheabilityPredictor::Prediction;
   using Asker = CacheabilityPredictor::ClientType;
@@ -152,8 +155,8 @@ void CacheAdmission::record_shareability(bool shareable, std::string_view vary, 
                                 for_all ? Last::kShared : Last::kUnshared);
   kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kAnonymous),
                        shareable ? Last::kShared : Last::kUnshared);
-  // The origin has explicitly marked the response as cacheable for all users, so predict the same for
-  // requests with cookies.
+  // The origin has explicitly marked the response as cacheable for all users. So predict that similar
+  // requests with cookies also get shareable responses, unless they already have a prediction.
   const std::uint64_t with_cookies = CacheabilityPredictor::prediction_key(group, Asker::kCredentialed);
   if (for_all && !is_guessed && kinds.predict(with_cookies) == Last::kUnknown)
     kinds.record_outcome(with_cookies, Last::kShared);
@@ -170,20 +173,22 @@ void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason
     return scope_.context.fills().cacheability_predictor().record_outcome(
         CacheabilityPredictor::prediction_key(plan.key, CacheabilityPredictor::ClientType::kCredentialed),
         CacheabilityPredictor::Prediction::kUnshared);
-  // Store no hit-for-miss marker if the client's request made the response uncacheable, because that would
-  // disable collapsing for all clients. Also store none if another edge caches the response.
+  // Skip the hit-for-miss marker in two cases:
+  // - Only this request prevented caching, for example with no-store. A marker would disable collapsing for
+  //   all clients.
+  // - Another edge caches the response.
   if (is_caused_by_request(reason) || reason == http::NotStoredReason::kOtherEdge) return;
   if (status != 304) record_shareability(false);
   if (plan.collapse_key.empty()) return;
-  // Keep a stale cached response rather than replacing it with the hit-for-miss marker. Exception: it has
-  // expired and its new version has no freshness lifetime, so every burst of requests would wait for a
-  // revalidation.
+  // Normally keep a stale cached response, and store no hit-for-miss marker. Replace it only if it has
+  // expired and the new response has no freshness lifetime. Keeping it then would make every burst of
+  // requests wait for a revalidation.
   LoopContext& context = scope_.context;
   const bool replaced = plan.stale && reason == http::NotStoredReason::kNoFreshness &&
                         stored_freshness(plan.stale->meta()).remaining_ttl_s(context.now_s()) <= 0;
   if ((plan.stale && !replaced) || scope_.was_purged_meanwhile()) return;
-  // This fetch was not collapsed, so another fetch may have stored a shareable response meanwhile. Do not
-  // overwrite that response with the marker.
+  // This fetch was not collapsed, so another fetch may have cached a shareable response meanwhile. Do not
+  // overwrite that response with a hit-for-miss marker.
   if (scope_.fill->hints().is_likely_private() &&
       context.store().find(hash_of_key(plan.vary_index_key()), plan.vary_index_key()))
     return;

@@ -62,9 +62,9 @@ bool CacheBodyWriter::try_begin_sliced_storage(FillHead& head, const http::Reque
   const ByteSpan part{range->range.first, range->range.last + 1};
   const SliceGrid grid(length, scope_.site().config.cache.slice_bytes,
                        Store::get_ssd_object(*object).chunk_bytes);
-  // Store slices only if the response has a Content-Length. Otherwise the body may contradict its
-  // Content-Range, which goes unnoticed if the client disconnects early. Later slice fetches check the size
-  // first.
+  // Store slices from this response only if it has a Content-Length. Without one, a body that contradicts its
+  // Content-Range is detected only at its end, which is never reached if the client disconnects early. The
+  // slices can still be stored by later slice fetches, which check the size first.
   head.stored = head.length && grid.has_whole_slice(part);
   head.sliced = true;
   if (head.length)
@@ -125,8 +125,8 @@ void CacheBodyWriter::append(SharedBytes bytes) {
   fill.append(std::move(bytes));
 }
 
-// Writes a potentially large body into pages as it arrives, so that current and later clients can be served
-// without copying.
+// Appends the bytes to the body. A potentially large body is written to the PageFile, an in-memory file.
+// Current and later clients can then be served from it with sendfile(), without copying.
 void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
   const std::shared_ptr<PageFile>& file = scope_.context.page_file();
@@ -153,7 +153,8 @@ void CacheBodyWriter::append_to_slices(const SharedBytes& bytes) {
 
 void CacheBodyWriter::on_ssd_progress(bool has_capacity) {
   if (closed_) return;
-  // Appending an empty piece retries the write that the SSD had no space for.
+  // Retry the write that the SSD had no space for. The writer still holds those bytes, so an empty append()
+  // is enough.
   const bool goes_on = has_capacity && (is_complete_ || ssd_->append({}));
   if (!goes_on) stop_storing(http::NotStoredReason::kTierRefused);
   on_writable_();
@@ -262,7 +263,7 @@ void CacheBodyWriter::store_in_ram() {
   const std::string encoded_head =
       encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
   Ref<Object> object = Object::from_fetched_body(key_, meta, encoded_head, std::move(body));
-  // Readers that wait for a compressed variant build it from this object.
+  // Pass the new cache object to the requests that wait for a compressed response. They compress its body.
   if (scope_.site().is_compression_enabled) scope_.fill->set_stored_object(object);
   store_unless_invalidated(std::move(object));
 }
@@ -274,7 +275,8 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   http::FieldList fields;
   http::parse_header_block(stored_lines(head), fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
-  // Content-Range may be missing here, because the response can forbid storing it.
+  // Content-Range may be missing from the stored headers, because a directive such as private="Content-Range"
+  // excludes it.
   if (!range || !range->has_range || range->range.size() != scope_.fill->body().size())
     return stop_storing(http::NotStoredReason::kContentRange);
   PartialBody part{*range, std::move(body)};
@@ -286,8 +288,8 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   const bool is_alive =
       old && old->meta().site == meta.site && context.store().check_purges(*old).is_unpurged();
   if (is_alive && merge_partial_bodies(*old, fields, max_storable_bytes(), part)) {
-    // The merged partial response gets the older purge position (`fill_seq`) and the purge tags of both
-    // parts.
+    // The object merged from the cached range and the new range must match every purge that matches either.
+    // So it gets the lower purge sequence number (`fill_seq`) and the tags of both.
     meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
     merge_edge_only_fields(parse_edge_only_fields(*old), scope_.site().config.cache.tags_max, own);
   }
@@ -322,8 +324,9 @@ bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
   return store.has_key_in_ram(object) && !(plan.stale && store.holds_instance(*plan.stale));
 }
 
-// Stores the object unless it was invalidated. An invalidation on any thread increments a counter before
-// removing objects, so checking the counter after the insert avoids the race.
+// Stores the object unless it was invalidated. An invalidation on any thread first increments a counter and
+// then removes the object. The counter is checked again after the insert. So either that check sees the
+// invalidation, or the invalidation finds the object.
 void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
   LoopContext& context = scope_.context;
   if (object && scope_.is_hot_copy()) object->mark_hot_copy();
@@ -334,8 +337,9 @@ void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
     context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
     return;
   }
-  // Let a prefetched uncompressed response replace the Vary index that local copies of its compressed
-  // variants have created. Delta compression needs the uncompressed body.
+  // The key may hold a Vary index (a list of variants), created when compressed variants were copied from
+  // another edge. Let a prefetched uncompressed response replace that index, because delta compression needs
+  // the uncompressed body.
   Ref<const Object> list;
   if (scope_.plan.is_prefetch && scope_.site().is_compression_enabled)
     list = context.store().find(object->key_hash(), object->key());

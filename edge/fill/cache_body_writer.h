@@ -33,9 +33,11 @@ class CacheBodyWriter {
   bool fits_in_cache(std::uint64_t body_bytes) const { return body_bytes <= max_storable_bytes(); }
   // Starts storing the response under `key`. `is_partial` is true for a 206.
   void begin_storing(std::string key, bool is_partial);
-  // Stores the complete slices of the response in a sliced object, instead of the response itself. Returns
-  // false, and leaves normal storing in effect, if there is no strong validator or no tier has capacity.
-  // `request` is the request head.
+  // Switches to caching this 206 as slices (fixed-size byte ranges) of one large object, instead of as a
+  // response of its own. Only complete slices are stored.
+  //
+  // Returns false, and leaves normal storing in effect, if there is no strong validator or no tier has
+  // capacity. `request` is the request head.
   bool try_begin_sliced_storage(FillHead& head, const http::RequestHead& request);
   // Reserves space for the body. Returns false, and stops storing, if no tier accepts a body of this length.
   bool try_reserve_storage(const FillHead& head);
@@ -51,8 +53,8 @@ class CacheBodyWriter {
   void abandon_incomplete(http::NotStoredReason reason);
   // Releases the memory reservation. Call when the fetch has finished.
   void close();
-  // Lets the fill's readers share a response that is not cached. The body is buffered for slow readers while
-  // the memory budget allows.
+  // Lets the requests that read this fetch share a response that is not cached. The body is buffered for slow
+  // clients while the memory budget allows.
   void share_uncached_response(SlowReaderBudget::Audience readers);
 
  private:

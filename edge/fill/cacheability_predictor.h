@@ -24,8 +24,8 @@ class CacheabilityPredictor {
     kCredentialed,  // a client with credentials, whose response may be personalized
     kCrossOrigin,   // a cross-origin script, which may read the response only if CORS permits it
   };
-  // Returns a hash that groups similar URLs: of the directory and file extension, or of the whole path if
-  // there is no extension.
+  // Returns a hash that is equal for similar URLs. It covers the directory and the file extension, so
+  // "/img/a.png" and "/img/b.png" share it. Without an extension, it covers the whole path.
   static std::uint64_t path_group_hash(std::string_view key);
   static std::uint64_t prediction_key(std::uint64_t group, ClientType client_type) {
     return group + static_cast<std::uint64_t>(client_type) * kStep;

@@ -20,17 +20,20 @@ void ColdTierLookup::start(ColdLookupRequester& requester, const http::StorePoli
                                      [this](Ref<const Object> found) { complete(std::move(found)); });
 }
 
-// Returns true if the key was not invalidated during the lookup. An invalidation increments the generation,
-// records the removal time, and then removes the object. A lookup that starts in between may still find the
-// old object, so the removal time is checked too.
+// Returns true if the key was not invalidated during the lookup. An invalidation has three steps: it
+// increments the key's invalidation count, records the removal time, and removes the object. A lookup that
+// starts after the first step sees no change in the count, but may still find the old object. So the removal
+// time is checked too.
 bool ColdTierLookup::is_still_valid(std::int64_t response_time_s) const {
   return context_.fills().invalidation_count(primary_hash_) == generation_ &&
          !context_.store().was_removed_since(primary_hash_, response_time_s);
 }
 
-// Returns false if the object's purge sequence number is ahead of this edge's. Such an object was cached
-// under a control plane, and its later purges are unknown. A standalone edge numbers its purges by its clock
-// in milliseconds, or from 1 without `control`.
+// Returns false if the object's purge sequence number is higher than any that this standalone edge can have
+// assigned. Such an object was cached under a control plane, whose later purges are unknown.
+//
+// With `control` but no control nodes, the edge numbers purges by its clock in milliseconds, so the current
+// time is the limit. Without `control`, it counts from 1.
 bool ColdTierLookup::has_known_purge_seq(const Object& object) const {
   const ControlThread* const control = context_.control();
   if (control != nullptr && control->has_control_nodes()) return true;

@@ -20,10 +20,13 @@ class ColdTierLookup {
   ColdTierLookup(const ColdTierLookup&) = delete;
   ColdTierLookup& operator=(const ColdTierLookup&) = delete;
 
-  // Starts the lookup. `hash` is the hash of `key`; `generation` is the primary key's current invalidation
-  // count (see FillTable). An object counts as a miss if it is invalidated during the lookup, or if the
-  // site's current `rules` would not store it. `requester` is notified of the result, possibly before this
-  // call returns.
+  // Starts the lookup of `key`, whose hash is `hash`. `requester` is notified of the result, possibly before
+  // this call returns.
+  //
+  // A found object counts as a miss in two cases:
+  // - The site's current `rules` would not store it.
+  // - It is invalidated during the lookup. To detect that, pass the primary key's current invalidation count
+  //   (see FillTable) as `generation`.
   void start(ColdLookupRequester& requester, const http::StorePolicy& rules, std::uint64_t hash,
              std::string_view key, std::uint64_t primary_hash, std::uint32_t generation);
   // Detaches the requester, which is then not notified of the result.

@@ -10,16 +10,22 @@
 
 namespace meridian::edge {
 
-// The running cold-tier lookups of all workers, by key, so that concurrent requests for a key cause one
-// lookup. Each lookup has an entry in a short list; the fill that notifies other requests is created when the
-// first of them joins. Entries are compared by key hash only: a request that receives another key's object
-// detects that, and only loses a little time. Thread-safe and sharded.
+// The running SSD and memcached lookups of all workers, so that concurrent requests for a key cause only one
+// lookup. Thread-safe and sharded.
+//
+// Each lookup has an entry in a short list. When a second request joins the lookup, a Fill is created to
+// deliver the result to the waiting requests.
+//
+// Entries are compared by key hash only. After a collision, a request detects that the object has another
+// key, and only loses a little time.
 class ColdTierLookupTable {
  public:
-  // Returns the fill to wait for if a lookup of the key is running. Otherwise returns nullptr and registers
-  // the caller's lookup under `ticket` until finish_lookup(). A lookup that began before the primary key's
-  // last invalidation (`generation`, see FillTable) is not joined. `dispatcher` belongs to the caller's
-  // worker.
+  // If a lookup of the key is running, returns the Fill that will deliver its result. Otherwise registers the
+  // caller's own lookup and returns nullptr.
+  // - `generation` is the primary key's invalidation count (see FillTable). A lookup that began before the
+  //   last invalidation is not joined.
+  // - `dispatcher` belongs to the caller's worker.
+  // - `ticket` is any pointer that identifies the lookup. Pass it to finish_lookup() afterwards.
   std::shared_ptr<Fill> join_or_register_lookup(std::uint64_t hash, std::uint32_t generation,
                                                 FillDispatcher& dispatcher, const void* ticket);
   // Unregisters a finished lookup. Returns the fill that notifies the waiting requests, or nullptr if none

@@ -9,14 +9,14 @@ namespace meridian::edge {
 class RequestCollapsingHints {
  public:
   static constexpr std::uint8_t kOriginOnly = 255;
-  // Returns the wire::PeerRequestRole of the first edge that the fetch contacts, or kOriginOnly. A peer
-  // request with that role or a later role must not wait for this fetch, because the two edges could
-  // deadlock.
+  // Returns the wire::PeerRequestRole with which this fetch contacts its first edge, or kOriginOnly. Roles
+  // increase along the path to the origin. A peer request with the same or a higher role must not wait for
+  // this fetch. The fetch may itself be waiting for that request's sender, which would be a deadlock.
   std::uint8_t upstream_role() const { return upstream_role_.load(std::memory_order_relaxed); }
   void set_upstream_role(std::uint8_t role) { upstream_role_.store(role, std::memory_order_relaxed); }
 
-  // Returns true if a request has already waited `stale_wait` for the response head. Other requests then
-  // serve their stale copy at once.
+  // Returns true if a request has already given up waiting for this fetch's response head, after the time set
+  // by `stale_wait`. Other requests then serve their stale cached copy at once instead of waiting.
   bool is_slow() const { return is_slow_.load(std::memory_order_relaxed); }
   void set_slow() { is_slow_.store(true, std::memory_order_relaxed); }
 

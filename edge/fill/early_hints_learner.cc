@@ -16,8 +16,9 @@ bool has_link(const std::vector<std::string>& links, std::string_view link) {
   return std::find(links.begin(), links.end(), link) != links.end();
 }
 
-// Returns true for headers that browsers send for every user. Cookie is among them because an anonymous
-// request has only cookies that are not forwarded to the origin.
+// Returns true for headers that browsers send for every user, and that so identify nobody. Cookie counts as
+// one, because only anonymous requests are checked. Their cookies are all stripped before the origin sees
+// them.
 bool is_impersonal_header(std::string_view name) {
   constexpr std::string_view kNames[] = {"Accept", "Accept-Encoding", "Accept-Language", "Cookie",
                                          "User-Agent"};
@@ -56,12 +57,12 @@ void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
   }
 }
 
-// Returns true if a storable response has the same links for all users. Directives such as `private="Link"`
-// exclude the links from the cached response.
+// Returns true if a storable response has the same links for all users. Returns false if a directive such as
+// `private="Link"` excludes any header from caching, because the links may then be personal.
 bool EarlyHintsLearner::has_same_links_for_all_users(const http::FieldList& response) const {
   bool varies = false;
-  // Allow Vary on Accept-Encoding, and on the selector of the site's rules, which is part of the page's
-  // identifier.
+  // Allow Vary on Accept-Encoding. Also allow the pseudo-header kSelectorName, whose value the site's rules
+  // choose. That value is part of the page's identifier, so each value has its own hints.
   http::for_each_list_member(rules_.canonical_vary(response), [&](std::string_view name) {
     varies = name != "accept-encoding" && name != http::kSelectorName;
     return !varies;
@@ -72,8 +73,9 @@ bool EarlyHintsLearner::has_same_links_for_all_users(const http::FieldList& resp
          said.no_cache_fields.empty();
 }
 
-// Returns true if the response varies by a request header that may identify a user. Two visitors, such as
-// users of one tenant, may send the same value, and one visitor may have two addresses.
+// Returns true if the response varies by a request header that may identify a user. Seeing a link at two
+// client addresses then does not prove that it is public. Two users of one tenant may send the same header
+// value, or one user may have two addresses.
 bool EarlyHintsLearner::varies_by_personal_header(const http::FieldList& request,
                                                   const http::FieldList& response) const {
   const auto chooses = [&](std::string_view name) {
@@ -95,8 +97,9 @@ void EarlyHintsLearner::learn_from_response(const http::FieldList& request, cons
                                             bool may_share) {
   // Responses with these statuses carry no information about the page's links.
   if (head.status == 206 || head.status == 304 || head.status >= 500) return;
-  // Treat the links as public only if the response is shareable. Its cache directives do not cover a
-  // preceding 103, so links from a 103 also require an anonymous visitor.
+  // Treat the links as public only if the response is shareable. Links from a preceding 103 are not covered
+  // by the final response's cache directives, and may be personal. So if there are any (`links_`), the
+  // visitor must also be anonymous.
   const bool is_public = may_share && scope_.plan.may_store && has_same_links_for_all_users(head.fields) &&
                          (visit_.is_anonymous || links_.empty());
   if (!is_public && (!visit_.is_anonymous || varies_by_personal_header(request, head.fields))) return;
@@ -111,7 +114,8 @@ void EarlyHintsLearner::learn_from_response(const http::FieldList& request, cons
   EdgeOnlyFields own =
       scope_.edge_fields ? *scope_.edge_fields : rules_.extract_edge_only_fields(head.fields, {});
   hints->tags = std::move(own.tags);
-  // A peer edge may omit the tags of a response that is not stored.
+  // A peer edge may omit the purge tags of a response that is not stored, so mark the tag list as incomplete
+  // in that case.
   hints->more_tags = own.more_tags || (scope_.peer != nullptr && !may_share);
   hints->age = scope_.purge_log_position();
   hints->learnt_s = context.now_s();

@@ -17,8 +17,10 @@ namespace meridian::edge {
 // response.
 //
 // No visitor may receive another visitor's personal links. Links of a publicly cacheable response are used at
-// once. Other responses count only if the visitor is anonymous and no request header selected the response,
-// and then only links that two different visitors received consecutively are used.
+// once. A link of any other response is used only if all of these hold:
+// - The visitor is anonymous.
+// - The response does not vary by a request header that may identify a user.
+// - Two different visitors received the link consecutively.
 class EarlyHintsLearner {
  public:
   // The page and the visitor of the request that started the fetch.

@@ -8,7 +8,7 @@
 namespace meridian::edge {
 
 // Returns true if any purge may match the page, including soft purges and purges evicted from the index. A
-// false positive is cheap, because a lost hint delays no request.
+// false positive is cheap: the page is served as usual, only without Early Hints.
 bool PageEarlyHints::is_purged(const PurgeIndex& purges) const {
   return !purges.check_object({key, hash_of_key(key), site, {tags, more_tags}}, age).is_unpurged();
 }

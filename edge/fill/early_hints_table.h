@@ -15,19 +15,21 @@
 
 namespace meridian::edge {
 
-// The Early Hints links learned from the responses for one page. Immutable once inserted into the table.
+// The Early Hints links learned from the responses for one page. A page is identified by its URL, its site,
+// and the site rules that match the request. Immutable once inserted into the table.
 struct PageEarlyHints {
   std::string name;  // page identifier, made of everything that selects the page
 
-  // The page's cache key, site and tags. Purges match the hints by these, as they match a cached response.
+  // The page's cache key, site and tags. A purge that matches any of them invalidates the hints, as it would
+  // a cached response.
   std::string key;
   std::uint32_t site = 0;
   std::string tags;  // the page's purge tags, encoded as TagHashes
   bool more_tags = false;
   PurgeLogPosition age;
 
-  std::int64_t learnt_s = 0;              // time at which the latest response arrived
-  std::uint64_t visitor = 0;              // the visitor who received the latest response
+  std::int64_t learnt_s = 0;  // time at which the latest response arrived
+  std::uint64_t visitor = 0;  // hash of the address of the client that received the latest response
   std::vector<std::string> latest_links;  // links of the latest response
   std::vector<std::string> public_links;  // the subset of `latest_links` that is known not to be personal
 

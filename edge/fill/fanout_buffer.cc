@@ -182,7 +182,8 @@ void FanoutBuffer::discard_read_pieces() {
     piece.slice = {};
   }
   if (budget_) budget_->set_held_bytes(end_offset_ - first_offset_);
-  // The vector is compacted only when half of it is unused, so each piece moves once or twice.
+  // Compact the vector only when at least half of it is unused, which keeps the amortized cost per piece
+  // constant.
   if (2 * first_piece_ < pieces_.size()) return;
   if (first_piece_ == pieces_.size())
     pieces_.clear();
@@ -201,15 +202,15 @@ std::uint64_t FanoutBuffer::producer_lead_bytes() const {
   return end_offset_ - std::min(end_offset_, fastest);
 }
 
-// Returns the slowest reader if it lags by more than a window and the slow-reader memory budget is exhausted;
-// otherwise nullptr.
+// Returns the slowest reader if it is more than kWindow bytes behind the fastest and the memory budget for
+// slow readers is exhausted. Otherwise returns nullptr.
 FanoutBuffer::Cursor* FanoutBuffer::find_blocking_reader() const {
   if (is_retaining_ || backing_ || cursors_.empty() || (budget_ && !budget_->is_exhausted())) return nullptr;
   const auto [slowest, fastest] =
       std::minmax_element(cursors_.begin(), cursors_.end(),
                           [](const Cursor* one, const Cursor* other) { return one->offset < other->offset; });
-  // If the body is complete, the fast readers have left, so measure the lag from the start of the body's last
-  // window.
+  // Once the body is complete, the fast readers finish and unregister, so they no longer serve as a
+  // reference. Assume that one of them is kWindow bytes before the end of the body.
   const std::uint64_t last_window =
       state() == BodyState::kComplete ? end_offset_ - std::min(end_offset_, kWindow) : 0;
   const std::uint64_t front = std::max(std::min((*fastest)->offset, end_offset_), last_window);
@@ -221,8 +222,10 @@ bool FanoutBuffer::can_verify_resume(const Cursor& cursor) const {
 }
 
 bool FanoutBuffer::may_drop_reader(const Cursor& cursor) const {
-  // Always allow dropping a reader if there is no slow-reader budget (the buffer then holds one slice, which
-  // is cheap to refetch), or if its next bytes are already discarded.
+  // A reader may always be dropped in two cases:
+  // - There is no memory budget for slow readers (`budget_`). The body is then one slice, which is cheap to
+  //   refetch.
+  // - The reader's next bytes are already discarded.
   if (!budget_ || cursor.offset < first_offset_) return true;
   return can_verify_resume(cursor) && !budget_->serves_only_slow_readers();
 }

@@ -38,7 +38,7 @@ class FanoutBuffer {
     std::uint64_t offset = 0;
     // True if the reader fell too far behind and the buffer no longer holds data for it.
     bool is_dropped = false;
-    // Hash of the bytes that a dropped reader has already read, if known.
+    // Set when `is_dropped` becomes true: the hash of the bytes that the reader has already read, if known.
     std::optional<PrefixDigest> digest{};
   };
   struct ReadResult {
@@ -65,10 +65,13 @@ class FanoutBuffer {
   std::size_t reader_count() const;
   // Returns the number of readers that have ever joined, including those that have left.
   std::size_t total_readers_joined() const;
-  // Stops retaining the whole body: from now on the buffer holds only the bytes that a reader still needs. A
-  // reader may lag one window behind the fastest reader, or further while `budget` lasts, and is then
-  // dropped. With a budget, only readers that can verify a refetch are dropped; the producer waits for the
-  // others.
+  // Stops retaining the whole body: from now on the buffer holds only the bytes that a reader still needs.
+  //
+  // A reader may lag kWindow bytes behind the fastest reader, or further while the memory `budget` lasts.
+  // Beyond that it is dropped, and must fetch the rest itself.
+  //
+  // With a budget, a reader is dropped only if `proof` lets it check that a new fetch returns the same body.
+  // Otherwise the producer waits for it.
   void stop_retaining(std::unique_ptr<SlowReaderBudget> budget = nullptr,
                       ResumeCheck proof = ResumeCheck::kDigest);
   // Sets a backing store that holds the first `readable` bytes of the body (see Object::detached_body()).
@@ -90,7 +93,9 @@ class FanoutBuffer {
   ReadResult read(Cursor& cursor, SharedBytes* to, std::size_t max);
   void seek(Cursor& cursor, std::uint64_t offset);
   Ref<const RefCounted> backing_store() const;
-  // Drops a stalled reader if others wait for it or, after a long stall, if memory is held for it alone.
+  // Drops a stalled reader in two cases:
+  // - It holds up the other readers.
+  // - It has stalled for long (`is_long_stall`), and memory is held for it alone.
   // Returns true if the reader is dropped.
   bool drop_reader_if_blocking(Cursor& cursor, bool is_long_stall);
 

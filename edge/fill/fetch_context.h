@@ -27,8 +27,8 @@ struct FetchPlan {
   std::uint32_t host_begin = 0;  // offsets of the host and the path in `key`; see http::UrlCacheKey
   std::uint32_t path_begin = 0;
   std::uint64_t hash = 0;
-  // Cache key of the Vary variant or unnormalized URL that the request selects. Empty if that is the primary
-  // key.
+  // The cache key for this request if it differs from the primary key; otherwise empty. It differs if the
+  // request selects a Vary variant, or if its URL is not in normalized form.
   std::string variant;
   // Key under which other requests find the fill; empty if no other request may join.
   std::string collapse_key;
@@ -43,8 +43,8 @@ struct FetchPlan {
   bool validate_range = false;
   // Header lines, possibly empty, that replace the client's Range and If-Range headers.
   std::optional<std::string> range_override = {};
-  // True if this fetch resumes a response for clients that were dropped from a shared fetch as too slow. They
-  // share this fetch although it is not cached.
+  // True if this fetch gets the rest of a response for clients that were too slow for the original shared
+  // fetch. Several such clients can share it, even if the response is not cached.
   bool is_remainder = false;
   // If true, the client's conditional headers are forwarded, because the response is not expected to be
   // shareable.
@@ -58,8 +58,8 @@ struct FetchPlan {
   std::string_view authority() const {
     return std::string_view(key).substr(host_begin, path_begin - host_begin);
   }
-  // Returns the cache key of the URL as the client wrote it. The response's Vary variants are listed under
-  // that key.
+  // Returns the cache key of the URL as the client wrote it. If the response has Vary, the cache stores the
+  // index of its variants under this key.
   const std::string& vary_index_key() const { return unnormalized_key.empty() ? key : unnormalized_key; }
   // Returns the path and query that are sent to the origin.
   std::string_view target() const {
@@ -87,13 +87,15 @@ struct FetchContext {
   const PeerFetch::PeerResponseInfo* peer = nullptr;
   // The response's edge-internal header fields, including its purge tags. Set when the response head arrives.
   std::optional<EdgeOnlyFields> edge_fields = {};
-  // Why the response's range forbids storing and sharing it; see http::RangeResponseValidator.
+  // Set if the response has an unrequested or inconsistent range. It is then neither stored nor shared, for
+  // this reason; see http::RangeResponseValidator.
   http::NotStoredReason range_not_stored_reason = http::NotStoredReason::kNone;
 
   const WorkerSite& site_state() const { return *view->sites[site_index]; }
   const Site& site() const { return *site_state().site; }
-  // Returns true if the response comes from the edge of this region that owns the key. A local copy then only
-  // serves to offload that owner.
+  // Returns true if the response comes from the key's owner: the edge of this region that is responsible for
+  // caching it. This edge then caches the response only as a short-lived "hot copy", to reduce the owner's
+  // load.
   bool is_hot_copy() const {
     return peer != nullptr && peer->is_same_region && !peer->is_from_previous_owner;
   }
@@ -104,18 +106,20 @@ struct FetchContext {
   // Returns true if a purge that matches the response, or may match it, has arrived since the fetch began.
   // Only requests that predate the purge may then use the response.
   bool was_purged_meanwhile() const;
-  // Returns the response's position in the purge log: the last purge applied by the edge that contacted the
-  // origin.
+  // Returns which purges the response is known to be newer than. These are the purges that had been applied
+  // when it was requested from the origin. If a peer edge made that request, the peer's purges count.
   PurgeLogPosition purge_log_position() const;
   // Returns the purge sequence number to store with a revalidated body: the lower of this edge's and the
-  // responding edge's. The cached body predates any purge that only the other edge has applied.
+  // responding edge's. The body cached here predates any purge that only the other edge has applied. With the
+  // higher number, it would escape that purge.
   std::uint64_t revalidated_purge_seq() const;
 
   // Prevents later requests for the key from joining this fetch.
   void close_to_new_requests();
   void count_not_stored(http::NotStoredReason reason);
-  // Caps the TTL of a local copy of another edge's key at `hot_copy` and disables stale-while-revalidate for
-  // it; the key's owner answers revalidations at once. Does nothing for other responses.
+  // Applies to a response copied from the edge that owns its key (see is_hot_copy()), and does nothing for
+  // others. Caps the TTL at the `hot_copy` setting. Also disables stale-while-revalidate, because the owner
+  // answers revalidations at once.
   void cap_hot_copy_ttl(ObjectMeta& meta) const;
 };
 

@@ -20,16 +20,21 @@ class FillProducer;
 class FillReader;
 
 // Publishes the result of one fetch to all requests that wait for it, on any worker, and wakes them at each
-// change. Thread-safe. A fill without a key cannot be joined: it has one reader, on the producer's worker,
-// and takes no lock; the producer must hold the fill while it calls it.
+// change. Thread-safe.
+//
+// A Fill without a key cannot be joined, and takes no lock. Its only reader is on the producer's worker. The
+// producer must keep a reference to such a Fill during each call to it.
 class Fill : public std::enable_shared_from_this<Fill> {
  public:
   enum class Result : std::uint8_t {
     kPending,
     kShared,       // head() is valid, and every reader may use the response
     kRevalidated,  // the origin has revalidated the cached object()
-    kPrivate,      // only the reader that started the fill may use object(), or else head()
-    kFailed,       // the fetch failed before a response head arrived; see error()
+
+    // Only the reader that started the fill may use the response, which is object() if that is set and head()
+    // otherwise.
+    kPrivate,
+    kFailed,  // the fetch failed before a response head arrived; see error()
   };
   struct Status {
     Result result = Result::kPending;
@@ -67,7 +72,8 @@ class Fill : public std::enable_shared_from_this<Fill> {
   // Fails the fill. If no response head has been published, the result becomes kFailed; otherwise the body
   // becomes kBroken.
   void publish_error(Error error);
-  // Ends a fetch that has no readers left. A request that still joins must fetch for itself.
+  // Ends a fetch that has no readers left. A request that joins after this call gets no response, and must
+  // start its own fetch.
   void abandon();
   void append(SharedBytes piece);
   // Sets the cache object that was created from the complete body. Call this before finish().

@@ -14,9 +14,12 @@ namespace meridian::edge {
 // The head of a fetched response, and the decisions about storing it.
 struct FillHead {
   int status = 0;
-  std::string phrase;        // the origin's reason phrase; empty if it is the standard phrase. Not cached
-  std::string block;         // serialized headers for clients, without framing headers, Age and Cache-Status
-  std::string stored_block;  // replaces `block` in the cache if no-cache="x" excludes fields; else empty
+  std::string phrase;  // the origin's reason phrase; empty if it is the standard phrase. Not cached
+  std::string block;   // serialized headers for clients, without framing headers, Age and Cache-Status
+
+  // The headers to cache, if a directive such as no-cache="x" excludes some; empty if `block` is cached as it
+  // is.
+  std::string stored_block;
   EdgeOnlyFields edge_fields;  // edge-internal header fields, cached alongside the client headers
   ObjectMeta meta;             // freshness metadata; set even if the response is not stored
   std::optional<std::uint64_t> length;

@@ -11,8 +11,9 @@
 
 namespace meridian::edge {
 
-// One reader's subscription to a fill, with its cursor. The reader is the leader of a fill that it has
-// started, and a follower of another request's fill. The object can be reused after leave().
+// One request's subscription to a Fill (the shared result of a fetch), with its read position in the body.
+// The request that started the fetch is the leader; requests that join it are followers. The object can be
+// reused after leave().
 class FillSubscription {
  public:
   FillSubscription(LoopContext& context, FillReader& reader) : context_(context), reader_(reader) {}

@@ -25,9 +25,11 @@ struct AcceptAnyFill {
 // does not store what was invalidated while it ran. Shared by all workers; thread-safe, sharded.
 class FillTable {
  public:
-  // Returns the running fill for this key and sets `joined`, or else creates a fill with `make`, whose fetch
-  // the caller must start. Does not join a fill that began before the last invalidation of its primary key,
-  // or that `may_join` rejects. Both callbacks run under the shard's lock.
+  // Returns the running fill for this key and sets `joined` to true. If there is none to join, creates one
+  // with `make`; the caller must then start its fetch.
+  //
+  // A running fill is not joined if it began before the last invalidation of its primary key, or if
+  // `may_join` rejects it. `make` and `may_join` run under the shard's lock.
   template <class Make, class MayJoin = AcceptAnyFill>
   std::shared_ptr<Fill> join_or_create_fill(std::uint64_t hash, const std::string& key,
                                             std::uint64_t primary_hash, bool& joined, Make&& make,
@@ -45,8 +47,9 @@ class FillTable {
   // Removes the fill so that no further request joins it; current readers are unaffected. Does nothing if
   // another fill has replaced it.
   void unregister_fill(std::uint64_t hash, const std::string& key, const Fill& fill);
-  // Registers a running fill under an additional key, unless that key has a fill of the current generation.
-  // `began_at` is the generation of the primary key when the fill began.
+  // Registers a running fill under the additional key `key`. Does nothing if `key` already has a fill that
+  // began after the last invalidation. `began_at` is the invalidation_count() of `primary_hash` when the fill
+  // began.
   void add_alias_key(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
                      std::uint32_t began_at, std::shared_ptr<Fill> fill);
 
@@ -55,8 +58,11 @@ class FillTable {
   std::uint32_t invalidation_count(std::uint64_t hash) const {
     return invalidation_counter(hash).load(std::memory_order_acquire);
   }
-  // Invalidates the key: its running fills are no longer stored or joined. Keys share counters, so
-  // occasionally the fill of another key is not stored either, which costs one extra fetch.
+  // Invalidates the key by incrementing its invalidation count. Its running fills are then neither stored nor
+  // joined.
+  //
+  // Keys share counts by hash. So occasionally another key's fill is not stored either, which costs one extra
+  // fetch.
   void invalidate(std::uint64_t hash) { invalidation_counter(hash).fetch_add(1, std::memory_order_acq_rel); }
 
   // Returns the predictor of whether a pending response will be shareable.

@@ -84,7 +84,8 @@ class LoopContext {
   EventLoop& loop() { return loop_; }
   stats::ThreadCounters& counters() { return counters_; }
   std::int64_t now_s() const { return loop_.wall_ms() / 1000; }
-  // Returns the start time of this event loop. Cache removals before that time are unknown.
+  // Returns the start time of this event loop. The edge has no record of invalidations before that time, so
+  // an older cached response may have been invalidated.
   std::int64_t start_time_s() const { return start_time_s_; }
   std::string_view http_date() { return date_.formatted_date(now_s()); }
   // Returns a non-cryptographic random number, for IDs and multipart boundaries that must be unique but not

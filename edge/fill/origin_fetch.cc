@@ -26,8 +26,8 @@ void invalidate_for(const FetchContext& scope, const OriginRequest& request, con
     remove_with_variants(context.store(), key);
     context.counters().add(stats::kInvalidations);
   }
-  // Also remove the entry for the unnormalized URL. Other equivalent URLs are invalidated by the recorded
-  // removal time; see CacheLookup.
+  // Also remove the entry for the URL as the client wrote it. Entries for other spellings of the URL stay,
+  // but CacheLookup rejects them because they are older than the removal time recorded above.
   if (!scope.plan.unnormalized_key.empty() &&
       http::should_invalidate_cache(request.head().method, head.status))
     remove_with_variants(context.store(), scope.plan.unnormalized_key);
@@ -168,10 +168,11 @@ void OriginFetch::handle_not_modified(const http::ResponseHead& head) {
   scope_.fill->publish_object(std::move(confirmed.object), 304, confirmed.shareable);
 }
 
-// Stale-if-error (RFC 5861 section 4): if requests may be served the stale response instead of this failure,
-// the failure must not replace that response in the cache.
+// Records a failed revalidation. If stale-if-error applies (RFC 5861 section 4), also prevents caching the
+// error response, so that the stale response stays available.
 void OriginFetch::record_revalidation_failure() {
-  // A prefetch never contacts the origin, so its failure is not counted.
+  // Do not count the failure of a prefetch. It only asks another edge's cache, so it says nothing about the
+  // origin.
   if (phase_ != Phase::kAwaitingHead || scope_.plan.is_prefetch) return;
   FetchPlan& plan = scope_.plan;
   scope_.context.counters().add(stats::kRevalidations, plan.stale_if_error ? stats::Revalidation::kServedStale

@@ -45,9 +45,10 @@ http::RequestHead OriginRequest::head_with_cache_key_host() const {
   return head;
 }
 
-// WebDAV clients put the public scheme and host in the Destination header of MOVE and COPY. An origin that is
-// reached under another scheme or host treats that as a foreign server. The path alone identifies the same
-// resource (RFC 4918 section 10.3), unless the origin URLs have a path prefix.
+// Reduces the Destination header of WebDAV's MOVE and COPY to its path, if the origin is reached under
+// another scheme or host. Clients put the public URL there, which such an origin treats as a foreign server.
+// The path alone identifies the same resource (RFC 4918 section 10.3). Does nothing if the origin URLs have a
+// path prefix.
 void OriginRequest::make_destination_relative(std::optional<http::RequestHead>& changed) const {
   const http::RequestHead& head = *request_.head;
   if (head.method_name != "MOVE" && head.method_name != "COPY") return;
@@ -75,7 +76,8 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
   const bool to_edge = receiver != Receiver::kOrigin;
   const config::SiteConfig& site = scope_.site().config;
   const config::ForwardingConfig& forwarding = site.forwarding;
-  // A copy of the head, made only to edit headers that have no FieldId or that the site sets.
+  // A copy of the request head, made only if a header must be edited by name. Headers with an http::FieldId
+  // can be omitted without a copy, through `without` below.
   std::optional<http::RequestHead> changed;
   if (!to_edge && !site.request_headers.empty()) {
     changed.emplace(*request_.head);
@@ -104,7 +106,7 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
 
   http::FieldIdSet without = {http::FieldId::kXRequestId};
   if (!forwarding.request_id_header.empty() && id_field != http::FieldId::kOther) without.add(id_field);
-  // Strip the client location header unless `client_geo` is enabled. In that case an edge has written it; see
+  // Strip the client location header if `client_geo` is off. If it is on, an edge has written the header; see
   // ClientGeo.
   if (!site.client_geo) without.add(http::FieldId::kClientGeo);
   if (request_.attempt_tracer) {
@@ -147,8 +149,8 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
     http::append_field(lines, "Cookie", cookies);
   if (!forwarding.request_id_header.empty() && !to_edge)
     http::append_field(lines, forwarding.request_id_header, request_.request_id);
-  // Add the headers that identify the client. Such a request bypasses all caches, so no response to it is
-  // shared.
+  // Add the headers that identify the client. A request with these headers bypasses all caches, so its
+  // response is never shared.
   if (!request_.identity_lines.empty()) lines.append(request_.identity_lines);
   if (!to_edge) {
     for (const config::HeaderValue& header : site.request_headers) {
@@ -160,7 +162,7 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
 
 // Builds the request for the origin. A shareable response is requested with the host, path and query under
 // which it is cached (lib/http/target_uri.h). Otherwise an origin that echoes the URL could put one client's
-// variant of it into the shared response.
+// spelling of the URL into the shared response.
 upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, std::string_view conditions) {
   const FetchPlan& plan = scope_.plan;
   sent_ms_ = scope_.context.loop().now_ms();
@@ -226,18 +228,20 @@ std::unique_ptr<upstream::Fetch> OriginRequest::start_origin_fetch(const upstrea
   return fetch;
 }
 
-// If a peer edge has responded, any hedged request to the origin has been destroyed, so check the peer
-// request first.
+// Check `peer_fetch_` first. If a peer edge has responded, a parallel (hedged) request to the origin has been
+// destroyed, and `rerouting_` is a dangling pointer.
 const PeerFetch::PeerResponseInfo* OriginRequest::find_peer_response() const {
   if (peer_fetch_ != nullptr && peer_fetch_->peer_response() != nullptr) return peer_fetch_->peer_response();
   return rerouting_ == nullptr ? nullptr : rerouting_->relay_response();
 }
 
-// Peer requests; see docs/internals/peer-protocol.md.
+// --- Requests to other edges (docs/internals/peer-protocol.md)
 
-// Returns true only for requests that a cache could serve; see may_collapse() in
-// edge/request/forward/request_forwarder.cc. Returns false if this edge has missed purges, because it cannot
-// state which purges the peer must have applied.
+// Returns true if the request may go through the caches of other edges. It must be a cacheable GET or HEAD;
+// see may_collapse() in edge/request/forward/request_forwarder.cc.
+//
+// Returns false while this edge has missed purges, because it cannot state which purges the peer must have
+// applied.
 bool OriginRequest::may_use_peer_caches() const {
   const FetchPlan& plan = scope_.plan;
   const http::Method method = request_.head->method;
@@ -287,8 +291,9 @@ PeerRoute OriginRequest::choose_peer_route() const {
   const PeerRoute route = choose_peer_route_for_key(route_query, state_of);
   ShieldHealthMonitor* const monitor = table.shield_monitor(scope_.site().config);
   if (monitor == nullptr) return route;
-  // Only a request sent directly to the shield can test whether a bypassed shield has recovered. Otherwise
-  // the key's owner in this region sends that test.
+  // A bypassed shield gets trial requests to test whether it has recovered. This request can be one only if
+  // it goes directly to the shield. If it first goes to the edge of this region that owns the key, that edge
+  // sends the trial.
   const auto steps = route.active_steps();
   const auto first =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -322,8 +327,9 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Re
   counters.add_n(stats::kHopsPassedOver, route.skipped_overloaded, stats::PassedOver::kLoad);
   if (route.size == 0) return nullptr;
 
-  // For deadlock avoidance, record the role of the first peer that may block. A peer that is queried
-  // cache-only never blocks.
+  // Record the role (the stage on the path to the origin) of the first peer that may make this fetch wait.
+  // Peer requests at that stage or later then do not join this fetch, which could deadlock. A peer that is
+  // queried cache-only never waits.
   const auto steps = route.active_steps();
   const auto waits =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -357,7 +363,8 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
   if (plan.validate) peer_request.peer_header.min_seq = scope_.fill->start_purge_seq();
   if (receiver == Receiver::kEdge) {
     peer_request.is_usable = [this](const http::ResponseHead& head, const wire::PeerResponseHeader& fill) {
-      // An edge of an earlier release may have cached a partial response as a complete one.
+      // Also reject a partial response with status 200. An edge of an earlier release may have cached it as
+      // complete.
       return !http::is_partial_with_status_200(head.status, head.fields) &&
              is_peer_response_usable(head, fill);
     };
@@ -374,8 +381,8 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
   return peer_request;
 }
 
-// Returns the edges that can relay the request to the origin. The shield is not preferred for a cacheable
-// request, which has already tried it.
+// Returns the edges that can relay the request to the origin. The shield region is normally preferred. It is
+// not for a cacheable request, because such a request has already tried the shield.
 PeerRoute OriginRequest::choose_relays() const {
   if (scope_.site().serialized_match.size() > wire::kMaxPeerParameterBytes) return {};
   RouteQuery route_query = make_route_query();
@@ -388,8 +395,8 @@ PeerRoute OriginRequest::choose_relays() const {
 std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& relay,
                                                         std::string_view conditions,
                                                         upstream::FetchHandler& handler) {
-  // The relay may be waiting for this edge. To avoid a deadlock, stop its requests from waiting for this
-  // fill.
+  // The relay edge may itself be fetching this key through this edge. Lower the recorded role, so that a
+  // request from the relay does not wait for this fetch. Otherwise each would wait for the other.
   RequestCollapsingHints& hints = scope_.fill->hints();
   hints.set_upstream_role(std::min(hints.upstream_role(), static_cast<std::uint8_t>(relay.role)));
   const bool is_cached = may_use_peer_caches();
@@ -402,9 +409,9 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
                                      handler);
 }
 
-// If this edge has invalidated the key, appends a Cache-Control max-age so that a peer's response is newer
-// than the invalidation. It includes the client's directives, because this header comes first and overrides
-// duplicates.
+// If this edge has invalidated the key, appends a Cache-Control header with a max-age, so that a peer's
+// response is newer than the invalidation. The peer reads this header before the client's, and the first
+// max-age wins. So the client's own max-age and no-cache are merged into it.
 void OriginRequest::append_max_age_for_peers(std::string& lines) const {
   const auto removed_s = scope_.context.store().removal_time_s(scope_.plan.hash);
   if (!removed_s) return;
@@ -417,9 +424,11 @@ void OriginRequest::append_max_age_for_peers(std::string& lines) const {
                      "max-age=" + std::to_string(max_s) + (directives.no_cache ? ", no-cache" : ""));
 }
 
-// Checks a peer's response against this edge's purges. The peer had applied all purges that this edge had
-// when it sent the request. Returns false if the response is hard-purged, or is reported as fresh although
-// soft-purged; the next edge, and finally the origin, is then tried.
+// Checks a peer's response against this edge's purges. Returns false if the response is hard-purged, or is
+// reported as fresh although soft-purged. The next edge, and finally the origin, is then tried.
+//
+// Before responding, the peer had applied every purge up to `asked_seq`, this edge's last purge at the time
+// of the request.
 bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
                                             const wire::PeerResponseHeader& fill) const {
   const FetchPlan& plan = scope_.plan;
@@ -433,7 +442,8 @@ bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
       purges.check_object({plan.key, plan.hash, scope_.site().id, tags.view()}, {fill.fill_seq, asked_seq});
   if (purge_check.status == PurgeStatus::kSoftPurged)
     return purge_check.seq > asked_seq || fill.age_s >= fill.lifetime_s;
-  // Accept an uncertain result: the peer may still have purges that this edge has evicted from its index.
+  // kUnknown means that this edge has evicted purges that might match. Accept the response if they precede
+  // the request: the peer has checked it against them, and may still have them in its index.
   return purge_check.is_unpurged() || (purge_check.status == PurgeStatus::kUnknown &&
                                        purge_check.seq <= asked_seq && !purges.has_missing_purges());
 }

@@ -39,16 +39,17 @@ class OriginRequest {
 
   // Returns the request head as the client sent it.
   const http::RequestHead& head() const { return *request_.head; }
-  // Returns the request head with the scheme and authority of the cache key. An unsafe request invalidates
-  // the responses cached under those.
+  // Returns the request head with the scheme and authority that the cache key uses. They are needed to find
+  // the cached responses that an unsafe request, such as POST, invalidates.
   http::RequestHead head_with_cache_key_host() const;
   bool has_body() const { return request_.has_body; }
   // Returns true if the request uses an origin connection that its client has authenticated.
   bool uses_pinned_connection() const { return request_.pinned != nullptr; }
   // Returns true if this edge acts as a relay for the request.
   bool is_relayed() const { return request_.is_relayed; }
-  // Returns true if the request comes from an edge that this edge does not trust. Such a request may already
-  // have been rerouted, so it uses no relay.
+  // Returns true if the request has a Meridian-Hop header, but comes from an edge that this edge does not
+  // trust. Its sender may already have rerouted it, so it is not rerouted through another region (a relay)
+  // again.
   bool is_from_untrusted_edge() const {
     return request_.peer_role == wire::PeerRequestRole::kNone &&
            head().fields.has(http::FieldId::kMeridianHop);
@@ -70,8 +71,8 @@ class OriginRequest {
     return peer_fetch_ == nullptr && rerouting_ == nullptr ? nullptr : find_peer_response();
   }
 
-  // build_origin_request(), choose_relays() and send_to_relay() are for ReroutingFetch. The built request
-  // points into `head` and the event loop's scratch buffer.
+  // These three functions let ReroutingFetch reach the origin directly or through an edge of another region
+  // (a relay). The result of build_origin_request() points into `head` and the event loop's scratch buffer.
   upstream::Request build_origin_request(http::RequestHead& head, std::string_view conditions);
   PeerRoute choose_relays() const;
   std::unique_ptr<PeerFetch> send_to_relay(const PeerRouteStep& relay, std::string_view conditions,

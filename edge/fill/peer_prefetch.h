@@ -36,8 +36,8 @@ class PeerPrefetch final : private FetchRequester {
   PeerPrefetch& operator=(const PeerPrefetch&) = delete;
 
   enum class KeyFilter : std::uint8_t { kOwn, kAny };
-  // Starts the prefetch; call at most once. `holder` is the number of the edge that has the response. `keys`
-  // selects whether this edge must own the key.
+  // Starts the prefetch; call at most once. `holder` is the number of the edge that has the response. With
+  // KeyFilter::kOwn, skips a response whose key belongs to another edge of this region.
   Outcome start(const wire::HotObject& object, std::uint16_t holder, KeyFilter keys = KeyFilter::kOwn);
   // Returns the number of body bytes received so far.
   std::uint64_t received_bytes() const { return fill_ ? fill_->body().size() : 0; }
@@ -49,8 +49,11 @@ class PeerPrefetch final : private FetchRequester {
   void on_request_writable() override {}
   void on_fetch_finished() override;
 
-  // Returns the index of the site, with its rules applied, for an anonymous request. Returns SiteTable::kNone
-  // if the response must not be prefetched, or depends on client properties that `head` lacks.
+  // Looks up the site for `head` and applies the site's rules as for an anonymous request. Returns the index
+  // of the resulting site configuration.
+  //
+  // Returns SiteTable::kNone if the response must not be prefetched, or depends on client properties that
+  // `head` lacks.
   std::size_t find_prefetchable_site(const http::RequestHead& head, SiteView& view);
   bool is_cached_locally() const;
 

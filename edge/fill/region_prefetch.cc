@@ -19,8 +19,8 @@ constexpr std::size_t kMaxConcurrentFetches = 32;
 // A fetch may start this much ahead of the rate limit, because timers are too coarse to pace small fetches
 // evenly.
 constexpr std::int64_t kPacingSlackUs = 100'000;
-// Hot-list entries processed per event loop iteration. Most are owned by other edges of this region, so a
-// batch takes well under a millisecond.
+// Hot-list entries processed per event loop iteration. Most entries belong to other edges of this region and
+// are skipped without a fetch, so a batch takes well under a millisecond.
 constexpr int kEntriesPerIteration = 64;
 
 }  // namespace
@@ -45,8 +45,8 @@ std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table
   return region == nullptr ? std::vector<std::uint16_t>() : region->edges;
 }
 
-// Requests the list of most requested responses from each draining edge. Postponed while this edge has missed
-// purges, because it could not check the responses against them.
+// Requests the list of most requested responses from each draining edge. Postponed while this edge lacks some
+// purges of the control plane, because it could not tell whether a prefetched response was purged.
 void RegionPrefetch::request_hot_lists() {
   const SiteView& view = *context_.current_site_view();
   const std::vector<std::uint16_t> edges =

@@ -25,14 +25,18 @@ struct DrainTarget {
   auto operator<=>(const DrainTarget&) const = default;
 };
 
-// Prefetches the most requested responses of a draining region or edge before its clients move here
-// (docs/concepts/steering.md). Requests each draining edge's hot list, then fetches from that edge the listed
-// responses that this edge owns and lacks. The lists are processed round-robin, most requested first. Never
-// contacts an origin. Bounded by `peers.prefetch` and `peers.prefetch_rate`. Destroying the object stops
-// prefetching. Used on one event loop only.
+// Warms this edge's cache before the clients of a draining region or edge move here
+// (docs/concepts/steering.md).
+//
+// Asks each draining edge for its hot list: its most requested responses. Fetches a listed response from that
+// edge if this edge is responsible for its key and has not cached it. Reads the lists round-robin, most
+// requested first. Never contacts an origin.
+//
+// Bounded by `peers.prefetch` and `peers.prefetch_rate`. Destroying the object stops prefetching. Used on one
+// event loop only.
 class RegionPrefetch {
  public:
-  // Logs a message for operators.
+  // Starts prefetching after a short random delay. `logger` receives a summary at the end.
   RegionPrefetch(LoopContext& context, DrainTarget from, Logger logger);
   ~RegionPrefetch();
   RegionPrefetch(const RegionPrefetch&) = delete;

@@ -12,11 +12,11 @@ using upstream::NetworkPathFault;
 
 // After this time without a response, the edge checks whether it can still connect to the origin.
 constexpr std::int64_t kStallCheckMs = 1000;
-// A request body up to this size can be replayed. A larger body is buffered only until the request is sent on
-// a connection.
+// A request body up to this size is kept, so that it can be resent on another path. The copy of a larger body
+// is discarded once the request has been sent on a connection.
 constexpr std::size_t kReplayableBodyBytes = std::size_t{64} << 10U;
-// Total time allowed for all relays, as a multiple of the connect timeout. Relays replace the retries of the
-// direct path.
+// Total time for trying to reach the origin through edges of other regions (relays), as a multiple of the
+// connect timeout. These attempts replace this edge's own retries to the origin.
 constexpr std::int64_t kRelayTimeoutFactor = 2;
 
 // Returns true for the 502 page that a relay running an older release generates when it cannot reach the
@@ -37,8 +37,8 @@ ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request
       conditions_(conditions),
       is_repeatable_(http::is_safe_method(direct.head->method) && !direct.has_body),
       stall_timer_(scope.context.loop(), [this] { on_stalled(); }) {
-  // Try the origin directly if it is considered reachable, or if this edge is the relay. Forwarding has
-  // already checked reachability for a relayed request.
+  // Connect to the origin directly if it is considered reachable. Also do so if this edge is relaying for
+  // another edge: PeerRequestService has then already checked that the origin is reachable.
   if (request_.is_relayed() || reachability_.should_bypass_relays(is_repeatable_, now_ms())) {
     start_direct_fetch(direct);
     return;
@@ -146,8 +146,8 @@ void ReroutingFetch::accept_relay_response(const http::ResponseHead& head) {
   }
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kAnswered);
   reachability_.record_relay_success(now_ms());
-  // Record the direct path as faulty only now that the same request has succeeded through a relay. Until
-  // then, the request itself might have made the origin close the connection.
+  // The direct connection closed without a response, but the same request has succeeded through a relay. So
+  // record the network path as faulty. Before this success, the request itself could have been the cause.
   if (direct_fault_ == NetworkPathFault::kNoResponse) reachability_.record_fault(direct_fault_, now_ms());
   if (!reachability_.should_log_relay_start(now_ms())) return;
   const PeerEdge& relay = scope_.view->peers->table().edges()[relays_->steps[next_relay_ - 1].edge];
@@ -216,7 +216,8 @@ void ReroutingFetch::on_relay_error(const Error& error) {
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kFailed);
   if (is_unreachable_for_relay_) reachability_.record_relay_failure(now_ms());
   if (direct_) return relay_.reset();
-  // All relays have failed, so retry the origin directly if that retry was skipped earlier.
+  // All relays have failed. Fall back to the origin if this edge has not contacted it yet, or went to the
+  // relays instead of retrying it.
   const bool owes_retry = std::exchange(has_skipped_retry_, false) && !is_unreachable_for_relay_;
   if (may_repeat && (!has_tried_direct_ || owes_retry)) {
     http::RequestHead head;

@@ -23,8 +23,8 @@ class OriginRequest;
 // event loop. See docs/internals/peer-protocol.md.
 class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHandler {
  public:
-  // `direct` is the upstream request that `request` has built with `conditions`. The constructor does not
-  // call the handler.
+  // `direct` is the request to send to the origin. `request` has built it, and rebuilds it for later attempts
+  // with the same extra header lines, `conditions`. The constructor does not call the handler.
   ReroutingFetch(const FetchContext& scope, OriginRequest& request, const upstream::Request& direct,
                  std::string_view conditions, upstream::FetchHandler& handler);
 
@@ -91,7 +91,9 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   const bool is_repeatable_;  // true for a safe method without a request body
   bool has_head_ = false;
   bool has_tried_direct_ = false;
-  bool has_skipped_retry_ = false;  // true if a relay was tried instead of retrying the direct path
+  // True if the request went through another region's edge instead of retrying its own connection to the
+  // origin.
+  bool has_skipped_retry_ = false;
 
   // True if a relay has reported that it cannot reach the origin either.
   bool is_unreachable_for_relay_ = false;

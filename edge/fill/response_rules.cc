@@ -16,7 +16,8 @@
 namespace meridian::edge {
 namespace {
 
-// Adds the tags from a CMS plugin's header. They count as Surrogate-Key tags when an update replaces tags.
+// Adds the comma-separated purge tags from a CMS plugin's header. They are recorded as Surrogate-Key tags, so
+// a later 304 with either header replaces them.
 void add_plugin_tags(std::string_view value, TagList& to) {
   while (!value.empty()) {
     const std::size_t end = std::min(value.find(','), value.size());
@@ -55,8 +56,9 @@ http::StorabilityDecision ResponseCachingRules::decide_storage(const http::Respo
 }
 
 // Takes the response's age and freshness lifetime from the peer edge. The edge that contacted the origin has
-// already applied the caching rules, which must not be applied twice. This edge's own reasons not to store
-// still apply.
+// already computed them, and the caching rules must not be applied twice.
+//
+// If `decision` already forbids storing the response, that stays so.
 void ResponseCachingRules::apply_peer_freshness(http::StorabilityDecision& decision) const {
   const wire::PeerResponseHeader& fill = scope_.peer->fill;
   const auto delay_s =
@@ -77,7 +79,8 @@ bool ResponseCachingRules::should_store_locally(std::optional<std::uint64_t> len
 
 bool ResponseCachingRules::may_store_as_slices(const http::ResponseHead& head) const {
   const config::CachePolicyConfig& policy = scope_.site().config.cache;
-  // Only the key's owner stores slices; a hot copy is never sliced.
+  // Only the edge that is responsible for the key stores slices. A short-lived copy from that edge (a hot
+  // copy) is never sliced.
   if (policy.slice_bytes == 0 || head.status != 206 || scope_.is_hot_copy()) return false;
   const auto range = http::parse_content_range(head.fields.value(http::FieldId::kContentRange));
   if (!range || !range->has_range || !range->complete_length) return false;
@@ -102,8 +105,8 @@ std::string ResponseCachingRules::canonical_vary(const http::FieldList& fields) 
   return names;
 }
 
-// Omits the origin's request ID header, among others. Otherwise all clients would see the first requester's
-// ID.
+// Omits the site's hidden headers. These include the origin's request ID: if it were cached, all clients
+// would see the first requester's ID.
 void ResponseCachingRules::append_headers_for_client(const http::ResponseHead& head,
                                                      std::span<const std::string> strip,
                                                      std::string& lines) const {
@@ -140,7 +143,8 @@ void ResponseCachingRules::rewrite_location(std::string& lines) const {
   }
 }
 
-// Each header in `response` replaces the values that `before` took from the header of the same name.
+// A header that is present in `response` overrides the values in `before` that came from the same header.
+// Other values in `before` are kept.
 EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldList& response,
                                                               const EdgeOnlyFieldsView& before) const {
   EdgeOnlyFields to;
@@ -159,8 +163,8 @@ EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldL
       if (!replaces[static_cast<std::size_t>(tag_source_header(before.tags[i]))])
         tags.add_hash(before.tags[i]);
     }
-    // Keep the flag that marks the tag list as incomplete, because it does not record which of the two tag
-    // headers overflowed.
+    // If the old tag list was incomplete, keep it marked so. The flag does not record whether Surrogate-Key
+    // or Cache-Tag overflowed, so the lost tags may belong to a header that is not replaced.
     if (before.tags.is_incomplete()) tags.set_incomplete();
     if (replaces[0] || replaces[1]) {
       for (const http::Field& field : response) {
@@ -176,8 +180,8 @@ EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldL
   return to;
 }
 
-// Headers that the update lacks stay unchanged. The merged head is evaluated like a newly received one (RFC
-// 9111 section 4.3.4).
+// A cached header stays unchanged if `update` does not contain it. The merged head is evaluated like a newly
+// received one (RFC 9111 section 4.3.4).
 void ResponseCachingRules::merge_headers(const Object& stale, const http::FieldList& stored,
                                          const http::ResponseHead& update, MergedHead& to) const {
   std::string received;

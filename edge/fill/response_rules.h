@@ -26,7 +26,8 @@ class ResponseCachingRules {
   // Decides whether and how long the response may be stored. `is_update` is true if `head` is a cached head
   // that a 304 or HEAD response has updated.
   http::StorabilityDecision decide_storage(const http::ResponseHead& head, bool is_update = false) const;
-  // Returns true if this edge stores a storable response locally. The key's owner always does.
+  // Returns true if this edge should keep a cacheable response in its own cache. That is always so on the
+  // edge that is responsible for the key. Other edges keep only hot copies, if enabled.
   bool should_store_locally(std::optional<std::uint64_t> length) const;
   // Returns true if a 206 response may start a cached object that is stored in slices.
   bool may_store_as_slices(const http::ResponseHead& head) const;
@@ -38,8 +39,8 @@ class ResponseCachingRules {
   // Appends the response headers for clients, except those in `strip` and those that the edge replaces.
   void append_headers_for_client(const http::ResponseHead& head, std::span<const std::string> strip,
                                  std::string& lines) const;
-  // Returns the response's edge-internal header fields. `before` holds those of the cached response that it
-  // updates.
+  // Returns the response's edge-internal header fields. If the response updates a cached response, `before`
+  // holds the cached response's edge-internal fields.
   EdgeOnlyFields extract_edge_only_fields(const http::FieldList& response,
                                           const EdgeOnlyFieldsView& before) const;
 
@@ -48,7 +49,8 @@ class ResponseCachingRules {
     std::string lines;           // serialized headers for clients
     EdgeOnlyFields edge_fields;  // edge-internal header fields
 
-    // Merged head for the caching rules; points into `lines`, `edge_fields` and the update's Age header.
+    // The cached head combined with the newer response's headers, as input for the caching rules. Points into
+    // `lines`, `edge_fields` and the newer response's Age header.
     http::ResponseHead head;
     http::StorabilityDecision decision;
   };

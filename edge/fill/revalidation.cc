@@ -29,8 +29,9 @@ PurgeStatus Revalidation::record_purge_status() {
   return purge_check.status;
 }
 
-// Runs after the fill has recorded its purge sequence number, so a 304 cannot revive a response that an
-// earlier purge has removed.
+// Must run after the fill has recorded its purge sequence number. A 304 stamps the cached response with that
+// number, which hides all earlier purges. So those purges are checked here, or the 304 would revive a purged
+// response.
 void Revalidation::discard_if_purged() {
   FetchPlan& plan = scope_.plan;
   if (!plan.stale || record_purge_status() != PurgeStatus::kHardPurged) return;
@@ -38,8 +39,8 @@ void Revalidation::discard_if_purged() {
   plan.validate_range = false;
 }
 
-// If a purge that is no longer in the index may have matched the response, only a strong validator can
-// revalidate it.
+// If the purge index has evicted a purge that may match the response, the request is conditional only with a
+// strong validator. A weak one could confirm a purged body whose bytes have changed.
 void Revalidation::append_validators(std::string& lines) {
   if (!scope_.plan.stale) return;
   const Object& stale = *scope_.plan.stale;
@@ -95,7 +96,8 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
   return {fresh, same_vary && decision.is_storable() && rules_.may_share_response(decision.times)};
 }
 
-// A response to HEAD has the headers that a GET would return (RFC 9111 section 4.3.5).
+// Updates or removes the cached GET response. This is valid because a response to HEAD has the headers that a
+// GET would return (RFC 9111 section 4.3.5).
 void Revalidation::apply_head_response(const http::ResponseHead& head) {
   if (!scope_.plan.stale || head.status != 200) return;
   Store& store = scope_.context.store();
@@ -113,8 +115,9 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
     case http::HeadResponseEffect::kUpdate:
       break;
   }
-  // Skip the update if the cached response has no validator. RFC 9111 section 4.3.5 allows it, but a changed
-  // body of the same length would get new headers and a new lifetime.
+  // Skip the update if the cached response has no validator, although RFC 9111 section 4.3.5 permits
+  // updating. If the body had changed but kept its length, the old body would get new headers and a new
+  // lifetime.
   if (!stored.has(http::FieldId::kEtag) && !stored.has(http::FieldId::kLastModified)) return;
   // A HEAD response does not validate the body, so it cannot refresh a response that is or may be purged.
   if (!store.check_purges(stale).is_unpurged()) return;
@@ -133,16 +136,16 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
   if (fresh) store.replace(stale, fresh, [this] { return scope_.is_still_storable(); });
 }
 
-// A later partial response for the same representation updates the headers of the whole sliced object (RFC
-// 9111 section 3.4).
+// A large body is cached in slices (byte ranges) that share one set of headers. Each 206 that delivers
+// another slice of the same representation updates those headers (RFC 9111 section 3.4).
 Revalidation::SliceSharing Revalidation::apply_slice_response(const http::ResponseHead& head,
                                                               const http::FieldList& stored) {
   const Object& known = *scope_.plan.stale;
   ResponseCachingRules::MergedHead now;
   rules_.merge_headers(known, stored, head, now);
   scope_.edge_fields = now.edge_fields;
-  // Reject the slice if Vary has changed. A local copy of another edge's key skips this check and the header
-  // update, because that edge adds its own Vary when it compresses.
+  // Reject the slice if Vary has changed. Skip this check and the header update if the slice came from the
+  // edge that owns the key (is_hot_copy()), because that edge adds its own Vary when it compresses.
   if (!scope_.is_hot_copy() && rules_.canonical_vary(stored) != rules_.canonical_vary(now.head.fields))
     return SliceSharing::kNone;
   if (!now.decision.is_storable())

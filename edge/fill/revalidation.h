@@ -33,7 +33,7 @@ class Revalidation {
   struct NotModifiedResult {
     Ref<const Object> object;  // the response with updated headers; empty if the 304 cannot be used
     bool shareable = false;    // true if the requests that wait for the fetch may use the response
-    const char* refusal = "";  // the reason if `object` is empty
+    const char* refusal = "";  // why the 304 cannot be used; set if `object` is empty
   };
   // Updates the cached response after a 304 from the origin.
   NotModifiedResult apply_not_modified(const http::ResponseHead& head);
@@ -43,7 +43,7 @@ class Revalidation {
   enum class SliceSharing : std::uint8_t {
     kAllRequests,
     kForRequester,  // the slice serves only its own request and may not be stored
-    kNone,          // the response may no longer be stored, or has become another Vary variant
+    kNone,  // nobody may use the slice: the response may no longer be stored, or its Vary header has changed
   };
   // Updates the cached headers from a response that carries one slice of the body. `stored` holds all header
   // fields of the cached response.

@@ -7,19 +7,21 @@
 
 namespace meridian::edge {
 
-// Accounts for the memory that an uncached response body occupies while it is buffered for slow readers. The
-// budget is a share of the limit for bodies being fetched into the cache (FillMemoryReservation).
+// Tracks the memory of an uncached response body while it is buffered for slow readers. All such bodies
+// together may use 1/kShare of `cache.fills`, the memory limit for bodies being fetched into the cache
+// (FillMemoryReservation).
 class SlowReaderBudget {
  public:
   enum class Audience : std::uint8_t {
     // The original fetch, with readers of any speed. A reader that is too slow is dropped, and gets the rest
     // of the body from a second fetch.
     kAll,
-    // The second fetch, shared by the dropped slow readers; only a few stalled readers are dropped from it.
+    // A fetch of the remaining body, shared by the readers that were too slow for the original fetch.
+    // Slowness is tolerated here; only a few readers that stall completely are dropped.
     kSlow,
   };
-  // `total` counts the buffered bytes of all unstored bodies with slow readers. The budget is exhausted when
-  // it exceeds `max_bytes`.
+  // `total` is a shared counter of the bytes buffered for slow readers, over all uncached responses. The
+  // budget is exhausted while `total` exceeds `max_bytes`.
   SlowReaderBudget(std::atomic<std::uint64_t>& total, std::uint64_t max_bytes,
                    Audience readers = Audience::kAll)
       : total_(total), max_bytes_(max_bytes), readers_(readers) {}
@@ -37,7 +39,8 @@ class SlowReaderBudget {
   }
   bool is_exhausted() const { return total_.load(std::memory_order_relaxed) > max_bytes_; }
   bool serves_only_slow_readers() const { return readers_ == Audience::kSlow; }
-  // Returns true if one more stalled reader may be dropped. Each dropped reader may cause another fetch.
+  // Returns true if one more stalled reader may be dropped. A dropped reader may have to fetch the rest of
+  // the body again. So Audience::kSlow limits drops to an eighth of the readers, but allows at least one.
   bool may_drop_stalled_reader(std::size_t dropped, std::size_t joined) const {
     constexpr std::size_t kDroppedShare = 8;
     return !serves_only_slow_readers() || dropped < std::max<std::size_t>(1, joined / kDroppedShare);

@@ -37,8 +37,8 @@ class SsdBodyWriter {
   Ref<const DetachedBody> publish_partial_body() {
     return body_ && ssd_->publish_partial_object() ? body_ : Ref<const DetachedBody>();
   }
-  // Discards the data that is not committed or published. Readers that have fallen behind lose their data
-  // source and are aborted.
+  // Ends the write. Discards the data unless commit() or publish_partial_body() has succeeded. Readers that
+  // have fallen behind and read from disk lose their data source and are aborted.
   void close();
   bool is_open() const { return ssd_ != nullptr; }
   // Returns true while disk writes are backlogged; the fetch should then pause.

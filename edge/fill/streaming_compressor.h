@@ -18,7 +18,8 @@ namespace meridian::edge {
 class Fill;
 class StreamingCompressor;
 
-// The streaming encoded variants that the requests of one event loop share, by fill and content coding.
+// The running compressors that the requests of one event loop share. The key is the fetch whose body is
+// compressed, and the content coding.
 using SharedCompressorMap = std::map<std::pair<const Fill*, coding::Coding>, StreamingCompressor*>;
 
 // Compresses a streaming response body chunk by chunk in one content coding. Several requests may share it:
@@ -33,8 +34,9 @@ class StreamingCompressor : public std::enable_shared_from_this<StreamingCompres
   StreamingCompressor(const StreamingCompressor&) = delete;
   StreamingCompressor& operator=(const StreamingCompressor&) = delete;
 
-  // Registers the variant in `table` and retains all pieces for later readers. Call before the first piece.
-  // `budget` accounts for the length of the uncompressed body.
+  // Lets other requests share this compressor: registers it in `table`, and keeps all compressed pieces for
+  // later readers. Call before the first piece. The caller has charged the uncompressed body length to
+  // `budget`, which this object then owns.
   void enable_sharing(SharedCompressorMap& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget);
 
   struct Piece {
@@ -44,8 +46,8 @@ class StreamingCompressor : public std::enable_shared_from_this<StreamingCompres
     bool is_last = false;
   };
   bool has_piece(std::size_t number) const { return number < piece_count_; }
-  // Returns the piece with this index. Requires has_piece(). An unshared variant returns each piece only
-  // once.
+  // Returns the compressed piece with this index. Requires has_piece(). Without enable_sharing(), each piece
+  // can be read only once.
   Piece read_piece(std::size_t number);
   bool is_compressing() const { return is_compressing_; }
   // Starts compressing the next piece. Must not be called while is_compressing() is true.
@@ -61,7 +63,9 @@ class StreamingCompressor : public std::enable_shared_from_this<StreamingCompres
   EncoderPool::Encoder encoder_;          // nullptr after the last piece
   SharedCompressorMap* table_ = nullptr;  // nullptr if the variant has a single reader
   const Fill* fill_ = nullptr;
-  std::weak_ptr<const Fill> fill_memory_;  // prevents reuse of the fill's address, which is the table key
+  // Keeps the Fill's memory allocated, so that no new Fill gets the same address and matches this entry of
+  // `table_`.
+  std::weak_ptr<const Fill> fill_memory_;
   std::unique_ptr<SlowReaderBudget> budget_;
   std::vector<Piece> pieces_;  // pieces that a reader may still request
   std::size_t piece_count_ = 0;

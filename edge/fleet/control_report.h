@@ -27,8 +27,8 @@ void add_request_totals(std::span<const stats::ThreadCounters* const> thread_cou
 // Returns the total client traffic of each geographic area that has any. Thread-safe.
 std::vector<wire::AreaTraffic> traffic_by_area(const std::deque<ClientTrafficSampler>& traffic);
 
-// Returns the totals of each site that has its own metric series, and one entry for all other sites.
-// `span_ms` is 0. Thread-safe.
+// Returns the totals of each site that has its own metric series, and one entry for all other sites. The
+// totals are cumulative and cover no interval, so each entry's `span_ms` is 0. Thread-safe.
 std::vector<wire::SiteTraffic> site_traffic_totals(const SiteSeriesRegistry& registry);
 
 // The totals of answered and failed origin requests.

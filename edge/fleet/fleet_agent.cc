@@ -64,8 +64,9 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::open(const config::EdgeConfig& c
        .count_sites = [&series = deps.site_series] { return site_traffic_totals(series); }});
   if (!control) return Failure(control.error());
   agent->control_ = *std::move(control);
-  // Distrust the stored health verdicts, because this region may have been declared dead while the edge was
-  // down. A first start (no `health` setting yet) and an upgrade (no downtime) are exempt.
+  // Distrust the health verdicts loaded from disk. They may be outdated: this region may have been declared
+  // dead while the edge was down. This is unnecessary after an upgrade, which has no downtime. At the first
+  // start there is no `health` setting yet.
   if (config.health && !is_upgrade) deps.lost_regions.mark_verdicts_uncertain();
   return agent;
 }

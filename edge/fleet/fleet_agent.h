@@ -32,7 +32,8 @@ class FleetAgent {
     LiveQueryDispatcher& live_queries;
     std::shared_ptr<PeerCredentials> credentials;  // nullptr unless the edge joins a cluster
 
-    // The sources of the reports, which are read on the control thread.
+    // These members supply the data for the status reports to the control plane. They are read on the control
+    // thread.
     const WorkerCounters& counters;
     const SiteSeriesRegistry& site_series;
     const FleetConfigLoader& fleet_config;
@@ -57,7 +58,7 @@ class FleetAgent {
   // Sets the edges of this region as the source of purges while the control plane is unreachable. `peers` may
   // be nullptr.
   void set_peers(const PeerTable* peers);
-  // Starts, reconfigures or stops the probes of other regions.
+  // Starts, reconfigures or stops the health probes that this edge sends to other regions.
   void configure_observer(const config::EdgeConfig& config);
   void set_admin_port(std::uint16_t port) { reports_.set_admin_port(port); }
   // Claims the PID file once this process is certain to serve.

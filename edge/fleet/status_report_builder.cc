@@ -39,7 +39,8 @@ void StatusReportBuilder::populate(wire::EdgeStatusReport& report) {
 }
 
 std::uint64_t StatusReportBuilder::measure_cpu_load_permille() {
-  // The reports to several nodes are built in quick succession, and share one measurement.
+  // Measure the CPU load at most this often. The reports to several control nodes are built in quick
+  // succession, and reuse one value.
   constexpr std::int64_t kMinIntervalUs = 500'000;
   const std::int64_t now_us = system_clock().mono_ns() / 1000;
   if (now_us - measured_at_us_ < kMinIntervalUs) return load_permille_;
@@ -69,8 +70,8 @@ void StatusReportBuilder::add_probe_observations(wire::EdgeStatusReport& report)
       origin_reachability_.update(system_clock().mono_ms(), counts.answers, counts.failures);
 }
 
-// The traffic by area is large, so it is included only during every tenth report interval. Each node then
-// receives it about once.
+// Adds the traffic by geographic area. It is large, so it is included only during every tenth report
+// interval. Each control node gets about one report per interval, and so about one copy of this data.
 void StatusReportBuilder::add_area_traffic(wire::EdgeStatusReport& report) {
   constexpr std::int64_t kIntervals = 10;
   if (!sources_.has_steering_map) return;

@@ -21,7 +21,7 @@ void SteeringUpdater::update_drain_prefetch(const SiteTable& sites, std::int64_t
   const std::set<std::string>& draining = subscriptions_.draining_regions();
   const std::string& own_region = sites.config().region;
   std::set<DrainTarget> places;
-  // Prefetch only if this region is not draining itself, because it would receive no new clients.
+  // Prefetching prepares for clients that move here. If this region is draining too, none will, so skip it.
   if (!draining.contains(own_region)) {
     for (const std::string& region : draining) places.insert(DrainTarget{region});
     if (sites.peers()) {

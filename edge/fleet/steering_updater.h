@@ -17,7 +17,8 @@ class SteeringUpdater {
 
   // Gives the workers the steering map if a site redirects clients to their regions.
   void update_region_redirects(const config::EdgeConfig& config);
-  // Warms the cache for the clients that draining regions and edges are about to send here.
+  // Warms the cache with the popular responses of draining regions and edges, whose clients are about to move
+  // to this edge.
   void update_drain_prefetch(const SiteTable& sites, std::int64_t wall_ms);
 
  private:

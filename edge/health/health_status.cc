@@ -48,7 +48,8 @@ HealthStatus status_of_region(const config::EdgeConfig& config, const FleetState
   if (found == fleet.regions.end()) return HealthStatus::kServing;
   const FleetState::Region& region = found->second;
   if (region.is_drained) return HealthStatus::kRegionDrained;
-  // Ignore verdicts if `health` is not configured: the last ones stay in the log after it has been removed.
+  // Ignore health verdicts if `health` is not configured. After that setting is removed, outdated verdicts
+  // remain in the control plane's log.
   if (!config.health || query.are_verdicts_stale) return HealthStatus::kServing;
   if (region.verdict.state == wire::RegionHealthState::kDead) return HealthStatus::kRegionDead;
   if (region.verdict.state == wire::RegionHealthState::kIll) return HealthStatus::kRegionIll;
@@ -101,8 +102,8 @@ HealthStatus health_status(const config::EdgeConfig& config, const FleetState& f
 
   const HealthStatus status = status_of_region(config, fleet, config.region, query);
   if (status == HealthStatus::kServing) return status;
-  // Report the failure only if another region, or another address of this region, is healthy. Otherwise fail
-  // open.
+  // This region is unhealthy. Report that only if another region, or another address of this region, is
+  // healthy. Otherwise report success (fail open), so that DNS still has somewhere to send clients.
   HealthQuery anywhere = query;
   anywhere.checked_addresses.clear();
   for (const auto& [region, country] : config.fleet_regions) {

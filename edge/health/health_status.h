@@ -29,9 +29,12 @@ std::string_view health_status_text(HealthStatus status);
 
 struct HealthQuery {
   const config::SiteConfig* site = nullptr;  // nullptr to query the region as a whole
-  bool is_edge_only = false;                 // if true, the state of the region is ignored
 
-  // Candidates for the address that the checker used: the Host header and the local address.
+  // If true, report only on this edge, and ignore whether its region is drained or unhealthy.
+  bool is_edge_only = false;
+
+  // The request's Host header and its local IP address. Either may show which of the region's addresses the
+  // health checker is testing.
   std::vector<std::string> checked_addresses = {};
   bool is_stopping = false;
   bool are_verdicts_stale = false;

@@ -7,11 +7,13 @@
 namespace meridian::edge {
 
 // Tracks whether this edge can reach any origin, based on the requests of the last few seconds. If all of
-// them failed, origins count as unreachable until one responds again, because a partitioned region soon gets
-// no more requests. Used on one thread only.
+// them failed, origins count as unreachable until one responds again. The state must persist without new
+// failures, because a partitioned region soon gets no client requests and so sends none to origins. Used on
+// one thread only.
 class OriginReachability {
  public:
-  // The sampling window. Shorter than the time that a partitioned edge needs to declare other regions dead.
+  // The sampling window. A partitioned edge must notice that it has lost its origins before it declares other
+  // regions dead, so the window is shorter than the time for that.
   static constexpr std::int64_t kWindowMs = 3000;
 
   // Records a sample and returns whether an origin is reachable, or nullopt if none was contacted recently.

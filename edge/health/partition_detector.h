@@ -18,8 +18,8 @@ class PartitionDetector {
   bool check_partition_ended(const std::vector<probe::RegionObserver::RegionStatus>& seen) {
     const auto answer = static_cast<std::size_t>(
         std::count_if(seen.begin(), seen.end(), [](const probe::RegionObserver::RegionStatus& region) {
-          // Count a region as reachable unless it is dead. A dead region that answered its latest probe
-          // (`is_in_doubt`) counts too.
+          // Count a region as reachable unless its state is kDead. The state lags behind the probes, so also
+          // count a kDead region that has answered its latest probe (`is_in_doubt`).
           return region.observation.state != wire::RegionHealthState::kDead || region.is_in_doubt;
         }));
     const bool is_cut_off = 2 * answer < seen.size();

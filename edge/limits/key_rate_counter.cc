@@ -8,8 +8,8 @@ namespace {
 
 // Floating-point tolerance: far above the token bucket's rounding error, and far below one request.
 constexpr double kRounding = 1e-6;
-// Age from which a count from another edge is treated as delayed. This happens only after a network
-// partition.
+// A count from another edge that is at least this old is treated as delayed. Counts get that old only after a
+// network partition.
 constexpr std::int64_t kLateMs = 1000;
 
 }  // namespace
@@ -38,8 +38,8 @@ void KeyRateCounter::add_requests(std::int32_t passed, std::int64_t age_ms) {
     if (age_ms >= period_ms() || passed == 0) return;
     return passed > 0 ? add_to_window(passed, now_ms_ - age_ms) : remove_from_window(-passed);
   }
-  // Add recent counts from other edges in full, even if they overdraw the token bucket. Discount delayed
-  // counts by the tokens refilled since then.
+  // Charge a recent count in full, even if it overdraws the token bucket. A count that is at least kLateMs
+  // old is capped, so that the bucket keeps the tokens that were refilled during `age_ms`.
   if (age_ms < kLateMs || passed < 0)
     used_ = std::max(0.0, used_ + passed);
   else
@@ -71,7 +71,8 @@ void KeyRateCounter::remove_from_window(std::int32_t passed) {
   }
 }
 
-// Merges the two adjacent groups that span the least time, which is at most a fifteenth of the period.
+// Frees an entry of `groups_` by merging the two adjacent batches of requests that together span the least
+// time. The period then holds kMaxGroups (32) batches, so that span is at most a fifteenth of it.
 void KeyRateCounter::merge_closest_groups() {
   const auto span_ms = [this](std::size_t i) {
     const Group& later = groups_[i + 1];

@@ -17,9 +17,11 @@ struct QuotaStatus {
 
 // The rate limit usage of one key. Times are monotonic milliseconds.
 //
-// Without a burst this is a sliding window: a request counts for one whole period, so no interval of that
-// length exceeds the quota. Requests are kept in at most kMaxGroups groups, and a group expires with its
-// last request. With a burst it is a token bucket.
+// If the quota has a burst, this is a token bucket.
+//
+// Otherwise it is a sliding window. A request counts for one whole period, so no interval of that length
+// exceeds the quota. To bound memory, requests that are close in time are merged into at most kMaxGroups
+// groups. A group expires together with its last request.
 class KeyRateCounter {
  public:
   static constexpr std::size_t kMaxGroups = 32;
@@ -39,7 +41,8 @@ class KeyRateCounter {
  private:
   struct Group {
     std::int64_t last_ms;
-    std::int32_t span_ms;  // time from the group's first request to its last
+    // Time between the first and the last of the requests that are merged into this entry.
+    std::int32_t span_ms;
     std::int32_t requests;
   };
   std::int64_t period_ms() const { return std::int64_t{quota_.period_s} * 1000; }
@@ -53,7 +56,8 @@ class KeyRateCounter {
   double share_ = 1;
   double used_ = 0;
   std::int64_t now_ms_ = 0;
-  std::vector<Group> groups_;  // request groups of the sliding window, oldest first
+  // The requests in the sliding window, merged into batches by time; oldest first.
+  std::vector<Group> groups_;
 };
 
 }  // namespace meridian::edge::limits

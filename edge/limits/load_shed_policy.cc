@@ -6,13 +6,15 @@
 namespace meridian::edge::limits {
 namespace {
 
-// Thresholds, as multiples of the lag limit: how long a queue must persist, and where each shedding step
-// starts and reaches 100%.
+// All values are multiples of Thresholds::lag_us:
+// - kStandingLags, kSevereLags: how long high lag must last before any shedding, and before shedding hits
+// - kFirstMiss, kAllMisses: lag at which shedding of misses starts and peaks
+// - kFirstHit, kAllHits: the same for hits
 constexpr std::int64_t kStandingLags = 20, kSevereLags = 40;
 constexpr double kFirstMiss = 2, kAllMisses = 6, kFirstHit = 8, kAllHits = 16;
 constexpr unsigned kStandingRounds = 4;
-// Divisor for the overload thresholds while concurrent streams are limited. Limiting them to a quarter
-// shrinks the queue as much, which must not be mistaken for the end of the overload.
+// During an overload, concurrent streams are limited to a quarter. That alone shrinks the queue to a quarter,
+// which must not be mistaken for the end of the overload. So the thresholds are then divided by this value.
 constexpr std::int64_t kRecoveryDivisor = 4;
 constexpr std::int64_t kRecoveryMs = 10'000;
 
@@ -44,8 +46,8 @@ bool LoadShedPolicy::record_load_sample(const LoopRoundSample& round, const Thre
   severe_us_ = lags_ >= kAllMisses ? severe_us_ + lag_us : 0;
   const bool is_severe = severe_us_ >= kSevereLags * bounds.lag_us;
   lag_.hits = is_severe ? ShedLevel::kMaxHits * ramp(lags_, kFirstHit, kAllHits) : 0;
-  // Keep shedding all cache misses for a while after hits were last shed. A queue that is short only because
-  // hits are shed has no capacity for misses.
+  // Keep shedding all cache misses for a while after hits were last shed. The lag may be low only because
+  // hits are being shed, which does not mean that there is capacity for misses.
   if (lag_.hits > 0) no_misses_until_ms_ = now_ms + kSevereLags * bounds.lag_us / 1000;
   lag_.misses = now_ms < no_misses_until_ms_ ? 1 : ramp(lags_, kFirstMiss, kAllMisses);
   const bool is_busy = lag_us >= bounds.lag_us / kRecoveryDivisor;
@@ -70,8 +72,8 @@ void LoadShedPolicy::detect_standing_queue(std::int64_t lag_us, const Thresholds
 void LoadShedPolicy::record_load_sample(double memory, double descriptors) {
   apply_resource_usage(memory, ShedReason::kMemory, memory_);
   memory_.hits = ShedLevel::kMaxHits * ramp(memory, kFullMemory, 1);
-  // Under file descriptor pressure, shed at most half of the misses. A hit needs no descriptor, nor does a
-  // miss that reuses an idle origin connection.
+  // Under file descriptor pressure, shed at most half of the misses, because many can still succeed. A miss
+  // that reuses an idle origin connection needs no new descriptor. Neither does a hit, so hits are not shed.
   apply_resource_usage(descriptors, ShedReason::kDescriptors, descriptors_);
   descriptors_.misses /= 2;
 }

@@ -8,9 +8,12 @@ namespace meridian::edge::limits {
 
 // Decides from one worker's measurements how much load it sheds. Uses no clock or event loop.
 //
-// Lag is the CPU time of one round through all pending work, so a process that is stopped or starved of CPU
-// has none. Only a standing queue counts; bursts are absorbed. The shed fractions grow with the lag, so the
-// queue settles where the worker can just serve the rest.
+// Lag is the CPU time of one pass through all pending work. A process that is stopped or starved of CPU
+// therefore has no lag.
+//
+// Shedding starts only if the lag stays high for many passes (a standing queue), so bursts are absorbed. The
+// higher the lag, the more requests are shed. The queue thus stabilizes where the worker can just serve the
+// rest.
 class LoadShedPolicy {
  public:
   struct LoopRoundSample {
@@ -35,11 +38,14 @@ class LoadShedPolicy {
   void detect_standing_queue(std::int64_t lag_us, const Thresholds& bounds, std::int64_t now_ms);
 
   ShedLevel lag_, memory_, descriptors_;
-  std::int64_t standing_us_ = 0;  // CPU time since the queue was last short
+  // CPU time of the consecutive event loop passes that reached the lag threshold.
+  std::int64_t standing_us_ = 0;
   unsigned standing_rounds_ = 0;
-  double lags_ = 0;             // smoothed lag, as a multiple of the threshold
-  std::int64_t severe_us_ = 0;  // CPU time for which the lag has stayed too high although all misses are shed
-  std::int64_t busy_ms_ = 0;    // last time at which the worker had a significant backlog
+  double lags_ = 0;  // smoothed CPU time of one event loop pass, divided by Thresholds::lag_us
+
+  // CPU time spent since the lag rose to the level at which all cache misses are shed.
+  std::int64_t severe_us_ = 0;
+  std::int64_t busy_ms_ = 0;  // last time at which the worker had a significant backlog
   std::int64_t no_misses_until_ms_ = 0;
 };
 

@@ -10,7 +10,8 @@ bool RateCountReceiver::try_handle_count_message(http::Exchange& exchange) {
     return false;
   std::optional<wire::PeerRequestHeader> peer_header =
       wire::parse_peer_request_header(request.fields.value(http::FieldId::kMeridianHop));
-  // A non-empty scheme marks a client request that an edge has forwarded, not a message from the edge itself.
+  // An edge sets `scheme` in Meridian-Hop only when it forwards a client's request. Such a request is not a
+  // count message from the edge itself.
   if (!peer_header || !peer_header->scheme.empty() || !exchange.has_request_body()) return false;
   messages_.emplace_back(*this, exchange, std::move(peer_header->edge)).start_reading();
   return true;

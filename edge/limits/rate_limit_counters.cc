@@ -76,7 +76,8 @@ int RateLimitCounters::receive_counts(std::string_view edge, std::string_view te
   if (!message) return 400;
   const RateLimitPeers::MessageStatus message_status =
       peer_tracker_.record_message(edge, message->id, now_ms);
-  // Reject counts from an edge that is not yet a known peer, because this edge sends it no counts either.
+  // Reject counts from an edge that is not yet a known peer. This edge sends it no counts, so the exchange
+  // would be one-sided.
   if (message_status == RateLimitPeers::MessageStatus::kUnknownSender) return 409;
   if (message_status == RateLimitPeers::MessageStatus::kNew) {
     for (const wire::RateLimitUsage& count : message->counts)

@@ -17,15 +17,16 @@ namespace meridian::edge::limits {
 class RateLimitPeers {
  public:
   static constexpr std::int64_t kSilentMs = 3000;
-  // How long an edge's report that it has no region-wide limit stays valid. The edge is polled again well
-  // before that.
+  // Another edge may report that it has no region-wide rate limits. For this long afterwards, no quota is
+  // reserved for it. It is polled again well before the time ends.
   static constexpr std::int64_t kExemptMs = 30'000;
 
   struct Member {
     std::string name;
     bool is_leaving = false;  // true if the edge is draining and no longer has a share of the quota
   };
-  // Sets the other edges of the region. New edges are treated as if they had just sent a message.
+  // Sets the other edges of the region. A new edge gets kSilentMs to send its first message before it counts
+  // as silent.
   void set_members(const std::vector<Member>& members, std::int64_t now_ms) EXCLUDES(mutex_);
 
   enum class MessageStatus : std::uint8_t { kNew, kRepeated, kUnknownSender };
@@ -41,7 +42,8 @@ class RateLimitPeers {
   void record_process_pause(std::int64_t paused_ms, std::int64_t now_ms) EXCLUDES(mutex_);
   // Updates quota_share() for the current time.
   void update_quota_share(std::int64_t now_ms) EXCLUDES(mutex_);
-  // Returns the fraction of a limit that this edge and the edges that report to it may use together.
+  // Returns the fraction of a region-wide limit that is usable. The rest is reserved for silent edges. This
+  // edge shares the fraction with the edges whose counts it receives.
   double quota_share() const { return quota_share_.load(std::memory_order_relaxed); }
 
  private:

@@ -24,8 +24,8 @@ KeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query&
   return nullptr;
 }
 
-// Inserts a counter for a new key, evicting the least used counter if the set is full. Returns nullptr if all
-// keys in the set are being limited.
+// Inserts a counter for a new key into the hash bucket `set`. If the bucket is full, evicts the least used
+// counter. Returns nullptr if every key in a full bucket has exhausted its quota.
 KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded) {
   for (Entry& entry : set) entry.count.advance_time(now_ms);
   std::erase_if(set, [](const Entry& entry) { return entry.count.used_fraction() <= 0; });

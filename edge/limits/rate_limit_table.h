@@ -14,8 +14,11 @@ namespace meridian::edge::limits {
 // The counters of all rate limits of an edge, by key. Survives reloads. Thread-safe.
 //
 // The table is set-associative with kWays entries per set. A new key in a full set evicts the key that has
-// used the least of its quota, but never a key that is being limited. If all are, the new key passes
-// uncounted. So a flood of keys neither resets a limited client nor blocks other clients.
+// used the least of its quota. A key that has exhausted its quota is never evicted, so a flood of keys cannot
+// reset a limited client.
+//
+// If every key in the set has exhausted its quota, the new key's request is allowed and not counted. So a
+// flood cannot block other clients either.
 class RateLimitTable {
  public:
   static constexpr std::size_t kWays = 16;
@@ -49,14 +52,16 @@ class RateLimitTable {
 
  private:
   static constexpr std::size_t kShards = 64;
-  static constexpr std::size_t kMaxUnsent = 4096;  // maximum number of keys with unsent counts per shard
+  // Maximum number of keys per shard whose counts wait to be sent to the other edges.
+  static constexpr std::size_t kMaxUnsent = 4096;
   struct Entry {
     std::uint64_t key;
     KeyRateCounter count;
   };
   using Set = std::vector<Entry>;  // one set of the set-associative table, in insertion order
   struct alignas(64) Shard {
-    // Guards the sets and their unsent counts. Held to search one set and to change one key.
+    // Guards this shard's hash buckets (`sets`) and the counts that wait to be sent to other edges
+    // (`unsent`). Held to search one bucket and to change one key.
     Mutex mutex;
     std::vector<Set> sets GUARDED_BY(mutex);  // allocated when the first key arrives
     std::unordered_map<std::uint64_t, wire::RateLimitUsage> unsent GUARDED_BY(mutex);

@@ -64,8 +64,9 @@ void ResourceMonitor::sample_usage() {
   descriptor_pressure_ = descriptors_ >= clients_descriptors_ ? descriptors_.load() : 0;
 }
 
-// Shrinks the cache when memory is low; otherwise a full edge would shed misses forever, because only misses
-// cause eviction. Freed memory stays with the allocator until malloc_trim().
+// Shrinks the cache when memory is low. Low memory makes the edge shed cache misses, but only misses cause
+// eviction. So without this step, memory would stay low and the shedding would never end. Calls
+// malloc_trim(), because the allocator would otherwise keep the freed memory.
 void ResourceMonitor::adjust_cache_limit() {
   const bool is_short = is_enabled_ && memory_usage_ >= kShrinkFrom;
   const bool may_grow = cache_bytes_ != UINT64_MAX && (!is_enabled_ || memory_usage_ < kGrowBelow);
@@ -82,8 +83,8 @@ void ResourceMonitor::adjust_cache_limit() {
   if (is_short) ::malloc_trim(0);
 }
 
-// proc(5): the second number in statm is the count of resident pages, including those of the file that holds
-// large bodies.
+// The second number in statm is the count of resident pages; see proc(5). It includes the in-memory file that
+// holds large cached bodies (PageFile).
 double ResourceMonitor::measure_memory() const {
   std::array<char, 128> buffer{};
   const ssize_t size = ::pread(statm_fd_, buffer.data(), buffer.size(), 0);

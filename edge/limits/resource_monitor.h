@@ -39,8 +39,8 @@ class ResourceMonitor {
   bool is_enabled() const { return is_enabled_; }
   LoadShedPolicy::Thresholds shed_thresholds() const { return {lag_us_, queue_}; }
   double memory_usage() const { return memory_usage_; }
-  // Returns the fraction of file descriptors in use, or 0 while closing idle connections frees enough of
-  // them; see `reserve`.
+  // Returns the fraction of file descriptors in use. Returns 0 while usage is low enough that closing idle
+  // client connections handles it; see the `reserve` setting.
   double descriptor_pressure() const { return descriptor_pressure_; }
   // Logs, with rate limiting, that requests are being shed.
   void log_shedding(ShedReason cause, std::int64_t now_ms);
@@ -58,8 +58,8 @@ class ResourceMonitor {
   const int statm_fd_;  // /proc/self/statm; kept open because no descriptor may be free when it is needed
   std::uint64_t memory_bytes_ = UINT64_MAX;
   int descriptor_limit_ = 0;
-  // Fraction of the file descriptor limit that idle client connections may fill: all but half of the
-  // `reserve` setting.
+  // Fraction of the file descriptor limit that idle client connections may fill: 1 - `reserve` / 2. For
+  // example, 0.875 if the `reserve` setting is 0.25.
   double clients_descriptors_ = 0;
   std::deque<double> last_descriptors_;
   std::int64_t next_trim_ms_ = 0;

@@ -18,8 +18,9 @@ std::uint64_t sum_of(const stats::ThreadCounters& counters, stats::Counter<Label
 
 }  // namespace
 
-// Each measurement posts two tasks to the event loop and times the interval between them, which covers one
-// full pass. A single task could inherit an earlier post's position in the kernel's ready list.
+// Each measurement posts a task that posts a second one, and times the interval between them. That covers one
+// full pass of the event loop. Timing a single post could cover less: if an earlier post has already signaled
+// the loop, that wake-up is further ahead in the kernel's list of ready events.
 WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources,
                                    stats::ThreadCounters& counters, ShedLevel& pressure,
                                    std::function<void()> out_of_memory)

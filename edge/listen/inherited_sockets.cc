@@ -28,7 +28,8 @@ InheritedSockets InheritedSockets::parse(std::string_view text) {
 
 std::vector<ListenSocket> InheritedSockets::take_all_for_address(const SocketAddress& wanted) {
   std::vector<ListenSocket> taken, rest;
-  // With port 0, the first matching socket determines the port for all others.
+  // If `wanted` has port 0, the first socket may have any port. Further sockets must have the same port as
+  // that one.
   SocketAddress chosen = wanted;
   for (ListenSocket& socket : sockets_) {
     if (matches(socket.address(), chosen)) {

@@ -56,7 +56,8 @@ Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> crede
       store_(std::move(store)),
       logger_(std::move(logger)) {}
 
-// Several listeners can have the same address with port 0. They are matched by their position.
+// Several listeners can have the same address with port 0. The nth such listener in `next` is paired with the
+// nth such listener in `current_`.
 const BoundListener* Listeners::find_listener_to_replace(const BoundListener& entry,
                                                          const std::vector<BoundListener>& next) const {
   const auto is_alike = [&](const BoundListener& other) {
@@ -170,8 +171,8 @@ Listeners::Set Listeners::activate(PendingListeners next) {
     const BoundListener* const old = find_listener_to_replace(entry, *next.set);
     if (old == nullptr) continue;
     entry.sockets = old->sockets;
-    // The old context is kept, so that its TLS sessions can still be resumed. open() has just validated its
-    // files.
+    // Reuse the old TLS context if it has the same certificate files, so that its TLS sessions can still be
+    // resumed. Reloading those files is safe, because open() has just validated them.
     if (entry.edge_tls && old->edge_tls && entry.edge_tls != old->edge_tls &&
         files_of(*old) == files_of(entry) && old->edge_tls->reload())
       entry.edge_tls = old->edge_tls;

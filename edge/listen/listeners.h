@@ -62,8 +62,8 @@ class Listeners {
                                               InheritedSockets& inherited) const;
   // Makes `next` the current set, and returns the previous one.
   Set activate(PendingListeners next);
-  // Empties the current set and returns it. The certificate store keeps its files for the remaining
-  // connections.
+  // Removes all listeners from this object and returns them. The certificate store keeps their certificate
+  // files loaded, for the connections that remain open.
   Set release() { return std::exchange(current_, std::make_shared<std::vector<BoundListener>>()); }
   const Set& current() const { return current_; }
   std::vector<const ListenSocket*> sockets() const;

@@ -40,8 +40,9 @@ void BodyDigestSender::send_head(const http::OutgoingResponseHead& start) {
   std::optional<wire::PeerResponseHeader> fill = wire::parse_peer_response_header(value);
   if (!fill) return inner_->send_head(start);
 
-  // Allow withdrawing queued bytes only from a body of known length that is not multipart. A multipart body
-  // can be resumed only at certain offsets.
+  // withdraw_unsent_body() takes queued bytes back, and the handler later resends from that point. Allow that
+  // only for a body of known length that is not multipart, because a multipart body can be resumed only at
+  // certain offsets.
   can_withdraw_bytes_ = start.has_length && (start.status != 206 || fields.has(http::FieldId::kContentRange));
   fill->has_digest = true;
   if (start.has_length) fill->length = start.length;
@@ -102,7 +103,8 @@ void BodyDigestSender::notify_when_drained_to(std::size_t queued) {
   request_drain_notification();
 }
 
-// Asks the connection for the next on_drained() that this object or its handler needs.
+// Asks the connection to call on_drained() when its queue has room: for more of `pending_` if there is any,
+// and otherwise for the waiting handler.
 void BodyDigestSender::request_drain_notification() {
   if (!pending_.empty())
     inner_->notify_when_drained_to(kRecordsAheadBytes / 2);

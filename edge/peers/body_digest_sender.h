@@ -16,9 +16,9 @@ namespace meridian::edge {
 // Wraps the exchange of a peer edge that has requested body digests, and sends the response body as
 // checksummed records (lib/wire/body_records.h). The request handler sees an ordinary exchange.
 //
-// Records need chunked framing, and chunks cannot be reclaimed from a stalled connection. So the body is
-// buffered in this class, where withdraw_unsent_body() can reach it, and the connection holds only the next
-// records.
+// If the peer stalls, withdraw_unsent_body() must be able to take queued bytes back to free their memory. A
+// connection cannot do that with chunked framing, which records need. So this class buffers the body, and
+// passes only the next few records to the connection.
 //
 // Used on the exchange's event loop. Reusable for successive exchanges.
 class BodyDigestSender final : public http::Exchange, private http::ExchangeHandler {
@@ -76,12 +76,14 @@ class BodyDigestSender final : public http::Exchange, private http::ExchangeHand
 
   http::Exchange* inner_ = nullptr;
   http::ExchangeHandler* handler_ = nullptr;
-  std::optional<wire::BodyRecordEncoder> encoder_;  // set while the body is sent as records
-  std::deque<SharedBytes> pending_;                 // body bytes not yet put into a record
+  // Set while the body is being sent in checksummed frames (lib/wire/body_records.h).
+  std::optional<wire::BodyRecordEncoder> encoder_;
+  std::deque<SharedBytes> pending_;  // body bytes not yet put into a record
   std::size_t pending_bytes_ = 0;
   bool can_withdraw_bytes_ = false;
-  std::optional<std::size_t> low_water_;  // the handler waits until at most this many bytes are queued
-  std::optional<std::string> trailers_;   // set from finish() until the final record is sent
+  // If set, the handler's on_drained() is called once at most this many bytes are queued.
+  std::optional<std::size_t> low_water_;
+  std::optional<std::string> trailers_;  // set from finish() until the final record is sent
 };
 
 }  // namespace meridian::edge

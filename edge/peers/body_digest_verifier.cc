@@ -16,7 +16,8 @@ BodyDigestVerifier::BodyDigestVerifier(EventLoop& loop, upstream::Fetch& fetch,
       decoder_(length),
       resumed_(loop, [this] { deliver_verified_bytes(); }) {}
 
-// Passes the handler the length of the decoded body, not the chunked framing of the records.
+// The peer sends the body chunked, with checksums that this class strips. So if the real body length is
+// known, give the handler a head with that Content-Length and no Transfer-Encoding.
 void BodyDigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
   if (!length_) return handler_.on_head(head, std::nullopt, false);
   const std::string length = std::to_string(*length_);

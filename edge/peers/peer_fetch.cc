@@ -13,8 +13,9 @@ namespace {
 
 constexpr int kGatewayTimeout = 504;
 
-// Returns true if an edge that contacted the origin has responded with a stale response under stale-if-error.
-// A new response without a freshness lifetime can already be a second or two old.
+// Returns true if an edge that contacted the origin has served a stale response under stale-if-error. A
+// response without a freshness lifetime counts as stale only if it is over 2 seconds old, because a newly
+// fetched one can already have that age.
 bool is_stale_answer(const wire::PeerResponseHeader& fill) {
   return fill.lifetime_s > 0 ? fill.age_s >= fill.lifetime_s : fill.stale_error_s > 0 && fill.age_s > 2;
 }
@@ -178,15 +179,17 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       return on_attempt_failed(
           attempt, HopEnd::kFailed,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the origin fails for the shield"});
-    // Use the response to assess the origin only if the peer had to fetch it (and so sent heartbeats). A
-    // cache hit shows nothing about the origin.
+    // Record whether the origin works for regions other than the shield. The response shows that only if the
+    // peer had to fetch it, which its heartbeats (102 responses) reveal. A cache hit shows nothing about the
+    // origin.
     if (attempt.has_sent_heartbeat() && !is_shield_step(attempt.step()))
       record_non_shield_result(head.status < 500 && !is_stale_answer(*fill));
     const PeerTable& table = peers_->table();
     const bool is_from_here = table.edges()[attempt.step().edge].region == table.region();
     peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.step().is_cache_only,
                                       attempt.silent_ms()};
-    // Without a Meridian-Fill header, the response came from the origin itself and not from a relay's cache.
+    // A request to the origin may have been rerouted through another edge, which adds Meridian-Fill and may
+    // answer from its cache. Only a response without that header shows whether the origin works.
   } else if (!head.fields.has(http::FieldId::kMeridianFill)) {
     record_non_shield_result(head.status < 500);
   }
@@ -202,8 +205,9 @@ bool PeerFetch::is_shield_step(const PeerRouteStep& step) const {
          peers_->table().edges()[step.edge].region == spec_.shield.region;
 }
 
-// Reports the shield's response to its monitor. Returns false if the request should be repeated on the next
-// path.
+// Reports a response from the shield (the region that fetches from the origin for the others) to its
+// ShieldHealthMonitor. Returns false if the request should be repeated through the next region of the route,
+// or at the origin.
 bool PeerFetch::evaluate_shield_response(const PeerRequestAttempt& attempt, int status,
                                          const wire::PeerResponseHeader& fill) {
   ShieldHealthMonitor& monitor = *spec_.shield.monitor;
@@ -218,7 +222,8 @@ bool PeerFetch::evaluate_shield_response(const PeerRequestAttempt& attempt, int 
   if (is_route_exhausted() || !monitor.record_failure(status < 500, spec_.key_hash, peers_->loop().now_ms()))
     return true;
   is_comparing_ = true;
-  // Skip the shield's other edges, because the edges of a region share their path to the origin.
+  // The origin has failed for this shield edge. Skip the shield's other edges, which would fail too, because
+  // the edges of a region share their path to the origin.
   while (next_ < route_.size && is_shield_step(route_.steps[next_])) ++next_;
   return false;
 }
@@ -228,9 +233,11 @@ void PeerFetch::record_non_shield_result(bool has_succeeded) {
     spec_.shield.on_change(true);
 }
 
-// Records why a peer rejected the request, and whether the origin certainly did not process it. An older
-// release rejects a cache-bypassing relayed request with 400 before forwarding it. A 400 from the origin
-// differs by its Via header.
+// Records why a peer rejected the request, and whether the origin certainly did not process it. That is
+// certain after an explicit refusal, and after a 400 that the peer generated itself.
+//
+// An older release sends such a 400 for a relayed request that bypasses the cache, without forwarding it.
+// Unlike a 400 from the origin, it has no Via header.
 void PeerFetch::record_rejection(const http::ResponseHead& head,
                                  std::optional<wire::PeerRefusalReason> refusal) {
   refusal_ = refusal;

@@ -30,17 +30,22 @@ struct PeerRequestSpec {
   std::string origin_lines;      // serialized headers for the origin
   std::uint64_t origin_hash;
   std::string edge_authority;
-  std::string edge_lines;               // serialized headers for edges, without Meridian-Hop
-  wire::PeerRequestHeader peer_header;  // the Meridian-Hop value; its role is set separately for each edge
+  // Serialized headers to send when the request goes to another edge, without Meridian-Hop.
+  std::string edge_lines;
+  // The Meridian-Hop header; its `role` field (the stage on the path to the origin) is set for each edge
+  // tried.
+  wire::PeerRequestHeader peer_header;
   std::shared_ptr<upstream::AttemptTracer> attempt_tracer;  // see upstream::Request
   std::uint64_t key_hash = 0;
   // True if the request has a body. Only a request to a relay can have a body or be a protocol upgrade.
   bool has_body;
   std::optional<std::uint64_t> body_length;
   bool upgrade;
-  // Returns true if the purges known to this edge allow using another edge's response.
+  // Checks another edge's response. Returns false if it must not be used, because a purge known to this edge
+  // has invalidated it.
   std::function<bool(const http::ResponseHead& head, const wire::PeerResponseHeader& fill)> is_usable = {};
-  // The site's shield region, if the route may include it.
+  // The site's shield: the region through which other regions fetch from the origin. Left empty if this
+  // request cannot use a shield.
   struct Shield {
     std::string_view region;
     ShieldHealthMonitor* monitor = nullptr;  // nullptr if the site has no shield
@@ -66,20 +71,23 @@ class PeerFetch final : public upstream::Fetch {
             upstream::FetchHandler& handler);
   ~PeerFetch() override;
 
-  // Metadata of a response from another edge. peer_response() returns it from on_head() on, or nullptr if the
-  // origin responded.
+  // Metadata of a response from another edge. Once on_head() has been called, peer_response() returns it, or
+  // nullptr if the origin responded.
   struct PeerResponseInfo {
     wire::PeerResponseHeader fill;
-    bool is_same_region = false;          // true if the response came from an edge of this region
-    bool is_from_previous_owner = false;  // true if the response came from the key's previous owner
+    bool is_same_region = false;  // true if the response came from an edge of this region
+
+    // True if the response came from an edge that was responsible for the key before edges joined or left.
+    bool is_from_previous_owner = false;
 
     // Time between the edge's last heartbeat and its response; added to the response's age.
     std::int64_t delay_ms = 0;
   };
   const PeerResponseInfo* peer_response() const { return peer_response_ ? &*peer_response_ : nullptr; }
 
-  // Valid from on_error() on, for the last edge tried: refusal() returns its reason if it refused the
-  // request; is_request_unprocessed() returns true if the request certainly had no effect at the origin.
+  // Both functions describe the last edge tried, and are valid once on_error() has been called.
+  // - refusal_reason() returns why that edge refused the request, if it did.
+  // - is_request_unprocessed() returns true if the request certainly had no effect at the origin.
   std::optional<wire::PeerRefusalReason> refusal_reason() const { return refusal_; }
   bool is_request_unprocessed() const { return is_unprocessed_; }
 
@@ -133,8 +141,8 @@ class PeerFetch final : public upstream::Fetch {
   std::unique_ptr<BodyDigestVerifier> verifier_;
   std::optional<wire::PeerRefusalReason> refusal_;
   bool is_unprocessed_ = false;
-  // True if the shield has failed and the request is being retried on another path, to learn whether only the
-  // shield is affected.
+  // True if the shield region has failed, and the request is being retried through another region or at the
+  // origin. If that succeeds, only the shield is affected.
   bool is_comparing_ = false;
   Timer hedge_timer_;
   upstream::FetchInfo no_info_;

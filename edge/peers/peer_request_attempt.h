@@ -38,8 +38,10 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   std::int64_t silent_ms() const { return silent_ns_ / 1'000'000; }
   // Records the outcome of the attempt in the metrics. Only the first call has an effect.
   void record_outcome(stats::HopEnd end);
-  // Detaches the attempt from its PeerFetch. The attempt then ends at the edge's first heartbeat or response,
-  // at the timeout for that, or at the end of a response that has begun.
+  // Detaches the attempt from its PeerFetch. The attempt then keeps running until one of these happens:
+  // - The edge sends a heartbeat or a response head.
+  // - The wait for that times out.
+  // - A response that had already begun ends.
   void detach() { parent_ = nullptr; }
 
  private:

@@ -18,9 +18,10 @@ std::uint64_t in_flight_requests(const RegionRing& region, const StateOf& get_ed
   return total;
 }
 
-// Adds a region's edges to the route in the key's ring order. Stops at this edge, because later edges rank
-// below it for the key. Skips unusable edges. Adds an overloaded edge only if no other edge, including this
-// edge, is available.
+// Adds a region's edges to the route, in the order of preference that rendezvous hashing gives for the key.
+// - Stops on reaching this edge, because it is a better choice for the key than all that follow.
+// - Skips unusable edges.
+// - Adds an overloaded edge only if no other edge, including this edge, is available.
 void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery& query,
                 const StateOf& get_edge_status, PeerRoute& to) {
   if (region.edges.empty()) return;
@@ -58,7 +59,8 @@ void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery
 }
 
 // If this edge owns the key, adds the key's previous owners to the route, because they may still cache a
-// fresh response. They are queried cache-only, so no loop arises even if their member lists differ.
+// fresh response. They are queried cache-only and never forward the request. So it cannot loop back here,
+// even if they disagree about which edge owns the key.
 void add_previous_owners(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   const bool may_query = query.own != nullptr && query.own->self &&
                          wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
@@ -81,8 +83,10 @@ bool is_allowed(const RegionRing& region, const RouteQuery& query) {
   return !query.may_serve || query.may_serve(region);
 }
 
-// Adds the edges of the region that replaces the dead region `lost` (nullptr means this edge's own region).
-// Adds nothing if this region is the replacement; the origin is then next.
+// Adds the edges of the region that stands in for the dead region `lost`. Pass nullptr as `lost` for this
+// edge's own region.
+//
+// If this edge's own region is the stand-in, adds nothing, so the request goes to the origin next.
 void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const RouteQuery& query,
                          const StateOf& get_edge_status, PeerRoute& to) {
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
@@ -97,8 +101,9 @@ void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const Rou
   }
 }
 
-// Adds the region from which this region refills its caches after an outage. Uses kShieldPeer, the last role
-// of a peer chain, so that a client's request and another region's shield request can share one fetch.
+// While this edge's region recovers from an outage, adds the region that served the key meanwhile and so has
+// it cached. The request uses the highest role, kShieldPeer, which every incoming request may forward with.
+// So a client's request and another region's shield request can share one fetch.
 void add_refill_region(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   if (query.fallbacks == nullptr || key_fraction(query.hash) < query.own_share) return;
   const PeerRequestRole role = PeerRequestRole::kShieldPeer;
@@ -110,8 +115,9 @@ void add_refill_region(const RouteQuery& query, const StateOf& get_edge_status, 
 
 PeerRoute choose_peer_route_for_key(const RouteQuery& query, const StateOf& get_edge_status) {
   PeerRoute route;
-  // Forward the request to the key's owner in this region, at most once. This applies to client requests, and
-  // to shield requests from a region with a different member list.
+  // Forward the request to the key's owner in this region, at most once. This applies to client requests. It
+  // also applies to a shield request that reached the wrong edge, because its sender has a different list of
+  // this region's edges.
   const PeerRequestRole inside = query.incoming_role == PeerRequestRole::kNone ? PeerRequestRole::kPeer
                                  : query.incoming_role == PeerRequestRole::kShield
                                      ? PeerRequestRole::kShieldPeer

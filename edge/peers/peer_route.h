@@ -27,8 +27,10 @@ struct RegionRing {
 // A hash ring of the fleet's regions, which picks the fallback for a dead region. The fallback differs by
 // cache key, to spread the load, and all edges agree on it.
 struct FallbackRegions {
-  wire::RendezvousHash ring;               // hash ring whose members are regions
-  std::vector<const RegionRing*> regions;  // region for each ring index; nullptr for this edge's own region
+  wire::RendezvousHash ring;  // hash ring whose members are regions
+
+  // The region for each member of `ring`, by member index; nullptr for this edge's own region.
+  std::vector<const RegionRing*> regions;
 };
 
 // The state of another edge, as known to this edge.
@@ -47,11 +49,13 @@ struct RouteQuery {
   double shield_share = 1;             // fraction of keys fetched through the shield; 0 if the shield is dead
   const FallbackRegions* fallbacks = nullptr;  // nullptr if there are no fallback regions
 
-  // Fraction of keys that this region fetches directly from the origin while it recovers from an outage. The
-  // other keys come from the regions that replaced it. Used only if no other region is the shield.
+  // Lets a region refill its caches gradually after an outage. This fraction of keys is fetched directly from
+  // the origin. The other keys are fetched from the regions that served its traffic during the outage.
+  //
+  // Used only if no other region is the shield.
   double own_share = 1;
-  // Returns true if the site may be served from the given region (`serve_from`). If empty, all regions are
-  // allowed.
+  // Returns true if the site may be served from the given region (`serve_from`). If this callback is not set,
+  // all regions are allowed.
   std::function<bool(const RegionRing&)> may_serve = {};
   // Current time, on which key ownership depends while edges join or leave.
   std::int64_t wall_ms = wire::RendezvousHash::kSettled;
@@ -73,8 +77,8 @@ struct PeerRoute {
 
   std::array<PeerRouteStep, 3 * kMaxChoices> steps = {};
   std::size_t size = 0;
-  // Numbers of edges skipped because their circuit breaker is open (`broken`) or their load is too high
-  // (`loaded`).
+  // Numbers of edges left out of the route: `skipped_unusable` for an open circuit breaker, and
+  // `skipped_overloaded` for too much load.
   unsigned skipped_unusable = 0;
   unsigned skipped_overloaded = 0;
 
@@ -84,9 +88,9 @@ struct PeerRoute {
 // Returns the edges to try for a key. `get_edge_status` is called for the candidate edges.
 PeerRoute choose_peer_route_for_key(const RouteQuery& query,
                                     const std::function<PeerEdgeStatus(std::uint16_t)>& get_edge_status);
-// Returns the edges of other regions through which to fetch if this edge cannot reach the origin. Regions are
-// in the key's fallback order, so that all edges choose the same one. The shield, if any, is first, and
-// drained regions are last.
+// Returns the edges of other regions through which to fetch if this edge cannot reach the origin. The regions
+// are ordered by rendezvous hashing of the cache key, so that all edges choose the same one. The shield, if
+// any, is first, and drained regions are last.
 PeerRoute choose_relays(const RouteQuery& query,
                         const std::function<PeerEdgeStatus(std::uint16_t)>& get_edge_status);
 

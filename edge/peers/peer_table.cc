@@ -30,7 +30,8 @@ upstream::UpstreamGroupOptions group_options(const config::PeersConfig& peers, c
   to.connect_timeout_ms = peers.connect_timeout_ms;
   to.first_byte_timeout_ms = peers.first_byte_timeout_ms;
   to.between_bytes_timeout_ms = peers.between_bytes_timeout_ms;
-  // Disable retries in the group, because the route chooses the next edge per key.
+  // The upstream group holds only this one edge, so it must not retry. The caller tries the next edge for the
+  // cache key instead.
   to.retries = 0;
   to.connections = peers.connections;
   to.queue = 0;
@@ -104,8 +105,9 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
     if (!ring) return Failure(std::move(ring.error()));
     table->regions_.push_back(*std::move(ring));
   }
-  // Apply health verdicts only if `health` is configured, and only to edges of other regions. Otherwise each
-  // edge of a recovering region would contact the origin separately.
+  // Mark edges as unavailable while their region is declared dead, if `health` is configured. Exempt the
+  // edges of this region: if they avoided each other during recovery, each would contact the origin
+  // separately.
   if (lost != nullptr && config.health) {
     table->availability_ = lost->region_availability(config.region);
     for (PeerEdge& edge : table->edges_) {
@@ -161,7 +163,8 @@ Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::stri
     if (old.name != from.name || old.region != region) continue;
     edge.latency = old.latency;
     edge.suspended_until_ms = old.suspended_until_ms;
-    // Do not reuse the group if certificates come from files, which may have been replaced.
+    // Reuse the edge's connection state (its upstream group), unless certificates come from files: those may
+    // have been replaced.
     if (!config_.tls && !previous->config_.tls && has_same_connection_options(old.group->options(), options))
       edge.group = old.group;
   }

@@ -35,7 +35,8 @@ struct PeerEdge {
 
   // Availability of the peer's region; nullptr if that is this edge's region or there are no health verdicts.
   std::shared_ptr<const RegionAvailability> availability = {};
-  // The time at which the edge gave up its keys because it is draining; see wire::RendezvousMember.
+  // Unix time at which this draining edge stopped owning cache keys, or 0 if it still owns them; see
+  // wire::RendezvousMember.
   std::int64_t until_ms = 0;
   // Monotonic time until which the edge gets no requests; see PeerTable::suspend_edge().
   std::shared_ptr<std::atomic<std::int64_t>> suspended_until_ms = {};
@@ -74,7 +75,8 @@ class PeerTable {
   const RegionRing* find_other_region(std::string_view name) const;
   // Returns the number of the named edge, or nullopt if it is no longer known.
   std::optional<std::uint16_t> find_edge(std::string_view region, std::string_view name) const;
-  // Returns true if this edge owns, within its region, the key with this hash (RendezvousHash::hash_key()).
+  // Returns true if this edge is its region's owner of a cache key. `hash` is the key's
+  // RendezvousHash::hash_key().
   bool owns_key(std::uint64_t hash, std::int64_t wall_ms) const {
     return !own_ring_ || (own_ring_->self && own_ring_->ring.owner(hash, wall_ms) == *own_ring_->self);
   }
@@ -84,12 +86,14 @@ class PeerTable {
   const RegionRing* shield_ring(const config::SiteConfig& site) const;
   // Returns the monitor of the site's shield, or nullptr if the site has no shield in another region.
   ShieldHealthMonitor* shield_monitor(const config::SiteConfig& site) const;
-  // Adds a site's shield and the fallback regions to a route query. If `may_refill` is true and there is no
-  // shield, a recovering region refills its cache from other regions.
+  // Adds the site's shield region and the fallback regions to a route query. With no shield and `may_refill`
+  // set, it also adds direct_origin_share(): after an outage, this region sends some cache misses to other
+  // regions instead of the origin.
   void add_shield_to_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
                            RouteQuery& to) const;
   PeerEdgeStatus edge_status(std::uint16_t edge, std::int64_t now_ms) const;
-  // Makes the edge unusable for `peers.breaker_open`. Returns false if it was already suspended.
+  // Stops requests to the edge for the duration configured in `peers.breaker_open`. Returns false if it was
+  // already suspended.
   bool suspend_edge(std::uint16_t edge, std::int64_t now_ms) const;
   // Returns how long to wait for the edge's first heartbeat or response before sending a hedged request, or
   // nullopt if there is no hedging.

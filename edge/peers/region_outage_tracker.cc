@@ -29,8 +29,8 @@ void RegionOutageTracker::set_drained(const std::set<std::string>& regions) {
   }
 }
 
-// Marks all regions, although only this edge's own region matters: direct_origin_share() is called for no
-// other.
+// Marks every region as uncertain. Only this edge's own region is affected, because direct_origin_share() is
+// called only for that region.
 void RegionOutageTracker::mark_verdicts_uncertain() {
   const MutexLock lock(mutex_);
   for (const auto& [name, availability] : regions_) availability->mark_uncertain(clock_.mono_ms());
@@ -49,10 +49,12 @@ void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t sin
   const std::shared_ptr<RegionAvailability> availability = find_or_create(verdict->region);
   if (verdict->state == wire::RegionHealthState::kDead)
     return availability->mark_unavailable(clock_.mono_ms());
-  // Do nothing unless the region is recovering. A changed verdict in a snapshot implies a missed outage,
-  // because a region that was always healthy has no verdict.
+  // Record a recovery only if there was an outage: either the region is marked unavailable, or a snapshot has
+  // a new verdict for it. The latter means a missed outage, because a region that was always healthy has no
+  // verdict.
   if (!availability->is_unavailable() && !(is_last && is_changed)) return;
-  // Backdate the recovery, because the journal replays old verdicts at each start.
+  // Date the recovery from the verdict's own time. The journal replays old verdicts at each start, and they
+  // must not restart the traffic ramp-up.
   availability->mark_recovered(clock_.mono_ms() - std::max<std::int64_t>(clock_.wall_ms() - since_ms, 0));
 }
 

@@ -15,29 +15,30 @@
 
 namespace meridian::edge {
 
-// Whether a region is available for peer requests, according to the fleet's verdict, and its ramp-up after
-// recovery. Thread-safe.
+// Tracks whether a region may receive peer requests, based on the control plane's health checks. After the
+// region recovers, its share of requests rises gradually. Thread-safe.
 class RegionAvailability {
  public:
   // Ramp-up time until a recovered region gets all of its keys again, because its caches are stale or empty.
   static constexpr std::int64_t kRampUpMs = 60'000;
-  // How long a recovered region refills its caches from its fallback regions. Most of its clients return
-  // within this time.
+  // For this long after an outage, a region sends some cache misses to the regions that replaced it, instead
+  // of the origin. Most of its clients return within this time.
   static constexpr std::int64_t kRefillMs = 600'000;
-  // How long an edge that was offline assumes that its region is recovering, unless the fleet's verdict
-  // arrives sooner.
+  // An edge that was offline cannot know whether its region was declared dead meanwhile. It assumes so for
+  // this long, or until it has the control plane's current health verdicts.
   static constexpr std::int64_t kUncertainMs = 30'000;
 
   bool is_unavailable() const { return is_unavailable_.load(std::memory_order_relaxed); }
-  // Returns the fraction of the region's keys that other regions send to it: a tenth right after recovery,
-  // then rising linearly.
+  // Returns the fraction of their usual requests that other regions send to this region, selected by cache
+  // key. It is 0 during an outage and 0.1 right after recovery, and then rises linearly to 1.
   double traffic_share(std::int64_t now_ms) const { return ramp_up_share(kRampUpMs, now_ms); }
-  // Returns the fraction of keys that the region fetches directly from the origin instead of from a fallback
-  // region.
+  // Returns the fraction of cache keys that this region fetches directly from the origin. It is below 1 after
+  // an outage: the other keys then come from the regions that served its clients meanwhile.
   double direct_origin_share(std::int64_t now_ms) const {
     if (now_ms - doubted_ms_.load(std::memory_order_relaxed) < kUncertainMs) return 0;
-    // Limit refilling to kRefillMs even if the region is still marked dead. Without a control plane leader
-    // the verdict is never revoked, and the caches are full by then.
+    // While marked dead, fetch through other regions for at most kRefillMs, which is enough to fill the
+    // caches. The limit is needed because, without a control plane leader, the region stays marked dead
+    // forever.
     if (is_unavailable()) return now_ms - lost_ms_.load(std::memory_order_relaxed) < kRefillMs ? 0 : 1;
     return ramp_up_share(kRefillMs, now_ms);
   }
@@ -51,8 +52,8 @@ class RegionAvailability {
     is_unavailable_.store(false, std::memory_order_relaxed);
   }
   void mark_uncertain(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
-  // Clears the mark set by mark_uncertain(), if it was set before `confirmed_ms`, the time up to which the
-  // health verdicts are known.
+  // Undoes mark_uncertain() if it was called before `confirmed_ms`. At `confirmed_ms`, this edge had all of
+  // the control plane's health verdicts.
   void clear_uncertainty(std::int64_t confirmed_ms) {
     std::int64_t doubted_ms = doubted_ms_.load(std::memory_order_relaxed);
     if (doubted_ms < confirmed_ms)
@@ -103,8 +104,9 @@ class RegionOutageTracker final : public ControlSubscriber {
 
  private:
   std::shared_ptr<RegionAvailability> find_or_create(const std::string& region) EXCLUDES(mutex_);
-  // Applies a verdict. `since_ms` is the Unix time from which it holds. `is_last` is true if earlier verdicts
-  // may have been missed.
+  // Applies a region's health verdict, which holds since Unix time `since_ms`. `is_last` is true for a
+  // verdict from a snapshot. A snapshot has only each region's last verdict, so earlier ones may have been
+  // missed.
   void apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last);
   void set_drained(const std::set<std::string>& regions) EXCLUDES(mutex_);
 

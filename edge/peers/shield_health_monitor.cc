@@ -17,8 +17,8 @@ bool ShieldHealthMonitor::record_failure(bool is_stale, std::uint64_t key_hash, 
   const MutexLock lock(mutex_);
   if (is_bypassed_) return true;
   if (failures_ < kFailuresToCompare) ++failures_;
-  // Retry on another path only after several failures. Never retry after a stale response, which is better
-  // than a possible error.
+  // Retry without the shield only after several failures. If the shield sent a stale response, serve that
+  // instead, because the retry might return an error.
   return failures_ == kFailuresToCompare && !is_stale && try_claim_trial_request(key_hash, now_ms);
 }
 
@@ -27,7 +27,8 @@ bool ShieldHealthMonitor::record_success() {
   failures_ = 0;
   comparisons_ = 0;
   if (!is_bypassed_) return false;
-  // Allow the next test request to the shield at once, because a successful test adds no load on the origin.
+  // Allow the next trial request to the shield at once. Only failed trials add load on the origin, because
+  // only they are repeated.
   trial_ms_ = kNever;
   if (++successes_ < kSuccessesToReturn) return false;
   is_bypassed_ = false;

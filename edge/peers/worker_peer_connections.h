@@ -28,9 +28,10 @@ class WorkerPeerConnections {
   upstream::UpstreamGroup& upstream_group(std::uint16_t edge) { return *groups_[edge]; }
   PeerEdgeStatus edge_status(std::uint16_t edge) const { return table_->edge_status(edge, loop_.now_ms()); }
 
-  // Takes ownership of a detached attempt until its edge responds or times out.
+  // Takes ownership of a peer request that no fetch waits for any more. Keeps it until the peer edge responds
+  // or times out.
   void adopt_detached_attempt(std::unique_ptr<PeerRequestAttempt> attempt);
-  // Destroys a detached attempt whose edge has responded or failed.
+  // Destroys a request passed to adopt_detached_attempt(), once the peer edge has responded or failed.
   void destroy_detached_attempt(PeerRequestAttempt& attempt);
 
  private:
@@ -38,7 +39,9 @@ class WorkerPeerConnections {
   const std::shared_ptr<const PeerTable> table_;
   std::vector<std::shared_ptr<upstream::UpstreamGroup>> groups_;  // connection pools, indexed by edge number
   std::vector<std::unique_ptr<PeerRequestAttempt>>
-      detached_attempts_;  // detached attempts; each occupies one of its edge's `connections`
+      // Peer requests that no fetch waits for any more. Each still counts against its target edge's
+      // `connections` limit.
+      detached_attempts_;
 };
 
 }  // namespace meridian::edge

@@ -17,8 +17,8 @@ constexpr std::uint64_t prefix_length_bit(std::size_t length) {
   return std::uint64_t{1} << ((length - 1) % 64);
 }
 
-// Returns the smallest length in the set `lengths` that is greater than `length`. For an empty set, returns
-// an arbitrary greater length.
+// `lengths` is a bit set of prefix lengths; see prefix_length_bit(). Returns the smallest length in it that
+// is greater than `length`. For an empty set, returns an arbitrary greater length.
 constexpr std::size_t next_prefix_length_in_set(std::uint64_t lengths, std::size_t length) {
   return length + 1 +
          static_cast<std::size_t>(std::countr_zero(std::rotr(lengths, static_cast<int>(length % 64))));
@@ -40,7 +40,8 @@ inline std::uint64_t slash_mask_at(std::string_view key, std::size_t at) {
         static_cast<std::uint32_t>(_mm_movemask_epi8(_mm_cmpeq_epi8(bytes, _mm_set1_epi8('/'))))};
   };
   for (; i + kStep <= end; i += kStep) found |= found_at(i) << (i - at);
-  // The last load overlaps the previous one, so that it ends exactly at the end of the key.
+  // Fewer than 16 bytes remain. Load the last 16 bytes, to avoid reading past the end, and shift out those
+  // already scanned.
   if (i < end && end >= kStep) return found | found_at(end - kStep) >> (i + kStep - end) << (i - at);
 #endif
   for (; i < end; ++i) found |= std::uint64_t{key[i] == '/'} << (i - at);

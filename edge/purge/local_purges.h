@@ -12,8 +12,8 @@ namespace meridian::edge {
 class LocalPurges {
  public:
   explicit LocalPurges(PurgeIndex& index) : index_(index) {}
-  // Applies the purge and returns its sequence number. Returns 0, rejecting it, if another process of this
-  // edge runs and would miss it.
+  // Applies the purge and returns its sequence number. Rejects it and returns 0 while a second edge process
+  // is running, as during an upgrade, because that process would miss the purge.
   std::uint64_t apply(const wire::Purge& purge, std::int64_t time_s) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (has_other_process_) return 0;
@@ -32,8 +32,8 @@ class LocalPurges {
 
  private:
   PurgeIndex& index_;
-  // Guards the next purge's sequence number on an edge without `control`. Held while one purge is applied.
-  // Lock order: before PurgeIndex's writer lock.
+  // Serializes purges, so that each gets its own sequence number, and guards `has_other_process_`. Held while
+  // one purge is applied. Lock order: before PurgeIndex's writer lock.
   Mutex mutex_;
   bool has_other_process_ GUARDED_BY(mutex_) = false;
 };

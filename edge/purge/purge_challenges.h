@@ -9,15 +9,17 @@
 
 namespace meridian::edge {
 
-// Authorizes clients to check whether a cached response predates a purge. A client must send the SHA-256
-// preimage of the challenge in a recent purge (wire::Purge). Thread-safe.
+// Decides which clients may ask whether a cached response predates a purge. A purge can carry a challenge:
+// the SHA-256 of a secret that the purging client chose (wire::Purge). A client is authorized if it presents
+// the secret of a recent purge. Thread-safe.
 class PurgeChallenges {
  public:
   // Number of recent purge challenges retained. A few suffice, because a client verifies its purge within
   // moments.
   static constexpr std::size_t kMaxChallenges = 256;
 
-  // Adds a challenge. A duplicate keeps its position in the eviction order.
+  // Remembers a purge's challenge, the SHA-256 of its client's secret. A duplicate keeps its position in the
+  // eviction order.
   void add(std::string_view challenge) EXCLUDES(mutex_);
   bool is_valid_verifier(std::string_view verifier) const EXCLUDES(mutex_);
 

@@ -9,8 +9,8 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-// Marker bytes that stand for the regular expression's anchors and wildcards in the literal strings to which
-// it is expanded.
+// A regular expression is expanded into plain strings. In those strings, these marker bytes stand for "^",
+// "$", ".*" and ".".
 constexpr char kBegin = 1;
 constexpr char kEnd = 2;
 constexpr char kAnyText = 3;
@@ -18,7 +18,8 @@ constexpr char kAnyCharacter = 4;
 constexpr std::string_view kAny = "\3\4";
 
 constexpr std::size_t kMaxDepth = 16;
-// Limit on the bytes written while expanding an expression, because nested alternatives multiply.
+// Limit on the bytes written while expanding an expression. The output can grow exponentially:
+// "(a|b)(c|d)(e|f)" yields eight strings.
 constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
 
 bool is_word(char c) {
@@ -119,8 +120,9 @@ class ExpressionReader {
     return true;
   }
 
-  // Appends each of `items` to each string of the current alternative. A following "?" makes the items
-  // optional. Returns false if the "?" starts a URL query instead, or the size limit is exceeded.
+  // Extends each string of the current "|" branch by each of `items`. If the next character is "?", the items
+  // are optional. Returns false if that "?" is followed by a word character or "%", because it then looks
+  // like the start of a URL query. Also returns false above kMaxBytes.
   bool append(Texts items) {
     if (rest_.starts_with('?')) {
       rest_.remove_prefix(1);
@@ -171,7 +173,7 @@ void sort_unique(std::vector<Item>& items) {
   items.erase(std::unique(items.begin(), items.end()), items.end());
 }
 
-// Splits `text` at commas, whitespace and anchors, and adds the resulting tags.
+// Splits `text` at commas, whitespace and the markers for "^" and "$", and adds the resulting tags.
 bool add_tags(std::string_view text, PurgeNameSelection& to) {
   bool has_any = false;
   bool has_name = false;

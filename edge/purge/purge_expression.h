@@ -6,11 +6,14 @@
 #include <tuple>
 #include <vector>
 
-// Parses the regular expressions that CMS cache plugins send to select what to purge. Other caches match
-// these against every stored object; the edge instead expands an expression into the literal strings that its
-// sender means. An unescaped dot is a literal dot, because plugins do not escape names, and a trailing "*"
-// matches anything. Pure functions; all return nullopt for an expression that selects anything else, such as
-// a suffix.
+// Parses the regular expressions that CMS cache plugins send to select what to purge. Other caches match them
+// against every stored object. The edge instead expands each into literal strings: "^/(a|b)$" becomes "/a"
+// and "/b".
+//
+// An unescaped dot is a literal dot, because plugins do not escape names. A trailing "*" matches anything.
+//
+// The functions are pure. They return nullopt if an expression cannot be written as exact names or path
+// prefixes, for example if it selects by suffix.
 namespace meridian::edge {
 
 // A path with its query, or a prefix of one.
@@ -25,7 +28,8 @@ struct PurgePathSelection {
 // Expands a path expression such as "/blog/.*", "^/(a|b)$" or ".*". Without "$", the path is a prefix.
 std::optional<std::vector<PurgePathSelection>> parse_path_expression(std::string_view expression);
 
-// A sorted list of exact names. If `all` is true, every object that has any such name is selected.
+// The tags or host names that a purge selects, sorted. If `all` is true, the expression matches every tag or
+// host.
 struct PurgeNameSelection {
   bool all = false;
   std::vector<std::string> names;

@@ -30,8 +30,8 @@ bool raise(std::atomic<std::uint64_t>& to, std::uint64_t seq) {
 // Placeholder hash for records that have no URL or tag to hash, such as a purge of everything.
 constexpr std::uint64_t kNameless = 0x9E3779B97F4A7C15ULL;
 
-// Returns the hash of a directory's marker record. The marker shows that a purged prefix extends into the
-// directory without ending in "/".
+// Returns the hash of a directory's marker record. Purging the prefix "/img/logo" marks the directory
+// "/img/", so that lookups also try longer prefixes.
 std::uint64_t directory_marker_hash(std::uint64_t folder_hash) { return ~folder_hash; }
 
 std::uint64_t newest_in(const PurgeTable::RecordValue& words) {
@@ -116,8 +116,9 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const Purgeabl
   return false;
 }
 
-// Calls `visit` for the key's directory prefixes, and for purged prefixes that extend into those directories.
-// `ends` is a bit mask of the "/" positions, relative to `at`.
+// Calls `visit` for each directory prefix of the key, such as "/img/". If that directory has a marker record,
+// also visits longer prefixes, such as "/img/logo". `ends` is a bit mask of the "/" positions, relative to
+// `at`.
 template <class Look>
 bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends,
                                      PrefixHasher& hashes, const Look& visit) const {
@@ -138,8 +139,8 @@ bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, s
 PurgeIndex::PurgeIndex(Options options)
     : options_(options), seed_(options.seed == 0 ? random_seed() : options.seed) {}
 
-// Returns the table key of a record. Ignores the lowest bit of `hash`, which in a tag hash only identifies
-// the source header.
+// Returns the table key of a record. Ignores the lowest bit of `hash`: in a tag hash, that bit only tells
+// whether the tag came from Surrogate-Key or Cache-Tag.
 PurgeTable::Key PurgeIndex::make_record_key(Kind kind, std::uint64_t hash, std::uint32_t site) const {
   hash |= 1U;
   const std::uint64_t what = std::uint64_t{site} << 8U | static_cast<std::uint64_t>(kind);
@@ -217,7 +218,7 @@ void PurgeIndex::apply(std::span<const SequencedPurge> purges) {
   MutexLock lock(writers_);
   for (const SequencedPurge& each : purges) {
     challenges_.add(each.purge.challenge);
-    // Skip purges at or below the purge floor, because all objects that old are revalidated anyway.
+    // Purges up to `floor_` need no record: objects fetched before them are revalidated anyway.
     if (each.seq <= floor_.load(std::memory_order_relaxed)) continue;
     const PurgeStamp mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
     for (const wire::PurgeTarget& target : each.purge.targets) {
@@ -274,13 +275,15 @@ void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheK
   if (target.scope == PurgeScope::kUrl)
     return put_record(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
   if (!renamed) return add_prefix(url, site, mark);
-  // The prefix ends inside a query that the site rewrites, so purge this path with every query.
+  // The prefix ends inside a query whose parameters the site sorts or drops in cache keys. It cannot be
+  // matched against those keys, so purge this path with every query.
   const std::size_t query = url.find('?');
   put_record(Kind::kUrl, hash_bytes(url.substr(0, query)), site, mark);
   add_prefix(url.substr(0, query + 1), site, mark);
 }
 
-// Stores the records before their lengths, so that a reader that sees a length also finds its records.
+// Stores the records before it adds to the prefix length sets. A concurrent reader that sees a new length
+// then also finds its records.
 void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const PurgeStamp& mark) {
   PrefixHasher hashes(prefix, seed_);
   const std::size_t folder = prefix.rfind('/') + 1;
@@ -308,8 +311,8 @@ void PurgeIndex::PrefixLengthSet::evict_up_to(std::uint64_t floor) {
 
 void PurgeIndex::put_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark) {
   records_.update(make_record_key(kind, hash, site), [&](PurgeTable::RecordValue& words) {
-    // If the keys of two sites collide, assign the record to no site, so that trimming either site cannot
-    // evict it.
+    // If records of two sites hash to the same key, they share one entry. Assign it to no site, so that
+    // evicting one site's records cannot lose the other's purge.
     const std::uint32_t owner = newest_in(words) == 0 || record_site(words) == site ? site : kAnySite;
     std::int64_t time_s = record_time_s(words);
     if (mark.hard) {
@@ -360,8 +363,8 @@ void PurgeIndex::set_purges_missing(bool on) {
   changes_.fetch_add(1, std::memory_order_release);
 }
 
-// Evicts the purges up to `floor`. Raises the purge floor first, so that concurrent readers revalidate
-// instead of missing an evicted purge.
+// Evicts the purges up to sequence number `floor`. Sets `floor_` first, which makes concurrent readers
+// revalidate older objects, so that they cannot miss an evicted purge.
 void PurgeIndex::evict_up_to(std::uint64_t floor) {
   if (!raise(floor_, floor)) return;
   raise_newest_seq(floor);
@@ -370,15 +373,15 @@ void PurgeIndex::evict_up_to(std::uint64_t floor) {
   other_lengths_.evict_up_to(floor);
 }
 
-// Evicts half of the site-restricted records: the oldest records of the sites that have the most. Each
-// trimmed site gets its own purge floor, so that its flood of purges does not affect other sites. Returns
-// false, and changes nothing, if that would free too few records.
+// Evicts half of the records that belong to a single site, taking the oldest from the sites that have the
+// most. Only those sites' older objects must then be revalidated, so one site's flood of purges does not
+// affect others. Returns false, and changes nothing, if that would free too few records.
 bool PurgeIndex::evict_from_largest_sites() {
   std::unordered_map<std::uint32_t, std::vector<std::uint64_t>> seqs_by_site;
   records_.for_each([&](const PurgeTable::RecordValue& words) {
     if (record_site(words) != kAnySite) seqs_by_site[record_site(words)].push_back(newest_in(words));
   });
-  // A record's rank is the number of newer records of its site.
+  // Number each site's records from 0. The median of all those numbers is how many a site may keep.
   std::vector<std::size_t> ranks;
   for (const auto& [site, seqs] : seqs_by_site) {
     for (std::size_t rank = 0; rank < seqs.size(); ++rank) ranks.push_back(rank);
@@ -395,10 +398,11 @@ bool PurgeIndex::evict_from_largest_sites() {
     const auto newest_dropped = seqs.begin() + static_cast<std::ptrdiff_t>(share);
     std::nth_element(seqs.begin(), newest_dropped, seqs.end(), std::greater<>());
     floors[site] = *newest_dropped;
-    freed += seqs.size() - share - 1;  // the site's floor itself needs one record
+    freed += seqs.size() - share - 1;  // one is spent on the site's kSiteFloor record
   }
   if (freed <= options_.max_records / 16) return false;
-  // Store the floors first, so that no reader misses the purges that are evicted afterwards.
+  // Record each site's newest evicted purge before evicting, so that concurrent readers revalidate instead of
+  // missing a purge.
   for (const auto& [site, seq] : floors)
     put_record(Kind::kSiteFloor, site, kAnySite, PurgeStamp{seq, true, 0});
   records_.retain_if([&](const PurgeTable::RecordValue& words) {
@@ -408,7 +412,8 @@ bool PurgeIndex::evict_from_largest_sites() {
   return true;
 }
 
-// If there are too many records, trims the heaviest sites and, if that is not enough, evicts the older half.
+// Above `max_records`, evicts old records of the sites that have the most. If that is not enough, evicts the
+// older half of all records.
 void PurgeIndex::enforce_record_limit() {
   if (record_count() <= options_.max_records) return;
   overflows_.fetch_add(1, std::memory_order_relaxed);

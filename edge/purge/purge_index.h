@@ -33,7 +33,7 @@ enum class PurgeStatus : std::uint8_t {
 struct PurgeCheckResult {
   PurgeStatus status = PurgeStatus::kUnpurged;
   std::int64_t stale_since_s = 0;  // time of the soft purge; valid for kSoftPurged
-  std::uint64_t seq = 0;           // sequence number of the newest purge that caused this status
+  std::uint64_t seq = 0;           // sequence number of the newest purge that caused `status`
   bool is_unpurged() const { return status == PurgeStatus::kUnpurged; }
 };
 
@@ -45,11 +45,12 @@ struct PurgeableObjectInfo {
   TagHashes tags = {};
 };
 
-// An object's position in the purge log, which determines the purges that can affect it.
+// Purge sequence numbers that tell how old a cached object is. `fill_seq` is the last purge applied when its
+// fetch began; only later purges can affect it.
 struct PurgeLogPosition {
   std::uint64_t fill_seq = 0;
-  // For an object from another edge, the last purge that the other edge had applied when it checked the
-  // object; otherwise `fill_seq`. Used only for purges that have been evicted from the index.
+  // If the object came from a peer edge: the last purge that the peer checked it against. Otherwise equal to
+  // `fill_seq`. Used only for purges that have been evicted from the index.
   std::uint64_t peer_checked_seq = 0;
 };
 
@@ -58,7 +59,8 @@ struct SequencedPurge {
   wire::Purge purge;
   // Wall-clock time at which the purge was requested. A soft purge makes objects stale from then on.
   std::int64_t time_s = 0;
-  // True if this entry replaces discarded purges of the sites that it names (wire::is_purge_summary).
+  // True if this is a placeholder for purges that were discarded from the purge log. Its targets are the
+  // affected sites, whose older objects must be revalidated (wire::is_purge_summary).
   bool is_summary = false;
 };
 
@@ -80,10 +82,13 @@ class CacheKeyRules {
   virtual std::string canonical_host_url(std::string_view url) const = 0;
 };
 
-// Indexes by target all purges that may still affect a cached object. Each cache hit is checked with a few
-// hash lookups: for its URL, the URL's directories, its site and its tags. The cost of applying a purge is
-// independent of the number of cached objects. The result equals wire::matches(), but may also match on a
-// hash collision, or when a prefix ends within a query that the site rewrites.
+// An index of all purges that may still affect a cached object.
+//
+// Applying a purge only adds records, so its cost is independent of the number of cached objects. Each cache
+// hit is then checked with a few hash lookups: for its URL, the URL's directories, its site and its tags.
+//
+// The result equals wire::matches(), except for two kinds of false match: a hash collision, and a purged
+// prefix that ends within a query that the site rewrites.
 //
 // Reads are thread-safe, without locks, allocation or writes. Writers are serialized. Purges are visible to
 // all readers once apply() has returned. Purges may arrive in any order, and more than once.
@@ -106,16 +111,18 @@ class PurgeIndex {
   void apply_unparsable_purge(std::uint64_t seq) EXCLUDES(writers_);
   // Records that all purges up to `seq` are in effect and durable. The number never decreases.
   void set_applied_seq(std::uint64_t seq) EXCLUDES(watchers_mutex_);
-  // Declares purges up to `seq` unknown, so that older objects are revalidated before use.
+  // Forgets the purges with sequence numbers up to `seq`. Objects fetched before purge `seq` are then
+  // revalidated before use.
   void mark_purges_unknown_up_to(std::uint64_t seq) EXCLUDES(writers_);
-  // Sets whether an unknown set of purges is missing. While it is, every cached object is revalidated before
-  // use.
+  // Sets whether this edge may have missed purges. While `on` is true, every cached object is revalidated
+  // before use.
   void set_purges_missing(bool on) EXCLUDES(writers_);
   bool has_missing_purges() const { return has_missing_purges_.load(std::memory_order_acquire); }
   // Sets the rules by which sites derive cache keys from URLs.
   void set_key_rules(std::shared_ptr<const CacheKeyRules> rules) EXCLUDES(writers_);
-  // Invalidates each listed site's objects that predate its cutoff, because purges may no longer match their
-  // keys. Objects that another edge has checked after the cutoff remain valid.
+  // For each listed site, invalidates the objects fetched before the given purge sequence number. Used when a
+  // site's cache key rules change, because earlier purges may have named other keys. Objects that a peer edge
+  // has checked against that purge remain valid.
   void invalidate_sites(std::span<const SitePurgeCutoff> marks) EXCLUDES(writers_);
 
   // Returns the sequence number up to which all purges are in effect and durable.
@@ -133,8 +140,8 @@ class PurgeIndex {
   // caller that reads it and then finds an object unpurged need not check again until it changes.
   std::uint64_t change_count() const { return changes_.load(std::memory_order_acquire); }
 
-  // Returns the newest purge after `began_seq` that matches the object or has been evicted from the index, or
-  // 0 if there is none. Used for an object whose fetch began at `began_seq`.
+  // For an object whose fetch began after purge `began_seq`, returns the sequence number of the newest later
+  // purge that matches it, or 0 if none does. Purges that were evicted from the index are assumed to match.
   std::uint64_t newest_matching_purge_seq(const PurgeableObjectInfo& subject, std::uint64_t began_seq) const {
     return is_newer_than_all_purges(began_seq) ? 0 : find_newest_matching_purge(subject, began_seq);
   }
@@ -172,7 +179,8 @@ class PurgeIndex {
   std::size_t record_count() const { return records_.size(); }
   std::size_t footprint_bytes() const EXCLUDES(writers_);
   std::uint64_t applied_purge_count() const { return applied_purges_.load(std::memory_order_relaxed); }
-  // Returns how often the record limit was exceeded, which raised the purge floor globally or for some sites.
+  // Returns how often the index exceeded Options::max_records and had to evict old purges, of all sites or of
+  // some.
   std::uint64_t overflow_count() const { return overflows_.load(std::memory_order_relaxed); }
 
  private:
@@ -181,13 +189,15 @@ class PurgeIndex {
   enum class Kind : std::uint8_t {
     kUrl,
     kPrefix,
-    kWithin,  // a folder that contains the end of a longer purged prefix
+    // Marks the last directory of a purged prefix that does not end in "/": "/img/" for the prefix
+    // "/img/logo".
+    kWithin,
     kTag,
     kAnyTag,      // the newest purge of any tag, for objects whose tag list is incomplete
     kSite,        // purge of a whole site
-    kSiteCutoff,  // a site's cutoff; see invalidate_sites()
+    kSiteCutoff,  // invalidates a site's older objects; see invalidate_sites()
     kAll,         // purge of everything
-    kSiteFloor,   // the sequence number up to which a site's purges have been evicted from the index
+    kSiteFloor,   // sequence number of the newest purge evicted for one site
     kCount,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCount);
@@ -199,10 +209,11 @@ class PurgeIndex {
     std::int64_t time_s;
   };
   class MatchAccumulator;
-  // The set of lengths of purged prefixes, modulo 64.
+  // Bit set of the lengths (modulo 64) of purged URL prefixes. Lookups hash only prefixes of these lengths.
   struct PrefixLengthSet {
     std::atomic<std::uint64_t> in_use{0};
-    std::array<std::uint64_t, 64> newest = {};  // newest purge for each length; used by writers only
+    // Sequence number of the newest purge for each prefix length modulo 64. Used by writers only.
+    std::array<std::uint64_t, 64> newest = {};
     void add_length(std::size_t length, std::uint64_t seq);
     void evict_up_to(std::uint64_t floor);
   };
@@ -235,7 +246,8 @@ class PurgeIndex {
 
   const Options options_;
   const std::uint64_t seed_;
-  // Sequence numbers of the newest purge overall and of each kind. Newer objects need no lookup.
+  // Sequence numbers of the newest purge, overall and per record kind. An object fetched after that purge
+  // cannot match, so the lookup in `records_` is skipped.
   Seq newest_{0};
   std::array<Seq, kKinds> newest_of_ = {};
   Seq floor_{0};
@@ -244,9 +256,10 @@ class PurgeIndex {
   Seq applied_{0};
   PurgeTable records_;
   PrefixLengthSet
-      // Lengths of prefixes that end with "/", and of the enclosing folders of other prefixes.
+      // Lengths of purged URL prefixes up to and including their last "/". The prefixes "/img/" and
+      // "/img/logo" add the same length.
       folder_lengths_;
-  PrefixLengthSet other_lengths_;  // lengths of prefixes that do not end with "/"
+  PrefixLengthSet other_lengths_;  // lengths of purged URL prefixes that do not end with "/"
   PurgeChallenges challenges_;
   Seq newest_purge_seq_{0};
   Seq applied_purges_{0};
@@ -256,8 +269,8 @@ class PurgeIndex {
   struct HitCount {
     Seq seq{0}, objects{0};
   };
-  // Hit counts, indexed by sequence number modulo kRecent; a later purge replaces an older one. A race
-  // between the two may lose a count.
+  // Objects affected per purge, indexed by sequence number modulo kRecent. A later purge takes over an older
+  // one's slot; a concurrent increment may then be lost.
   const std::unique_ptr<HitCount[]> hits_ = std::make_unique<HitCount[]>(kRecent);
   // Guards `watchers_`, the event loops that wait for purges. Held while they are notified.
   Mutex watchers_mutex_;
@@ -267,7 +280,8 @@ class PurgeIndex {
   mutable Mutex writers_;
   std::shared_ptr<const CacheKeyRules> rules_ GUARDED_BY(writers_);
   std::shared_ptr<const CacheKeyRules> earlier_rules_ GUARDED_BY(writers_);
-  // Sequence number of the newest known purge. `newest_` has this value unless purges are missing.
+  // Sequence number of the newest known purge. `newest_` equals it, except after set_purges_missing(true),
+  // which sets `newest_` to UINT64_MAX.
   std::uint64_t known_newest_ GUARDED_BY(writers_) = 0;
 };
 

@@ -44,8 +44,8 @@ void PurgeTable::add_to_filter(Slots& slots, std::uint64_t hash) {
   slots.names[(hash >> 7U) & slots.name_mask].fetch_or(bits, std::memory_order_release);
 }
 
-// Stores the value, then the key, then the filter bits, so that a reader that sees one also sees the earlier
-// stores.
+// Stores the value, then the key, then the filter bits. A reader that sees the filter bits thus also sees the
+// key, and one that sees the key also sees the value.
 void PurgeTable::put(Slots& slots, std::size_t slot, Key key, const RecordValue& words) {
   Value& value = slots.values[slot];
   value.c.store(words.site_and_time, std::memory_order_release);
@@ -72,7 +72,7 @@ void PurgeTable::retain_if(const std::function<bool(const RecordValue&)>& keep) 
   std::size_t kept = 0;
   for_each([&](const RecordValue& words) { kept += keep(words) ? 1 : 0; });
   if (kept == size()) return;
-  // Leave capacity for as many entries again before the table has to grow.
+  // Size the table so that the number of entries can double before it has to grow.
   rebuild(std::max(kMinSlots, std::bit_ceil(4 * kept)), keep);
 }
 
@@ -90,7 +90,8 @@ void PurgeTable::rebuild(std::size_t slots, const std::function<bool(const Recor
   const bool has_spare = spare != all_.end();
   if (!has_spare) all_.push_back(std::make_unique<Slots>(slots));
   Slots& to = has_spare ? **spare : *all_.back();
-  // From here on, readers that still use the old table repeat their lookup.
+  // A slow reader may still use `to`, which is about to be overwritten. Incrementing `builds_` makes it
+  // repeat its lookup.
   builds_.fetch_add(1, std::memory_order_acq_rel);
   clear(to.names.get(), to.name_mask + 1);
   clear(to.keys.get(), to.mask + 1);

@@ -10,11 +10,14 @@
 namespace meridian::edge {
 
 // A hash table of purge records for one writer and any number of readers. Readers take no lock, write nothing
-// and allocate nothing. Open addressing, at most half full. A Bloom filter with two bits per name, small
-// enough to stay in the CPU caches, sits in front: the usual lookup, a miss, reads one word of it. The table
-// grows and evicts by building another table and swapping it in. The previous table is reused for the next
-// rebuild and never freed while this object lives; a reader that still uses it detects the change by a
-// counter and retries.
+// and allocate nothing. Uses open addressing and is at most half full.
+//
+// Most lookups miss, so a Bloom filter is checked first, by reading one word. It sets two bits per purged
+// URL, tag or other target, and is small enough to stay in the CPU caches.
+//
+// To grow or evict, the writer builds another table and swaps it in. The previous table is reused for the
+// next rebuild, and is never freed while this object lives. A reader that still uses it sees a counter change
+// and retries.
 class PurgeTable {
  public:
   // A record's key. The upper 32 bits select the slot. The lower 32 bits come from the purge target's hash
@@ -50,13 +53,14 @@ class PurgeTable {
    public:
     explicit View(const Slots& slots)
         : names_(slots.names.get()), name_mask_(slots.name_mask), slots_(&slots) {}
-    // Checks the Bloom filter. Returns false if no record has a target with this hash. The lowest bit is
-    // ignored.
+    // Checks the Bloom filter. Returns false if no purged URL, tag or other target has this hash. Ignores the
+    // lowest bit, which in a tag hash only names the tag's response header.
     bool may_contain(std::uint64_t hash) const {
       const std::uint64_t word = names_[(hash >> 7U) & name_mask_].load(std::memory_order_acquire);
       return has_bit(word, hash >> 1U) && has_bit(word, hash >> 26U);
     }
-    // Returns false if the key is missing. The read is not atomic: the three words may come from two updates.
+    // Returns false if the key is missing. The read is not atomic: during a concurrent update, `to` may get
+    // some fields from the old value and some from the new.
     bool find(Key key, RecordValue& to) const {
       for (std::size_t i = home_slot(key, *slots_);; i = (i + 1) & slots_->mask) {
         const Key held = slots_->keys[i].load(std::memory_order_acquire);

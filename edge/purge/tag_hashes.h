@@ -8,15 +8,18 @@
 
 namespace meridian::edge {
 
-// A view of a response's purge tags, hashed once on arrival: one unaligned little-endian 8-byte word per tag.
-// The lowest bit of a word encodes the header that the tag came from, because a 304 replaces each header's
-// tags separately.
+// A non-owning view of a response's purge tags, which are hashed once on arrival. Each tag is one unaligned
+// little-endian 8-byte word.
+//
+// A word's lowest bit tells whether the tag came from Surrogate-Key or Cache-Tag. That is needed because a
+// 304 replaces each header's tags separately.
 class TagHashes {
  public:
   TagHashes() = default;
   // `more` is true if the response has further tags that are not listed, so that any tag purge may match.
   TagHashes(std::string_view bytes, bool more) : bytes_(bytes), is_incomplete_(more) {}
-  // Returns the tags for a response that has not arrived yet; any tag purge may match them.
+  // Returns a placeholder that matches every tag purge. Used while a response has not arrived, so its tags
+  // are unknown.
   static TagHashes unknown() { return {{}, true}; }
 
   std::size_t size() const { return bytes_.size() / sizeof(std::uint64_t); }
@@ -48,7 +51,8 @@ class TagList {
   explicit TagList(std::size_t max_tags) : max_tags_(max_tags) {}
   // Adds the tags in a header value: space-separated for Surrogate-Key, comma-separated for Cache-Tag.
   void add(TagField field, std::string_view value);
-  // Adds a tag that is already hashed: by another edge, or kept from a header that a 304 did not replace.
+  // Adds a tag that is already hashed. Such tags come from a peer edge, or from the stored response when a
+  // 304 does not replace their header.
   void add_hash(std::uint64_t word);
   void set_incomplete() { is_incomplete_ = true; }
 

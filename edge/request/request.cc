@@ -20,8 +20,9 @@
 namespace meridian::edge {
 namespace {
 
-// Allows only WebSocket (RFC 6455) and the protocols in the site's `upgrades`. Every protocol that the client
-// offers must be allowed. HTTP/1.0 has no UpgradedConnection (RFC 9110 section 7.8).
+// Returns true if the request asks for an allowed protocol upgrade: WebSocket (RFC 6455) or one in the site's
+// `upgrades`. Every protocol that the client offers must be allowed. The Upgrade header is ignored in
+// HTTP/1.0 (RFC 9110 section 7.8).
 bool wants_upgrade(const http::RequestHead& request, const config::SiteConfig& site) {
   const http::FieldList& fields = request.fields;
   if (!fields.has(http::FieldId::kUpgrade) || request.version == http::Version::kHttp10 ||
@@ -164,8 +165,8 @@ constexpr Request::StepFunction Request::step_function(Step step) {
   return nullptr;
 }
 
-// Runs steps until the request must wait. A nested call from inside a step is deferred, and is dropped if
-// that step continues anyway.
+// Runs steps until one returns kWait. A re-entrant call from inside a step only records `step`. The recorded
+// step runs next if the current step returns kWait, and is discarded otherwise.
 void Request::resume(Step step) {
   struct Row {
     StepFunction run = nullptr;
@@ -184,8 +185,8 @@ void Request::resume(Step step) {
   is_running_ = true;
   const Row* row = &kRows[static_cast<std::size_t>(step_)];
   do {
-    // Run steps while each is a valid successor of the previous step. kWait never is, so it ends the loop
-    // too.
+    // Run steps while each is a valid successor of the previous one. kWait is no step's successor, so it also
+    // ends the loop.
     while ((row->successors >> static_cast<unsigned>(step) & 1U) != 0) {
       row = &kRows[static_cast<std::size_t>(step)];
       deferred_step_ = Step::kWait;
@@ -208,7 +209,8 @@ void Request::abort_invalid_transition(Step to) {
 }
 
 Step Request::choose_site() {
-  // A request that has waited for purges keeps the configuration that admitted it.
+  // This step runs a second time after wait_for_missing_purges(). In that case, keep the configuration from
+  // the first run.
   if (!has_waited_) request_state_.view = context_.current_site_view();
   if (caller_.peer_request_header() == nullptr && peer_service_.claims_to_be_peer() &&
       !peer_service_.admit_peer_request())
@@ -218,8 +220,8 @@ Step Request::choose_site() {
       if (!digest_sender_) digest_sender_ = std::make_unique<BodyDigestSender>();
       request_state_.exchange = &digest_sender_->wrap_exchange(*request_state_.exchange, *this);
     }
-    // Treat a cache-bypassing relayed request as authenticated. The requesting edge may have checked
-    // credentials and removed them.
+    // Another edge relays this request and wants it to bypass the cache. That edge may have checked and
+    // removed credentials, so treat the request as authenticated.
     if (edge->relay == wire::PeerRelayMode::kPass) request_state_.is_identified = true;
     // Serve internal paths only to an edge's own requests, which have no scheme. Forwarded client requests
     // always carry a scheme, so they cannot reach these paths.
@@ -267,13 +269,13 @@ Step Request::check_access() {
   }
   if (request.method == http::Method::kPurge) return purge_.begin();
   if (!limits_.admit_request()) return Step::kRefuse;
-  // Refuse if the two edges chose different rules: the requesting edge would cache the response for requests
-  // that its own rules treat differently.
+  // Refuse if the requesting edge matched other site rules than this edge. It would cache our response and
+  // reuse it for requests to which, by its rules, other settings apply.
   if (caller_.peer_request_header() &&
       caller_.peer_request_header()->rules != request_state_.site->serialized_match)
     return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
-  // Refuse instead of redirecting or denying: the requesting edge knows more about the client and has done
-  // neither.
+  // Never redirect or deny a peer request; refuse it instead. The requesting edge knows more about the
+  // client, and it decided not to redirect or deny.
   if (caller_.peer_request_header() && (config.redirect || config.deny != config::DenyStatus::kOff))
     return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
   if (config.deny != config::DenyStatus::kOff) return deny(config.deny, rejection_);

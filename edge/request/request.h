@@ -71,7 +71,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   LoopContext& context_;
   RequestPool& pool_;
   Step step_ = Step::kSite;           // the step at which the request is suspended
-  Step deferred_step_ = Step::kWait;  // the step requested by a resume() call from inside the running step
+  Step deferred_step_ = Step::kWait;  // step to run next if resume() was called re-entrantly
   bool is_running_ = false;
   bool has_waited_ = false;  // true if the request has waited for purges that the requesting edge had applied
   RequestState request_state_;

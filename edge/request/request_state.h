@@ -68,9 +68,12 @@ class RequestRoute {
  public:
   std::shared_ptr<SiteView> view;
   std::size_t site_index = 0;
-  const Site* site = nullptr;           // nullptr before site selection, or if no site serves the host
-  const Site* limiting_site = nullptr;  // if set, supplies the rate limits instead of `site`
-  http::UrlCacheKey key;                // the cache key; empty if the request has none
+  const Site* site = nullptr;  // nullptr before site selection, or if no site serves the host
+
+  // If set, its rate limits replace those of `site`. Used when "/LOGIN" must get the limits of a rule for
+  // "/login".
+  const Site* limiting_site = nullptr;
+  http::UrlCacheKey key;  // the cache key; empty if the request has none
   bool is_key_made = false;
   std::uint64_t hash = 0;  // hash of the cache key, or of the path if there is no key
   http::MissReason bypass = http::MissReason::kNone;  // why the request bypasses the cache

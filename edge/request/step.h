@@ -49,8 +49,8 @@ constexpr bool is_valid_step_transition(Step from, Step to) {
 // Interface through which a component resumes its suspended request after an event.
 class StepRunner {
  public:
-  // Resumes the request at `step`; does nothing for kWait. A call from inside a step takes effect only if
-  // that step then waits.
+  // Resumes the request at `step`; does nothing for kWait. If called from inside a running step, `step` runs
+  // only if that step returns kWait, and is discarded otherwise.
   virtual void resume(Step step) = 0;
 
  protected:

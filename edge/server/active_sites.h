@@ -26,11 +26,13 @@ class ActiveSites {
 
   // Builds and activates the first table. Blocks for a few seconds at most while key sets are fetched.
   [[nodiscard]] Result<void> open(const config::EdgeConfig& config);
-  // Builds a table without activating it. Unchanged origins share their state with the active table.
+  // Builds the SiteTable for `config` without activating it. Unchanged origins share their state with the
+  // active table.
   [[nodiscard]] Result<std::shared_ptr<const SiteTable>> build(const config::EdgeConfig& config);
   // Activates the table of a newly loaded configuration, and warns of expiring client certificates.
   void activate(std::shared_ptr<const SiteTable> table);
-  // Activates a table that was rebuilt without loading a configuration.
+  // Like activate(), but for a table rebuilt without a reload, for example after the peer certificate was
+  // renewed.
   void replace(std::shared_ptr<const SiteTable> table);
 
   // update_origin_probes() and update_access_key_sources() apply the active configuration to their background

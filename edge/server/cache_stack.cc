@@ -132,7 +132,8 @@ void CacheStack::watch_predecessor_removals(PredecessorProcess& predecessor) {
 }
 
 // Removes a key that the previous process has removed or replaced. A worker may be reading it from SSD at
-// this moment, so the steps follow the order that ColdTierLookup::is_still_valid() relies on.
+// this moment. So record the invalidation first and remove the copies afterwards;
+// ColdTierLookup::is_still_valid() relies on that order.
 void CacheStack::apply_predecessor_removal(std::string_view key) {
   const std::uint64_t primary_hash = primary_key_hash(key);
   fills_.invalidate(primary_hash);

@@ -36,8 +36,10 @@ class CacheStack {
     PurgeSweeper::QueryOldestFetch find_oldest_fetch;
     HotObjectLister::RestrictedSitesCallback region_bound_sites;
   };
-  // Fails if the list of memcached servers is invalid. The SSD tier stays closed until open_ssd() or
-  // take_over_ssd_tier(); a disk that is unavailable is no error, and requests are served without it.
+  // Creates the cache tiers. Fails if the list of memcached servers is invalid.
+  //
+  // The SSD tier stays closed until open_ssd() or take_over_ssd_tier(). An unavailable disk is not an error:
+  // requests are served without it.
   [[nodiscard]] static Result<std::unique_ptr<CacheStack>> create(EventLoop& main_loop,
                                                                   const config::CacheConfig& config,
                                                                   PurgeState& purges,
@@ -45,7 +47,7 @@ class CacheStack {
   CacheStack(const CacheStack&) = delete;
   CacheStack& operator=(const CacheStack&) = delete;
 
-  // Returns the workers' shared state with the cache's members set.
+  // Returns a SharedWorkerState in which only the cache-related members are set. The caller sets the others.
   SharedWorkerState make_worker_state();
   // Applies the settings that a reload can change: the capacity of RAM and the write budget of the SSD.
   void reload(const config::CacheConfig& config);

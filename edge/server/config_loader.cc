@@ -47,8 +47,9 @@ void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOve
   if (!applied) enforce_rejected_access_rules(subject, actions);
 }
 
-// Adds the access rules of a rejected fleet configuration to the active sites. Avoids a full reload, because
-// the edge's own file may be the reason for the rejection.
+// Adds the access rules of a rejected fleet configuration to the active sites, so that the paths they protect
+// are not left open. Does not use a full reload: that would read the edge's own file again, which may be what
+// caused the rejection.
 void ConfigLoader::enforce_rejected_access_rules(const std::string& subject, const Actions& actions) {
   config::EdgeConfig stricter = sites_.config();
   if (!fleet_.add_rejected_access_rules(stricter)) return;

@@ -31,7 +31,8 @@ class ConfigLoader {
   // Reads the file again, and combines it with the accepted version of the fleet configuration.
   [[nodiscard]] Result<config::EdgeConfig> load();
   // Tries to apply a version of the fleet configuration, and logs the result. If the version is rejected, the
-  // previous one stays active, together with the `require` rules of the rejected one.
+  // previous one stays active. The rejected version's `require` rules are added to it, so that newly
+  // protected paths are not left open.
   void apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay, const Actions& actions);
   const FleetConfigLoader& fleet_config_loader() const { return fleet_; }
 

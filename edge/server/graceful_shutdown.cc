@@ -31,8 +31,9 @@ void GracefulShutdown::close_listeners() {
   const config::EdgeConfig& config = sites_.config();
   cache_.stop_opening_ssd();
   timeout_.arm(config.drain_timeout_ms);
-  // After an upgrade, keep serving keep-alive connections for a grace period. Load balancers are not
-  // notified, and some do not retry a request that is lost when such a connection closes.
+  // After an upgrade, keep serving keep-alive connections for a grace period. Load balancers do not know of
+  // the upgrade and keep using them, and some do not retry a request that is lost when such a connection
+  // closes.
   const std::int64_t grace_ms =
       is_replaced_ ? std::min<std::int64_t>(kUpgradeGraceMs, config.drain_timeout_ms / 4) : 0;
   pending_tasks_ = 2;

@@ -12,8 +12,9 @@ MemoryTrimmer::MemoryTrimmer(EventLoop& main_loop, const WorkerPool& workers, co
   trim_if_needed();
 }
 
-// The allocator keeps the memory of closed connections. malloc_trim() is slow and blocks other threads'
-// allocations, so it runs only when the connections have settled at half of their peak or less.
+// Returns the memory of closed connections to the OS, which the allocator does not do by itself.
+// malloc_trim() is slow and blocks other threads' allocations. So it runs only when the connection count has
+// dropped to half of its peak or less, and has stopped falling.
 void MemoryTrimmer::trim_if_needed() {
   constexpr std::uint64_t kMinPeak = 50;
   constexpr std::int64_t kCheckIntervalMs = 2'000;

@@ -26,8 +26,8 @@ void PurgeState::set_sites(const std::shared_ptr<const SiteTable>& sites) {
   record_cache_key_rules(*sites);
 }
 
-// Saves the cache key rules, unless an upgrade can still fail. The previous process would then continue, and
-// needs the old rules in the file.
+// Saves the cache key rules, except during an upgrade to this process. If the upgrade failed, the previous
+// process would continue and need its own rules in the file.
 void PurgeState::save_cache_key_rules() {
   if (!owns_files_) return;
   if (const auto saved = key_rules_.save(); !saved)

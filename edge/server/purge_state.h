@@ -18,16 +18,17 @@ class PurgeState {
   // `is_upgrade` is true if the previous process still runs.
   PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Logger logger);
 
-  // Compares the sites' cache key rules with the previous rules. Invalidates the older responses of sites
-  // whose rules changed, because earlier purges may have missed them. At startup, call this after the journal
-  // has been replayed.
+  // Finds the sites whose cache key rules have changed, and invalidates their older responses. Earlier purges
+  // were turned into cache keys by other rules, so they may have missed those responses. At startup, call
+  // this after the journal has been replayed.
   void record_cache_key_rules(const SiteTable& sites);
   // Applies the cache key rules of a reloaded site table.
   void set_sites(const std::shared_ptr<const SiteTable>& sites);
 
   // Sets whether another process of this edge is serving, or may start to, as during an upgrade.
   void set_upgrade_in_progress(bool overlaps, const SiteTable& sites);
-  // Takes ownership of the shared files. Call once this process is certain to serve.
+  // Lets this process write the file of cache key rules, which both processes of an upgrade share. Call once
+  // the upgrade can no longer fail.
   void take_over_from_predecessor(const SiteTable& sites);
   // Stops accepting local purges. Call once the successor process serves.
   void hand_over_to_successor();
@@ -40,7 +41,8 @@ class PurgeState {
 
   const Logger logger_;
   const bool has_control_;
-  bool owns_files_;  // false while an upgrade to this process can still fail
+  // True if this process may write the file of cache key rules. False while an upgrade to it can still fail.
+  bool owns_files_;
   PurgeIndex index_;
   LocalPurges local_purges_{index_};
   CacheKeySchemeHistory key_rules_;

@@ -30,7 +30,8 @@ class RequestTelemetry {
 
   stats::ThreadCounters& counters_;
   std::unique_ptr<AccessLog> log_;
-  std::unique_ptr<TraceExporter> tracing_;  // uses the access log's record writer
+  // Declared after `log_`, because it uses the access log's record formatter.
+  std::unique_ptr<TraceExporter> tracing_;
 };
 
 }  // namespace meridian::edge

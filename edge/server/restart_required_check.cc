@@ -74,7 +74,8 @@ void RestartRequiredCheck::update(const config::EdgeConfig& config, bool has_oth
   add_if(!is_same(config.tracing, at_start_.tracing), "tracing");
   add_if(!is_same(config.control, at_start_.control), "control");
   add_if(has_other_acme_folder, "acme.data");
-  // A reload may add `announce`. The first device that is configured stays in use.
+  // `announce` can be enabled by a reload. But once it is enabled, changing its network device needs a
+  // restart.
   if (!at_start_.announce) at_start_.announce = config.announce;
   add_if(config.announce && config.announce->device != at_start_.announce->device, "announce.device");
   add_if(!(config.resolver.nameserver == at_start_.resolver.nameserver), "resolver");

@@ -19,8 +19,8 @@ void raise_descriptor_limit() {
   setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-// Returns each worker's event loop with a progress indicator for the address lease: the sum of the worker's
-// counters.
+// Returns each worker's event loop with a progress indicator, the sum of its counters. AnnouncedAddressLease
+// uses them to detect a hung worker, and then lets the edge's BGP-announced addresses expire.
 std::vector<AnnouncedAddressLease::Worker> workers_for_address_lease(const std::vector<EventLoop*>& loops,
                                                                      const WorkerCounters& counters) {
   std::vector<AnnouncedAddressLease::Worker> workers;
@@ -271,7 +271,8 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
   return summary;
 }
 
-// `config` may differ from the active configuration only in its sites' access requirements.
+// Rebuilds and activates the site table without a full reload. Precondition: `config` differs from the active
+// configuration at most in its sites' access control (`require`).
 Result<void> Server::replace_sites(const config::EdgeConfig& config) {
   auto table = sites_.build(config);
   if (!table) return Failure(table.error());
@@ -323,8 +324,8 @@ void Server::take_over_from_predecessor() {
 }
 
 void Server::hand_over_to_successor() {
-  // Mark this process as replaced first, because RouteAnnouncer::hand_over_devices() continues a drain that
-  // has already begun.
+  // Mark this process as replaced first. If a shutdown has begun, hand_over_devices() runs its next step at
+  // once, and that step checks the mark.
   drain_->mark_replaced_by_successor();
   announcer_.hand_over_devices();
   certificates_.release_directory_lock();

@@ -61,11 +61,11 @@ class Server {
   void drain(std::function<void()> done) { drain_->begin(std::move(done)); }
   bool is_draining() const { return drain_->has_begun(); }
 
-  // Completes an upgrade in the new process: from now on it owns the shared files, and serves whatever
-  // happens to the previous process. Also called after an ordinary start.
+  // Completes an upgrade in the new process. From now on this process owns the files that both share, and it
+  // keeps running even if the previous process fails. Also called after an ordinary start.
   void take_over_from_predecessor();
-  // Applies the predecessor's cache removals while it drains. Call after the predecessor has been notified
-  // that this process serves.
+  // While the previous process drains, applies the cache removals that it reports. Call after telling the
+  // previous process that this one is serving.
   void watch_predecessor_removals(PredecessorProcess& predecessor) {
     cache_->watch_predecessor_removals(predecessor);
   }
@@ -126,8 +126,10 @@ class Server {
   void report_metrics(stats::MetricSink& to);
 
   // Each component references only components declared above it, so destruction in reverse order is safe.
-  // There are two exceptions. Callbacks may use later members, so ~Server() first stops all threads. The
-  // workers also use `passwords_` and `certificates_`; see the comment on those.
+  // There are two exceptions:
+  // - Callbacks may use later members, so ~Server() first stops all threads.
+  // - The workers use `passwords_` and `certificates_`, which are declared later because their threads post
+  //   to the workers' event loops.
   EventLoop& main_loop_;
   const Logger logger_;
   const std::unique_ptr<stats::Registry> registry_;

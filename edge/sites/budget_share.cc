@@ -18,7 +18,8 @@ double origin_budget_share(const config::EdgeConfig& config, const config::SiteC
   const std::size_t all = std::max<std::size_t>(config.edges, 1);
   const std::size_t in_shield = site.shield.empty() ? 0 : edges_in(config, site.shield);
   if (in_shield == 0 || in_shield >= all) return 1.0 / static_cast<double>(all);
-  // An edge without `peers` is unreachable for other edges, and so is not part of the shield.
+  // The shield is the region through which other regions fetch. An edge there is part of it only if it has a
+  // `peers` section, without which other edges cannot reach it.
   const bool is_in_shield = site.shield == config.region && config.peers;
   return 0.5 / static_cast<double>(is_in_shield ? in_shield : all - in_shield);
 }

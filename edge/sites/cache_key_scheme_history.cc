@@ -30,8 +30,9 @@ std::vector<std::string> sorted_reversed_hosts(const SiteTable& table) {
   return all;
 }
 
-// Appends the host pattern. For a wildcard, also appends every configured host under it, because a host may
-// have moved to another site and back.
+// Appends the host pattern to the digest input. For a wildcard, also appends every configured host under it.
+// The digest then changes when such a host moves to another site or back, so that responses that missed its
+// purges meanwhile are invalidated.
 void append_host(const config::HostPattern& host, const std::vector<std::string>& all, std::string& to) {
   const std::string own = reversed_host(host);
   to.append(own).append(1, '\n');

@@ -11,18 +11,22 @@
 
 namespace meridian::edge {
 
-// Tracks each site's cache key scheme (hosts and query normalization) and the last purge before the scheme
-// changed. Earlier URL and prefix purges may have used different keys. Persisted in a file, because the
-// journal and the SSD tier also survive restarts. Main thread only.
+// Tracks each site's cache key scheme (hosts and query normalization), and the purge sequence number at which
+// the scheme last changed. URL and prefix purges up to that number may have used different keys, so older
+// responses must be invalidated.
+//
+// Persisted in a file, because the journal and the SSD tier also survive restarts. Main thread only.
 class CacheKeySchemeHistory {
  public:
   // An empty path disables saving. If the file is missing or unreadable, the sites' previous key schemes are
   // unknown.
   explicit CacheKeySchemeHistory(std::string file);
 
-  // Records the key schemes of a new site table. `newest` is the last purge applied under the previous table.
-  // Returns, for each site whose hosts, name or query rules have changed, the last purge that may have missed
-  // its cached responses.
+  // Records how each site of a new table builds its cache keys. `newest` is the sequence number of the last
+  // purge applied under the previous table.
+  //
+  // Returns a cutoff for each site whose hosts, name or query rules have changed. Purges up to the cutoff may
+  // have missed the site's cached responses.
   std::vector<SitePurgeCutoff> update_key_schemes(const SiteTable& table, std::uint64_t newest);
   // Saves the current key schemes to the file.
   [[nodiscard]] Result<void> save();

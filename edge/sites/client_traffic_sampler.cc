@@ -15,7 +15,8 @@ void add(std::atomic<std::uint64_t>& to, std::uint64_t number) {
 ClientTrafficSampler::ClientTrafficSampler(const std::atomic<bool>& is_wanted)
     : is_wanted_(is_wanted), cells_(std::make_unique<AreaCounters[]>(geo::all_areas().size())) {}
 
-// Randomizes the sampling interval, because pages may always load the same number of resources.
+// Randomizes the sampling interval. If pages always load the same number of resources, a fixed interval could
+// always sample the same one.
 bool ClientTrafficSampler::schedule_next_sample(std::uint64_t& left) {
   random_ = random_ * 6364136223846793005U + 1442695040888963407U;
   left = 1 + (random_ >> 33U) % (2 * kSampleInterval - 1);

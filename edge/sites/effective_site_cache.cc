@@ -135,7 +135,7 @@ Result<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::origin_group_
     group = *std::move(made);
   }
   const MutexLock lock(mutex_);
-  // Another worker may have created the same origin group while the lock was released.
+  // Search again, because another worker may have created the same origin group while the lock was released.
   const auto known = std::find_if(origins_.begin(), origins_.end(), is_same);
   if (known != origins_.end()) return known->group;
   origins_.push_back({options, group});

@@ -19,8 +19,8 @@ namespace meridian::edge {
 // once and shared by all workers.
 class EffectiveSiteCache {
  public:
-  // Origin groups with unchanged options keep their state from `previous`, which may be nullptr. For
-  // `health`, see get_or_build_site().
+  // `previous` is the cache from before a reload, or nullptr. Origin groups with unchanged options keep their
+  // state from it. New origin groups get their health check state from `health`.
   EffectiveSiteCache(std::shared_ptr<const OutboundAddressRules> reach, const EffectiveSiteCache* previous,
                      std::shared_ptr<upstream::ServerHealthRegistry> health);
 
@@ -48,8 +48,8 @@ class EffectiveSiteCache {
     upstream::UpstreamGroupOptions options;
     std::shared_ptr<upstream::SharedGroup> group;
   };
-  // Maximum number of cached rule combinations. The cache is cleared at this size, because hardly any two
-  // requests then share a combination.
+  // Maximum number of cached rule combinations; the cache is cleared at this size. So many combinations mean
+  // that almost every request has its own, so little is lost.
   static constexpr std::size_t kMaxCachedSites = 20'000;
 
   [[nodiscard]] Result<std::shared_ptr<upstream::SharedGroup>> origin_group_for(

@@ -29,7 +29,8 @@ void FailingSiteDetector::refresh(std::int64_t now_ms) {
     const SiteErrorCounts& now = counted[series->name()] = series->error_counts();
     const SiteErrorCounts& before = counted_[series->name()];
     if (now.errors <= before.errors) continue;
-    // Sites that share a metric series cannot be distinguished, so any error among them counts.
+    // A site is failing if a quarter of its uncached requests failed. Sites that share a metric series have
+    // no error rate of their own, so for them one error suffices.
     if (!series->is_shared() && 4 * (now.errors - before.errors) < now.uncached - before.uncached) continue;
     for (const std::uint64_t token : now.last_failed) {
       if (failed_ms_.size() < kMaxKept || failed_ms_.contains(token)) failed_ms_[token] = now_ms;

@@ -20,8 +20,8 @@ class PathPatternMatcher {
   };
   explicit PathPatternMatcher(std::vector<Pattern> patterns);
 
-  // Appends the numbers of the matching patterns, in any order. A number is repeated if several of its
-  // patterns match.
+  // Appends the Pattern::number of each matching pattern to `to`, in any order. `to` gets duplicates if
+  // several matching patterns have the same number.
   void find(std::string_view path, std::vector<std::uint32_t>& to) const;
 
  private:

@@ -16,16 +16,17 @@ class ProtectedPathMatcher {
  public:
   explicit ProtectedPathMatcher(const std::vector<PathPatternMatcher::Pattern>& patterns);
 
-  // Sets `to` to the IDs of the guards that match any of `readings`, the forms into which origins may
-  // normalize a path. The IDs are sorted and unique.
+  // Sets `to` to the sorted, unique numbers of the patterns that match any of `readings`. `readings` lists
+  // the ways in which origins may normalize one request path.
   void find(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const;
-  // Like find(), but omits guards that match only a prefix of the path, with the rest as path info.
+  // Like find(), but a pattern must match the whole path: "/login.php" does not match "/login.php/x".
   void find_without_path_info(std::span<const std::string_view> readings,
                               std::vector<std::uint32_t>& to) const;
 
  private:
   PathPatternMatcher spellings_;
-  PathPatternMatcher with_path_info_;  // the patterns of `spellings_`, plus those with trailing path info
+  // Like `spellings_`, but also matches subpaths, such as "/login.php/x" for the pattern "/login.php".
+  PathPatternMatcher with_path_info_;
 };
 
 }  // namespace meridian::edge

@@ -32,7 +32,8 @@ std::string_view trimmed_name(std::string_view name) {
   return name.substr(std::min(name.find_first_not_of(' '), name.size()));
 }
 
-// Returns the keys of a nested name, each followed by "[": "a.b[x][]" becomes "a_b[x[".
+// Normalizes a nested parameter name for comparison. Each non-empty key is followed by "[", and dots and
+// spaces in the first key become "_", as in PHP. So "a.b[x][]" becomes "a_b[x[".
 std::string nested_keys(std::string_view name) {
   std::string keys;
   bool is_first_key = true;
@@ -48,7 +49,8 @@ std::string nested_keys(std::string_view name) {
   return keys;
 }
 
-// As http::matches_pattern(). Makes no copies in lower case, because a cache hit must not allocate.
+// Like http::matches_pattern(), but can ignore case. Compares in place instead of lower-casing the strings,
+// because a cache hit must not allocate.
 bool name_matches(std::string_view pattern, std::string_view name, NameCase name_case) {
   if (name_case == NameCase::kExact) return http::matches_pattern(pattern, name);
   std::size_t star = pattern.find('*');
@@ -76,7 +78,7 @@ bool may_be_read_as(std::string_view name, std::string_view wanted, NameCase nam
     return false;
   const std::string wanted_keys = nested_keys(wanted) += '*';
   if (name_matches(wanted_keys, nested_keys(name), name_case)) return true;
-  // PHP reads a "[" that is never closed as "_".
+  // If a "[" has no closing "]", PHP replaces it with "_": "a[b" becomes "a_b".
   std::string flat(trimmed_name(name));
   const std::size_t open = flat.find('[');
   if (open == std::string::npos || flat.find(']', open) != std::string::npos) return false;
@@ -105,15 +107,15 @@ bool value_matches(std::string_view pattern, std::string_view encoded) {
   return pattern == "*" || http::matches_pattern(pattern, form_decoded(encoded, buffer));
 }
 
-// Returns true if an application might parse the query as having this parameter with a matching value or, if
-// `matches` is false, with a different value.
+// Looks for a parameter that some web framework might read as `name`. If `matches` is true, returns true if
+// such a parameter matches `value`. If `matches` is false, returns true if one has a different value.
 bool any_reading_has(std::string_view query, std::string_view name, std::string_view value,
                      NameCase name_case, bool matches) {
   const auto test = [&](std::string_view found, std::string_view encoded) {
     return may_be_read_as(found, name, name_case) && value_matches(value, encoded) == matches;
   };
-  // Also try splitting the query at ";", unless the wanted value contains ";", which shows that the origin
-  // does not split there.
+  // Some frameworks also split the query at ";", so try that too. Skip it if the configured value contains
+  // ";", because this origin then evidently does not split there.
   const bool splits = query.find(';') != std::string_view::npos && value.find(';') == std::string_view::npos;
   return any_parameter(query, "&", test) || (splits && any_parameter(query, "&;", test));
 }

@@ -3,11 +3,13 @@
 #include <cstdint>
 #include <string_view>
 
-// Whether query parameter names are compared case-sensitively.
+// Whether query parameter names are compared case-sensitively. ASP.NET ignores their case.
 //
-// Applications parse queries differently. PHP reads "a.b", "a b" and "a[b" as "a_b". PHP and Rack read "a[]"
-// and "a[x]" as "a", and Rack 2 reads "[a]" as "a". ASP.NET ignores the case of names. Some split at ";". Of
-// a repeated name, some take the first value and some the last.
+// The functions below also allow for other differences between web frameworks:
+// - PHP reads "a.b", "a b" and "a[b" as "a_b".
+// - PHP and Rack read "a[]" and "a[x]" as "a", and Rack 2 reads "[a]" as "a".
+// - Some split the query at ";".
+// - Of a repeated name, some take the first value and some the last.
 namespace meridian::edge {
 
 enum class NameCase : std::uint8_t { kExact, kIgnored };
@@ -17,8 +19,8 @@ enum class NameCase : std::uint8_t { kExact, kIgnored };
 bool query_may_have_parameter(std::string_view query, std::string_view name, std::string_view value,
                               NameCase name_case);
 
-// Returns true if the query has the parameter as written, and no common web framework would read another
-// value for it.
+// Returns true if the query has a parameter that matches `name` and `value`, and all common web frameworks
+// would agree on its value. For "a=1&a=2" they would not.
 bool query_certainly_has_parameter(std::string_view query, std::string_view name, std::string_view value);
 
 }  // namespace meridian::edge

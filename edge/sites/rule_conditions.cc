@@ -45,9 +45,10 @@ bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
   return is_found;
 }
 
-// Whether a matching condition applies or lifts a protection (denial, authentication, rate limit). Origins
-// may parse a request differently, so matching fails safe: a condition that applies a protection matches
-// loosely, and a condition that lifts it must match unambiguously.
+// Whether a rule condition turns a protection (denial, authentication, rate limit) on or off when it matches.
+//
+// Origins may parse a request differently from the edge, so ambiguous requests stay protected. A kApplies
+// condition matches if any interpretation of the request does. A kLifts condition matches only if all do.
 enum class GuardEffect : std::uint8_t { kNone, kApplies, kLifts };
 
 GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConfig& condition) {
@@ -59,7 +60,8 @@ GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConf
   const bool lifts_deny = !denies && settings.has("deny");
   const bool demands = values.require || !values.client_certificate.names.empty() ||
                        (sets_optional && !values.client_certificate.is_optional);
-  // A rule that replaces a denial with a rate limit counts as lifting the protection.
+  // A rule that turns `deny` off but sets a rate limit weakens access control overall, so it does not count
+  // as adding a protection.
   if (demands || denies || (!values.limit.empty() && !lifts_deny))
     return is_when ? GuardEffect::kApplies : GuardEffect::kLifts;
   if (!sets_optional && !lifts_deny && !settings.has("limit")) return GuardEffect::kNone;

@@ -30,7 +30,8 @@ constexpr std::array<std::string_view, 15> kClientFacingKeys = {"body_limit",
 
 bool affects_cached_response(const config::SiteOverrides& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
-    // A request whose client certificate is forwarded to the origin bypasses the cache.
+    // These settings never affect a cached response. `client_certificate.` settings can forward the
+    // certificate to the origin, but such a request bypasses the cache.
     if (key.starts_with("https.") || key.starts_with("client_certificate.")) return false;
     return std::find(kClientFacingKeys.begin(), kClientFacingKeys.end(), key) == kClientFacingKeys.end();
   });
@@ -154,7 +155,8 @@ void RuleSet::match(std::string_view path, const RuleMatchInput& subject, Match&
       path, [&](std::uint32_t rule) { return rule_conditions_match(rules_[rule], subject); }, match);
 }
 
-// Format: the rule set's version, then the index of each conditional rule that matched, e.g. "1234.0.17."
+// Format: the rule set's version, then the index of each conditional rule that matched, each followed by a
+// dot. "1234.0.17." means version 1234 with rules 0 and 17.
 std::string RuleSet::serialize_match(const Match& match) const {
   if (!match.is_selective) return {};
   std::string text = version_ + ".";
@@ -187,8 +189,8 @@ bool RuleSet::find_rate_limits(std::span<const std::string_view> readings, const
                                const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const {
   to.rules.clear();
   to.added_limits.clear();
-  // A rule overrides the limits of earlier rules, unless it matches by suffix: a client can append ";.css" or
-  // "/x.css" to any path.
+  // A rule overrides the rate limits of earlier rules, unless it matches by suffix, like "*.css". Otherwise a
+  // client could evade any limit by appending ";.css" or "/x.css" to the path.
   std::uint32_t first_in_force = 0;
   const auto choose = [&](std::uint32_t rule) {
     to.rules.assign(1, rule);
@@ -224,8 +226,8 @@ bool RuleSet::add_rate_limits(std::span<const std::string_view> readings, const 
   return !scratch.empty();
 }
 
-// For both `client_certificate.optional` and `client_certificate.names` the last rule wins, as among the
-// rules in `match`.
+// If several rules set `client_certificate.optional`, the last one wins, as for any rule setting. The same
+// holds separately for `client_certificate.names`.
 RuleSet::ClientCertRequirement RuleSet::client_cert_requirement(std::span<const std::string_view> readings,
                                                                 const RuleMatchInput& subject,
                                                                 const Match& match,

@@ -21,40 +21,43 @@ class RuleSet {
   // The rules that apply to a request, as ascending indexes.
   struct Match {
     std::vector<std::uint32_t> rules;
-    // True if rules for this path change the origin request or the stored response based on attributes
-    // outside the cache key. A cached response may then only serve requests with the same
-    // cache_variant_key().
+    // True if the response can differ between requests with the same cache key. That happens when a rule for
+    // this path tests, say, a header or cookie, and changes the origin request or the stored response. A
+    // cached response may then only serve requests with the same cache_variant_key().
     bool is_selective = false;
     // True if the rules change how the query string enters the cache key.
     bool changes_query = false;
-    // Additional rules of which only the rate limits apply. See find_rate_limits().
+    // Further rules whose rate limits apply, but whose other settings do not. See find_rate_limits().
     std::vector<std::uint32_t> added_limits = {};
   };
   // Finds the rules that apply to a request. `path` is the cache key's path, without the query. Reuses the
   // memory of `match`.
   void match(std::string_view path, const RuleMatchInput& subject, Match& match) const;
   std::string cache_variant_key(const Match& match) const;
-  // Serializes the match, so that a peer with the same rules can reproduce it without knowing the client.
-  // Returns an empty string unless `is_selective` is set.
+  // Serializes which rules matched, so that a peer edge with the same rules can apply them without knowing
+  // the client. Returns "" if the cache key alone determines the response (`match.is_selective` is false).
   std::string serialize_match(const Match& match) const;
-  // Rebuilds the rule match that the requesting edge has serialized as `choice`. Both edges have the same
-  // rules if serialize_match() of the result equals `choice`.
+  // Rebuilds a Match from `choice`, the result of serialize_match() on the requesting edge. To check that
+  // both edges have the same rules, serialize the rebuilt Match and compare it with `choice`.
   void match(std::string_view path, std::string_view choice, Match& match) const;
 
   // Returns true if a request's rate limits depend on its path.
   bool has_path_rate_limits() const { return has_path_rate_limits_; }
-  // Finds the rate limit rules for `readings`, the forms into which origins may normalize a path. Returns
-  // false if they equal those of `match`. Otherwise `to.rules` holds the last rule, if any, that sets `limit`
-  // for an equivalent path, and `to.added_limits` holds the other rules that cover the path. `scratch` is a
-  // reusable buffer.
+  // Finds the rules that rate-limit a path. `readings` lists the ways in which origins may normalize that
+  // path. `scratch` is a reusable buffer.
+  //
+  // Returns false if the limits in `match` already suffice. Otherwise fills `to`:
+  // - `to.rules`: the last rule, if any, that sets `limit` for one of the readings.
+  // - `to.added_limits`: the other rules that cover the path.
   bool find_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
                         const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const;
-  // Adds the rate limit rules that match `readings`, further normalized forms of the path. Call after
-  // find_rate_limits(). Returns false if there are none.
+  // Call after find_rate_limits(), with more interpretations of the same path in `readings`. Adds the rate
+  // limit rules that match them to `to.added_limits`. Returns false if there are none.
   bool add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject, Match& to,
                        std::vector<std::uint32_t>& scratch) const;
 
-  // The client certificate requirements of all rules that match a path or any equivalent path.
+  // The combined client certificate requirements of all rules that match a path. Includes rules for paths
+  // that an origin may treat as the same, such as "/admin" for "/ADMIN".
   struct ClientCertRequirement {
     bool is_required = false;
     std::span<const std::string> names;  // allowed certificate names; empty allows any
@@ -100,7 +103,9 @@ class RuleSet {
   bool has_path_rate_limits_ = false;
   bool has_client_cert_rules_ = false;
   std::string cache_key_digest_;
-  std::string version_;  // hash of the rules; empty if no match can set `is_selective`
+  // Hash of the rules. Empty if no rule makes cached responses depend on request attributes outside the cache
+  // key.
+  std::string version_;
 };
 
 }  // namespace meridian::edge

@@ -30,11 +30,12 @@ struct Site {
   std::shared_ptr<upstream::SharedGroup> origins;
   std::shared_ptr<SiteMetricSeries> series;  // the metric series that counts this site's requests
   upstream::UpstreamGroupOptions origin_options;
-  double budget_share = 1;              // this edge's fraction of the origin budget; see budget_share.h
+  // This edge's fraction of the fleet-wide limits on origin load; see budget_share.h.
+  double budget_share = 1;
   bool needs_geolocation = false;       // every request needs a geolocation lookup
   bool is_compression_enabled = false;  // `compress` is on and `response_headers` does not forbid compression
   bool checks_connection = false;       // `https.only` or `client_certificate` is configured
-  bool edits_responses = false;         // response headers sent to clients may differ from the stored headers
+  bool edits_responses = false;         // true if `response_headers` or HSTS is configured
   bool has_base_path = false;           // an origin URL has a base path, which requests must not escape
   SiteFileCache::ErrorPages error_pages;      // the site's custom error pages
   config::HeaderValues::Value https_headers;  // `response_headers` plus Strict-Transport-Security
@@ -46,8 +47,8 @@ struct Site {
   // Access control requirements; nullptr if neither the site nor its rules have any.
   std::shared_ptr<const SiteAccessPolicy> access;
   std::vector<limits::RateLimit> limits;
-  // The rule set whose rules were applied. This and the following fields are set only in a Site with rules
-  // applied; see RuleSet::Match.
+  // The site's RuleSet; `rules` is nullptr here. This and the following fields are set only in a Site that
+  // was derived by applying the rules in a RuleSet::Match.
   std::shared_ptr<const RuleSet> applied_rule_set;
   std::optional<std::string> selector;
   std::string serialized_match;             // serialized rule match; see RuleSet::serialize_match()

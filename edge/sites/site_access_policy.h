@@ -15,8 +15,8 @@
 
 namespace meridian::edge {
 
-// The access control requirements of a site and its rules, by path. Unlike other rule settings, a requirement
-// matches every path that an origin may treat as equivalent to the request path. Immutable.
+// The access control requirements of a site and its rules, by path. A requirement for "/admin" also covers
+// spellings that an origin may treat as the same, such as "/ADMIN". Other rule settings do not. Immutable.
 class SiteAccessPolicy {
  public:
   // Builds the policy. Returns nullptr if the site has no access requirements. `rules` may be nullptr.

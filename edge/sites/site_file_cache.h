@@ -14,8 +14,8 @@
 
 namespace meridian::edge {
 
-// Cache of the files and directories that one site table has read from disk. Applying a rule for the first
-// time happens on the request path, and this cache keeps it from blocking on disk I/O. Thread-safe.
+// Caches the files and directories that one site table has read from disk. A rule's settings are first built
+// when a request matches the rule. With this cache, that request does not block on disk I/O. Thread-safe.
 class SiteFileCache {
  public:
   // Error pages by status code, or by first digit for a whole status class.

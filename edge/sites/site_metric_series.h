@@ -39,10 +39,14 @@ struct alignas(64) SiteCounters {
 
 // Counters used to detect that a site is failing.
 struct SiteErrorCounts {
-  std::uint64_t errors = 0;    // 5xx responses and abandoned requests
-  std::uint64_t uncached = 0;  // 5xx responses, plus all other responses that came from an origin
+  std::uint64_t errors = 0;  // 5xx responses and abandoned requests
 
-  // Host hash of the site that failed last, from each event loop that saw a failure.
+  // Requests not answered from the cache: all 5xx responses, plus all other responses that came from an
+  // origin.
+  std::uint64_t uncached = 0;
+
+  // One entry per event loop that saw a failure: config::site_host_hash() of the site that failed most
+  // recently there.
   std::vector<std::uint64_t> last_failed;
 };
 
@@ -63,7 +67,8 @@ struct SiteCounterTotals {
 struct OriginTotals {
   upstream::TargetCountersSnapshot counts;
   std::uint64_t probes = 0, failed_probes = 0;
-  std::uint64_t probed_round = 0;  // the SiteMetrics round in which probes were last accumulated
+  // SiteMetrics' collection pass in which `probes` was last updated; prevents double counting within a pass.
+  std::uint64_t probed_round = 0;
 };
 
 // The metrics that /metrics exports under one site label. All sites without their own metrics share one
@@ -84,8 +89,8 @@ class SiteMetricSeries {
   const std::shared_ptr<OriginTotals>& origin_totals(const std::string& target);
 
  private:
-  // Number of origins above which the totals of removed origins are discarded. Until then they are retained,
-  // because an origin may be added back.
+  // The totals of removed origins are retained, because an origin may be added back. They are discarded once
+  // `origins_` exceeds this size.
   static constexpr std::size_t kMaxOrigins = 1024;
 
   const std::string name_;
@@ -109,7 +114,8 @@ class SiteSeriesRegistry {
   std::vector<std::shared_ptr<const SiteMetricSeries>> current_series() const EXCLUDES(mutex_);
 
  private:
-  // Series of removed sites are retained up to this number, because a rollback restores sites.
+  // Maximum number of metric series kept for removed sites. They are kept because a configuration rollback
+  // may restore the sites.
   static constexpr std::size_t kMaxRemovedSeries = 256;
 
   const std::shared_ptr<SiteMetricSeries> other_ =

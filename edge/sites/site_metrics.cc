@@ -112,7 +112,8 @@ void SiteMetrics::accumulate_origin_server(const TargetStateSnapshot& target,
   TargetSnapshot& seen = at->second;
   if (is_new) {
     seen.counters = target.counters;
-    // Start from the current probe counts: the probes may have run for another site before.
+    // Count only health probes from now on. The server's probe counters may already include probes made for
+    // another site.
     seen.probes = target.probes;
     seen.failed_probes = target.failed_probes;
   }
@@ -126,7 +127,7 @@ void SiteMetrics::accumulate_origin_server(const TargetStateSnapshot& target,
   add_delta(target, seen.counts, totals.counts);
   // Several rules of a site may name the same server; count its probes only once.
   const bool is_known = !series->is_shared() && std::exchange(totals.probed_round, round_) == round_;
-  std::uint64_t counted = 0;  // sink for probe counts that another rule's origin group has already added
+  std::uint64_t counted = 0;  // dummy total that discards probes already counted in this pass
   add_delta(target.probes, seen.probes, is_known ? counted : totals.probes);
   add_delta(target.failed_probes, seen.failed_probes, is_known ? counted : totals.failed_probes);
 }

@@ -21,7 +21,8 @@ class SiteMetrics {
   void report(stats::MetricSink& to);
 
  private:
-  // An origin server's counter values at the time they were last added to its metric totals.
+  // An origin server's counter values at the last collection. The next collection adds only the increase
+  // since then to `totals`.
   struct TargetSnapshot {
     std::shared_ptr<const upstream::TargetCounters> counters;
     upstream::TargetCountersSnapshot counts;
@@ -30,8 +31,8 @@ class SiteMetrics {
     std::shared_ptr<OriginTotals> totals;
     std::uint64_t round = 0;
   };
-  // Adds the counter increments since the last call to the totals, and calls `then` with each site and its
-  // origin servers.
+  // Adds the increase of each origin's counters since the last call to its totals. Invokes the callback
+  // `then(site, origin_servers)` for each site.
   template <class Then>
   void accumulate_origin_counters(const Then& then);
   void accumulate_origin_server(const upstream::TargetStateSnapshot& target,

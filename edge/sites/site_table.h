@@ -35,9 +35,10 @@ class SiteTable {
   [[nodiscard]] static Result<std::shared_ptr<const SiteTable>> make(const config::EdgeConfig& config,
                                                                      const SiteTable* previous,
                                                                      const SiteTableDependencies& parts = {});
-  // Special results of find(). kNone means that no site matches the host. kRegionHost means a site's regional
-  // host name, which region_hosts() resolves. Otherwise find() returns the index of the exact match, else the
-  // longest wildcard, else "*".
+  // find() returns the index of the site for a host. It prefers an exact match, then the longest wildcard,
+  // then "*". It has two special results:
+  // - kNone: no site matches the host.
+  // - kRegionHost: the host is a site's regional host name, which region_hosts() resolves.
   static constexpr std::size_t kNone = static_cast<std::size_t>(-1);
   static constexpr std::size_t kRegionHost = kNone - 1;
   std::size_t find(std::string_view host) const;

@@ -38,9 +38,12 @@ struct SiteView {
   std::shared_ptr<const SiteTable> table;
   // The table's sites, followed by their variants with rules applied. Element addresses are stable.
   std::vector<std::unique_ptr<const WorkerSite>> sites;
-  // Maps the matched rules of one site to the index in `sites` of that site with those rules applied.
+  // Per-site lookup table. The key is the set of rules that a request matched. The value is the index in
+  // `sites` of the WorkerSite with those rules applied.
   struct RuleVariantIndex {
-    std::vector<std::uint32_t> by_single_rule;  // indexed by the single matching rule; 0 means not built yet
+    // For requests that match exactly one rule: maps the rule's index to an index in `sites`, or to 0 if that
+    // WorkerSite is not built yet.
+    std::vector<std::uint32_t> by_single_rule;
     std::unordered_map<std::string, std::size_t> by_rule_combination;
   };
   std::vector<RuleVariantIndex> rule_variants;
@@ -61,8 +64,8 @@ class CurrentSites {
   const std::shared_ptr<SiteView>& view() const { return view_; }
   // Returns the index in `view` of the site that serves this URI authority, or SiteTable::kNone.
   std::size_t find(std::string_view authority, const SiteView& view);
-  // Fast path of find_effective_site() for a single matching rule whose variant is already built. Returns 0
-  // otherwise.
+  // Fast path of find_effective_site(). If exactly one rule matched, and the site with that rule applied is
+  // already built, returns its index in `view.sites`. Otherwise returns 0.
   static std::size_t cached_effective_site(const SiteView& view, std::size_t site,
                                            const RuleSet::Match& match) {
     const std::vector<std::uint32_t>& known = view.rule_variants[site].by_single_rule;
@@ -73,7 +76,8 @@ class CurrentSites {
                                                         const RuleSet::Match& match);
 
  private:
-  // Maximum number of cached rule combinations per SiteView. Beyond it, later requests get a fresh SiteView.
+  // Maximum number of cached rule combinations per SiteView. Running requests use the entries, so they cannot
+  // be evicted. Instead the whole view is replaced, and later requests start with an empty cache.
   static constexpr std::size_t kMaxRuleVariants = 20'000;
 
   std::unique_ptr<const WorkerSite> make_worker_site(std::shared_ptr<const Site> site, SiteView& view) const;

@@ -18,7 +18,8 @@ std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Objec
       std::from_chars(head.data(), head.data() + head.size(), length).ec != std::errc()) {
     return std::nullopt;
   }
-  // Skip the slice if its response is not on SSD, for example after an invalidation.
+  // A slice is found through the head of the response that it is part of. Skip it if that head is not on SSD,
+  // for example after an invalidation.
   const std::uint64_t hash = hash_of_key(key.object);
   if (!ssd.may_contain(hash)) return std::nullopt;
   SliceForSsd found{
@@ -46,7 +47,8 @@ bool ColdTiers::set_ssd(std::unique_ptr<SsdTier> ssd) {
         return false;
       }
       missed.swap(missed_);
-      // No queued removals remain, so publish the SSD tier. Later removals then reach it directly.
+      // No queued removals remain, so set `ssd_` for other threads to see. Later removals then go directly to
+      // the tier.
       if (missed.empty()) {
         owned_ssd_ = std::move(ssd);
         ssd_.store(owned_ssd_.get(), std::memory_order_release);
@@ -101,8 +103,9 @@ void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evic
            ram.has_key(object.key_hash(), object.key());
   };
   offer.still_valid = [&] { return !is_superseded(); };
-  // Check again after the write to close a race. Invalidations and RAM inserts update their state first and
-  // then check SSD; this code does the reverse, so one side always sees the other's change.
+  // Check again after the write, because the object may have been invalidated or replaced meanwhile. The
+  // thread that does so first updates its state and then removes the SSD copy. So either it finds this copy,
+  // or this check sees its update.
   if (ssd->put(evicted.object, offer) && is_superseded()) ssd->remove(object.key());
 }
 

@@ -18,7 +18,8 @@
 
 namespace meridian::edge {
 
-// A slice from RAM, prepared for writing to SSD as chunks of the same fill as its response head.
+// A slice (byte range) of a large body, prepared for moving from RAM to SSD. `large` identifies the version
+// of the response that the slice belongs to.
 struct SliceForSsd {
   SsdChunkedObject large;
   std::uint64_t begin = 0;
@@ -56,8 +57,8 @@ class ColdTiers {
 
   // Removes the SSD copy of the key with this hash. If the tier is not open yet, the removal is queued.
   void remove_from_ssd(std::uint64_t hash) EXCLUDES(missed_mutex_);
-  // Like remove_from_ssd(), but also notifies another process that uses the tier. For keys that this process
-  // changed. `hash` is hash_of_key(key).
+  // Like remove_from_ssd(), but also reports the key to the other edge process that shares the SSD tier
+  // during an upgrade. Use it when this process has removed or replaced the key. `hash` is hash_of_key(key).
   void invalidate_on_ssd(std::uint64_t hash, std::string_view key) EXCLUDES(missed_mutex_) {
     removal_feed_.add(key);
     remove_from_ssd(hash);

@@ -12,7 +12,7 @@
 namespace meridian::edge {
 namespace {
 
-// Scan steps per event loop iteration: about a millisecond on the main thread.
+// Scan steps per event loop iteration. Together they take about a millisecond on the main thread.
 constexpr int kStepsPerIteration = 256;
 constexpr std::int64_t kWatchMs = 500;
 // How long a list is cached: many edges request it at once when a drain begins.
@@ -27,7 +27,8 @@ bool add_fields(std::string_view lines, wire::HotObject& to) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(line.size());
     const std::size_t colon = line.find(':');
-    // Reject a variant that site rules selected, because no request header reproduces it.
+    // This part of the key comes from site rules, not from a request header. Reject it, because another edge
+    // could not request this variant by sending headers.
     if (line.empty() || colon == 0) return false;
     if (colon == std::string_view::npos) continue;
     const std::string_view name = line.substr(0, colon);
@@ -108,7 +109,7 @@ void HotObjectLister::collect_hot_objects() {
 }
 
 void HotObjectLister::add_if_eligible(const Object& object) {
-  // Local copies of a peer's hot objects are listed by their owner edge.
+  // Skip local copies of objects that a peer edge owns, because that peer lists them.
   if (count_ == kMaxObjects || object.is_hot_copy() || secret_sites_.contains(object.meta().site)) return;
   const PurgeCheckResult purge_check = check_purges(purges_, object);
   if (!purge_check.is_unpurged() ||

@@ -25,8 +25,9 @@ std::optional<wire::HotObject> to_hot_object(const Object& object);
 // Lists the most requested responses in RAM, for the edges that take over this region's clients
 // (docs/concepts/steering.md). Runs on the main event loop.
 //
-// Objects have only a small saturating hit counter. If not all objects fit in the list, the saturated
-// counters are lowered once, so that objects requested again within half a second rank first.
+// An object's hit counter stops at a small maximum, so many objects tie. If not all objects fit in the list,
+// the tie is broken by decrementing those counters and waiting half a second. Objects requested in that time
+// rank first.
 class HotObjectLister {
  public:
   static constexpr std::size_t kMaxObjects = 10'000;
@@ -38,9 +39,8 @@ class HotObjectLister {
   HotObjectLister(const HotObjectLister&) = delete;
   HotObjectLister& operator=(const HotObjectLister&) = delete;
 
-  // The serialized list of hot objects (see wire::HotObject). request_hot_list() passes it to `done` on
-  // `loop`, which must outlive this object. request_hot_list() is thread-safe, and callers within a few
-  // seconds get the same list.
+  // request_hot_list() calls `done` on `loop` with the serialized list of hot objects (see wire::HotObject).
+  // `loop` must outlive this object. Callers within a few seconds get the same list. Thread-safe.
   using Text = std::shared_ptr<const std::string>;
   using Done = std::function<void(const Text&)>;
   void request_hot_list(EventLoop& loop, Done done);
@@ -65,7 +65,7 @@ class HotObjectLister {
   std::set<std::uint32_t> secret_sites_;
   Phase phase_ = Phase::kIdle;
   RamTier::ScanCursor scan_cursor_;
-  int frequency_ = 0;  // hit count of the objects being collected now
+  int frequency_ = 0;  // the current pass collects only objects with this hit count
   std::vector<Ref<const Object>> batch_;
   std::size_t count_ = 0;  // number of objects in `text_`
   std::string text_;

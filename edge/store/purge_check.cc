@@ -28,7 +28,8 @@ void remove_purged(RamTier& ram, ColdTiers* cold, PurgeIndex& purges, const Obje
   const std::uint64_t hash = object.key_hash();
   if (!ram.remove_if_current(object)) return;
   purges.record_dropped_object(purge_result.seq, bytes);
-  // On SSD a slice belongs to its parent object, which is purged separately.
+  // Also remove the SSD copy, except for a slice. On SSD a slice is part of its parent object, which is
+  // purged separately.
   if (cold != nullptr && !is_slice(object.meta())) cold->remove_from_ssd(hash);
 }
 

@@ -22,8 +22,8 @@ class PurgeSweeper {
     std::uint64_t objects_per_s = 0;
     bool has_ssd = false;  // an SSD tier is configured, even if not open yet
   };
-  // Calls `done`, on the same event loop, with the lowest purge sequence number at which any running fetch
-  // began.
+  // Each running fetch records the last purge sequence number applied when it began. This query calls `done`,
+  // on the same event loop, with the lowest of those numbers.
   using QueryOldestFetch = std::function<void(std::function<void(std::uint64_t)> done)>;
   PurgeSweeper(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
                QueryOldestFetch query_oldest_fetch);
@@ -50,9 +50,11 @@ class PurgeSweeper {
   const QueryOldestFetch query_oldest_fetch_;
   bool is_scanning_ = false;
   bool query_pending_ = false;
-  std::uint64_t walked_seq_ = 0;    // the newest purge when the last scan began
-  std::int64_t walked_ms_ = 0;      // when the last scan ended
-  std::uint64_t min_fill_seq_ = 0;  // lowest fill_seq seen in the current scan
+  std::uint64_t walked_seq_ = 0;  // newest purge sequence number when the last RAM scan began
+  std::int64_t walked_ms_ = 0;    // when the last scan ended
+
+  // Purge sequence number at which the oldest object in this scan was fetched.
+  std::uint64_t min_fill_seq_ = 0;
   std::uint64_t completed_scans_ = 0;
   RamTier::ScanCursor scan_cursor_;
   std::vector<Ref<const Object>> batch_;

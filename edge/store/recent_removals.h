@@ -12,16 +12,21 @@
 
 namespace meridian::edge {
 
-// Records recently invalidated keys with their invalidation time. Detects stale copies that a removal missed:
-// those in transit from RAM to a cold tier, or in memcached, where a delete can fail or arrive late. Holds
-// the last kMaxEntries keys; any response as old as a discarded entry counts as possibly invalidated.
+// Records recently invalidated keys with their invalidation time. Used to detect stale copies that a removal
+// missed: copies in transit from RAM to a cold tier, and copies in memcached, where a delete can fail or
+// arrive late.
+//
+// Only the last kMaxEntries keys are kept. Once an entry is discarded, any response from that time or earlier
+// counts as possibly invalidated.
+//
 // Thread-safe; one lock per lookup, and none before the first removal.
 class RecentRemovals {
  public:
   // Records an invalidation. `hash` is the hash of the primary cache key.
   void record_removal(std::uint64_t hash, std::int64_t now_s);
-  // Returns true if the key was invalidated at or after `response_time_s`. If `with_forgotten` is true, also
-  // returns true if an evicted invalidation record might apply.
+  // Returns true if the key was invalidated at or after `response_time_s`. Only recent invalidations are
+  // kept. If `with_forgotten` is true, also returns true if the response is so old that its invalidation
+  // might no longer be recorded.
   bool was_removed_since(std::uint64_t hash, std::int64_t response_time_s, bool with_forgotten) const;
 
   // Returns the time of the key's invalidation, or nullopt if none is recorded.

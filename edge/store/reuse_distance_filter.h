@@ -5,17 +5,21 @@
 
 namespace meridian::edge {
 
-// Decides which keys served from a slow tier are worth promoting to RAM: those requested again within a given
-// number of bytes of other hits (the stack distance; Mattson et al., "Evaluation techniques for storage
-// hierarchies", 1970). An object with a longer distance would be evicted before its next hit. Each of n
-// workers counts only its own hits, about 1/n of the total. Approximate: keys that share a slot replace each
-// other. Use on one event loop only.
+// Decides which keys served from a slow tier are worth promoting to RAM. A key qualifies if few enough bytes
+// were served between two of its hits. That byte count is the stack distance (Mattson et al., "Evaluation
+// techniques for storage hierarchies", 1970). An object with a longer distance would be evicted from RAM
+// before its next hit.
+//
+// Each worker has its own filter, so with n workers a filter sees about 1/n of all hits. Approximate: keys
+// that share a slot replace each other. Use on one event loop only.
 class ReuseDistanceFilter {
  public:
-  // Records a hit of `bytes`. Returns true if the key's previous hit was at most `window_bytes` ago; the key
-  // then needs two more hits to qualify again.
+  // Records a hit on an object of size `bytes`. Returns true, meaning promote it, if at most `window_bytes`
+  // were served since the key's previous hit. The key is then forgotten, so the next true takes two more
+  // hits.
   bool record_hit(std::uint64_t hash, std::uint64_t bytes, std::uint64_t window_bytes) {
-    if (slots_.empty()) slots_.resize(kSlots);  // allocated lazily: unused without a slow tier
+    // Allocated on first use, which never comes without an SSD tier.
+    if (slots_.empty()) slots_.resize(kSlots);
     Slot& slot = slots_[hash % kSlots];
     const std::uint64_t tag = hash >> kTagShift;
     const bool again =

@@ -63,7 +63,8 @@ SliceResponseKind classify_slice_response(const http::ResponseHead& answer, cons
   const http::FieldList& fields = answer.fields;
   if (is_missing_status(answer.status)) return SliceResponseKind::kChanged;
   if (answer.status == 200) {
-    // A 200 means that If-Range did not match, unless the origin does not support ranges.
+    // A 200 has two possible causes. If the validator is unchanged, the origin does not support ranges.
+    // Otherwise If-Range failed, because the representation changed.
     return strong_validator(fields, received_s) == strong_validator(stored, received_s)
                ? SliceResponseKind::kNotSliced
                : SliceResponseKind::kChanged;
@@ -89,8 +90,9 @@ void append_slice_request_headers(const ByteSpan& requested, std::string_view va
 
 namespace {
 
-// Separates a slice's numbers from its object's key. Cannot collide with other keys: a primary key contains
-// no line feed, and no Vary name is empty.
+// A slice's key is its object's key, this separator, the fill id and the offset. It cannot equal another kind
+// of key. A primary key contains no line feed, and in a Vary variant's key two line feeds would mean an empty
+// header name.
 constexpr std::string_view kSliceKeySeparator = "\n\nslice ";
 constexpr int kHex = 16;
 

@@ -40,14 +40,17 @@ class SliceGrid {
 // Bodies with a larger declared length are not sliced: the storage formats cannot represent such offsets.
 inline constexpr std::uint64_t kMaxSlicedBytes = std::uint64_t{1} << 44U;
 
-// Returns the validator that proves that ranges belong to one representation (RFC 9110 section 13.1.5): the
-// strong entity tag, else Last-Modified if it is strong by section 8.8.2.2, else "". `received_s` replaces a
-// missing Date header (section 6.6.1).
+// Returns a strong validator, which proves that two ranges belong to the same representation (RFC 9110
+// section 13.1.5). That is the first of:
+// - the ETag, if it is strong,
+// - Last-Modified, if there is no ETag and the date is strong (section 8.8.2.2),
+// - "".
+// `received_s` stands in for a missing Date header (section 6.6.1).
 std::string_view strong_validator(const http::FieldList& fields, std::int64_t received_s);
 
 // Classification of the origin's response to a slice request.
 enum class SliceResponseKind : std::uint8_t {
-  kGood,       // a 206 with the requested bytes of the same representation
+  kGood,       // a 206 with the requested bytes, from the same version as the cached response
   kChanged,    // the representation changed or no longer exists: all stored slices are invalid
   kNotSliced,  // the origin did not send the requested range, or sent no strong validator
   kFailed,     // the origin failed or refused the request; stored slices stay valid
@@ -58,8 +61,9 @@ SliceResponseKind classify_slice_response(const http::ResponseHead& answer, cons
                                           const http::FieldList& stored, std::uint64_t length,
                                           std::int64_t received_s);
 
-// Appends the Range and If-Range headers of a slice request. With If-Range, a changed representation yields a
-// 200, whose body is not read; If-Match would bypass every intermediate cache.
+// Appends the Range and If-Range headers of a slice request. If the representation has changed, If-Range
+// yields a 200, whose body is not read. If-Match is not used: only the origin evaluates it, so the request
+// would bypass every intermediate cache.
 void append_slice_request_headers(const ByteSpan& requested, std::string_view validator, std::string& block);
 
 // Builds the RAM cache key for a slice of the object at `key`. `fill_id` is unique per fill, so slices of

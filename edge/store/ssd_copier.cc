@@ -32,11 +32,12 @@ constexpr std::int64_t kMinServedS = 5;
 bool is_worth_copying_to_ssd(const ObjectMeta& meta, const PurgeCheckResult& purge_check, std::int64_t now_s,
                              CopyPhase when, bool is_outdated) {
   if (purge_check.status == PurgeStatus::kHardPurged || is_hit_for_miss(meta)) return false;
-  // Slices and variant lists live as long as the responses they belong to.
+  // Always copy slices and Vary variant lists. They have no lifetime of their own, and are needed as long as
+  // their responses are.
   if (is_slice(meta) || (meta.flags & kObjectVaryIndex) != 0) return true;
   if (is_outdated && when == CopyPhase::kDrain) return true;
-  // Treat an unknown purge status, as after an upgrade, as unpurged. The process that loads the copy checks
-  // it again.
+  // Treat an unknown purge status, as after an upgrade, as unpurged. This is safe, because purges are checked
+  // again when the object is read from SSD.
   const bool is_unsure = purge_check.status == PurgeStatus::kUnknown;
   const http::StoredFreshness times =
       stored_freshness(meta, is_unsure ? PurgeCheckResult() : purge_check, now_s);
@@ -61,8 +62,8 @@ void SsdCopier::resume() {
   if (options_.bytes_per_s > 0) timer_.arm(options_.pause_ms);
 }
 
-// Renews the liveness token of flush callbacks after a drain, so that flushes requested before the drain
-// ended are ignored.
+// end_drain() cancels the callbacks of outstanding flushes. This creates a new cancellation token for later
+// flushes, while the old callbacks stay cancelled.
 void SsdCopier::renew_callback_guard() {
   if (!cancellation_.is_cancelled()) return;
   cancellation_.renew();
@@ -106,8 +107,8 @@ void SsdCopier::flush(SsdTier& ssd) {
 }
 
 void SsdCopier::on_flushed(bool is_written) {
-  // Wait if more flushes are outstanding, or if a drain has started a new scan since this flush was
-  // requested.
+  // Act only on the last outstanding flush. Also do nothing while a shutdown scan is running, because that
+  // scan ends with a flush of its own.
   if (--flushes_ > 0 || (is_draining() && is_scanning_)) return;
   if (is_draining()) return end_drain(is_written);
   if (is_written) ++completed_scans_;
@@ -250,8 +251,8 @@ bool SsdCopier::continue_copy() {
 }
 
 // Returns true if the object is still cached in RAM and not purged or invalidated. The SSD log calls this
-// before and after publishing a copy, and RAM removals check SSD afterwards, so one side always sees the
-// other's change.
+// before and after it makes a copy visible. A concurrent removal changes RAM first and SSD afterwards. So
+// either the second call fails, or the removal finds the copy.
 bool SsdCopier::is_still_cached(const Object& object) const {
   return ram_.holds_instance(object) && !cold_.is_hard_purged(object) &&
          !cold_.recent_removals().was_removed_since(primary_key_hash(object.key()),

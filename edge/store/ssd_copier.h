@@ -20,16 +20,21 @@ namespace meridian::edge {
 
 enum class CopyPhase : std::uint8_t { kBackground, kDrain };
 
-// Returns true if an SSD copy is likely to serve a request after a restart. Background copying covers only
-// objects that stay fresh for a while; others would be rewritten constantly. `is_outdated` means that SSD has
-// an older response head, which must not be served after a restart.
+// Returns true if an SSD copy is likely to serve a request after a restart.
+//
+// Background copying accepts only objects that stay fresh for a while, because others would be rewritten
+// constantly.
+//
+// `is_outdated` means that SSD has an older response head, which must not be served after a restart. During a
+// drain, such an object is copied regardless of its freshness.
 bool is_worth_copying_to_ssd(const ObjectMeta& meta, const PurgeCheckResult& purge_check, std::int64_t now_s,
                              CopyPhase when, bool is_outdated);
 
-// Copies RAM-only objects to SSD so that they survive a restart, most requested first, up to half of the SSD
-// tier's capacity. In the background it scans slowly and pauses while the disk has other writes; while RAM is
-// evicting, objects requested only once are left to the eviction path. During a drain it copies the rest as
-// fast as the disk allows. Runs on the main event loop.
+// Copies RAM-only objects to SSD so that they survive a restart. Copies the most requested first, up to half
+// of the SSD tier's capacity. Runs on the main event loop, in two modes:
+// - In the background it scans slowly, and pauses while the disk has other writes. While RAM is evicting, it
+//   leaves objects requested only once to the eviction path.
+// - During a drain (shutdown or upgrade) it copies the rest as fast as the disk allows.
 class SsdCopier {
  public:
   struct Options {
@@ -45,8 +50,10 @@ class SsdCopier {
   SsdCopier(const SsdCopier&) = delete;
   SsdCopier& operator=(const SsdCopier&) = delete;
 
-  // Copies the remaining objects within `max_ms`. Calls `done` once, never synchronously. Copying then stops
-  // until resume() or copy_all_remaining() is called. A call during a drain completes with that drain.
+  // Copies the remaining objects at full speed, for at most `max_ms`. Calls `done` once, never synchronously.
+  // Afterwards nothing is copied until resume() or this function is called.
+  //
+  // If an earlier call is still running, both complete together.
   void copy_all_remaining(std::int64_t max_ms, std::function<void()> done);
   // Resumes background copying after a cancelled shutdown.
   void resume();
@@ -99,14 +106,19 @@ class SsdCopier {
 
   // True while a scan of the RAM cache is running. The following members hold the scan's state.
   bool is_scanning_ = false;
-  int flushes_ = 0;    // number of outstanding disk flushes
-  int frequency_ = 0;  // hit count of the objects in the current pass; passes run from the highest count down
+  int flushes_ = 0;  // number of outstanding disk flushes
+
+  // The current pass visits only objects with this hit count. Passes run from the highest count down.
+  int frequency_ = 0;
   int min_frequency_ = 0;  // lowest hit count that the scan covers
   RamTier::ScanCursor scan_cursor_;
   std::vector<Ref<const Object>> batch_;
-  std::size_t next_ = 0;           // index of the next object in `batch_`
-  std::uint64_t seen_ = 0;         // number of objects scanned
-  std::uint64_t kept_bytes_ = 0;   // bytes of scanned objects that are on SSD or will be copied
+  std::size_t next_ = 0;    // index of the next object in `batch_`
+  std::uint64_t seen_ = 0;  // number of objects scanned
+
+  // Total size of the objects in this scan that are already on SSD or will be copied. The scan stops at half
+  // the SSD capacity.
+  std::uint64_t kept_bytes_ = 0;
   std::uint64_t evictions_ = 0;    // RAM eviction count when the scan began
   std::int64_t credit_bytes_ = 0;  // bytes that may still be written in this timer tick
   std::optional<ActiveCopy> copy_;

@@ -11,9 +11,9 @@
 namespace meridian::edge {
 namespace {
 
-// Retry intervals for a file that another process holds (busy) or that cannot be opened (broken). The kernel
-// releases an io_uring, and its file, shortly after the owning process exits, so the first retries are quick
-// and not logged.
+// Retry intervals for a file that another process has locked (busy) or that cannot be opened (broken). A
+// process's io_uring keeps the file open, and thus locked, for a moment after the process exits. So the first
+// retries are quick and not logged.
 constexpr std::int64_t kQuickRetryMs = 25;
 constexpr int kQuickRetries = 20;
 constexpr std::int64_t kBusyRetryMs = 500;

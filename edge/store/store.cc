@@ -11,9 +11,11 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::uint64_t kMaxChunksSampled = 256;
-// Sets the window for promotion from SSD to RAM: between two hits of an object, SSD may serve at most
-// 1/kWindowShare of the RAM capacity. A copy into RAM costs about what three RAM hits save (bench/tiers, 64
-// KiB), so it must be likely to get that many before eviction.
+// An object is promoted from SSD to RAM if, between two of its hits, SSD served at most (RAM capacity /
+// kWindowShare) bytes.
+//
+// Copying an object to RAM costs about as much as three RAM hits save (bench/tiers, 64 KiB). So promotion
+// pays only if the object is likely to get three hits before it is evicted.
 constexpr std::uint64_t kWindowShare = 4;
 // Minimum freshness lifetime for rewriting a revalidated object to a cold tier. With less, it would be stale
 // again before it is read from there.
@@ -123,12 +125,14 @@ void Store::replace(const Object& stale, const Ref<const Object>& fresh,
   Ref<const Object> kept = fresh;
   if (!apply_to_any_encoding(ram_, stale, [&](const Object& held) { return ram_.replace(held, fresh); })) {
     if (!stale.has_cold_copy()) return;
-    // The object was revalidated from a cold tier without being in RAM.
+    // The stale object came from a cold tier and is not in RAM. Insert the fresh one, copying its body out of
+    // the tier's read buffer.
     const bool borrows = fresh->detached_body() == nullptr && fresh->body_size() <= ram_.max_object_bytes();
     if (borrows) kept = deep_copy(*fresh, pages_);
     if (!ram_.put_if_absent(kept, still_valid)) return;
   }
-  // Update the cold tiers only if no newer object has entered RAM meanwhile.
+  // Update the cold tiers only if no newer object has entered RAM meanwhile. RAM should now hold `kept`, or
+  // nothing if `kept` is too large for it.
   const Object* const expected = kept->footprint_bytes() <= ram_.max_object_bytes() ? kept.get() : nullptr;
   update_cold_tier_heads(
       fresh, [&] { return still_valid() && ram_.find(fresh->key_hash(), fresh->key()).get() == expected; });
@@ -199,7 +203,8 @@ void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLook
     if (!found) return lookup_memcached(std::move(wanted), std::move(done));
     if (found.object) return done(found.object);
     const SsdChunkedObject& large = *found.large;
-    // A body stored compressed is always read whole, because the origin could not replace a lost chunk.
+    // Read a body that the edge compressed in one go. If a chunk turned out to be lost mid-response, it could
+    // not be refetched, because the origin has only the uncompressed bytes.
     if (is_stored_compressed(large.meta)) return read_whole_from_ssd(found.large, std::move(done));
     done(Object::make_detached(large.key, large.meta, large.head, large.length,
                                DetachedBody::create(found.large)));
@@ -231,8 +236,9 @@ void Store::on_ssd_fill_committed(std::string_view key) {
 bool Store::has_whole_body_on_ssd(const Object& object) const {
   if (!ssd_ || !get_detached_body(object).on_ssd()) return false;
   const SsdChunkedObject& large = get_ssd_object(object);
-  // The SSD log evicts adjacent chunks together, so sampling suffices for a very large body. A missing chunk
-  // that the sample overlooks truncates the response.
+  // The SSD log evicts adjacent chunks together, so checking a sample of the chunks suffices for a very large
+  // body. The accepted risk is that the sample overlooks a missing chunk; the client then gets a truncated
+  // response.
   const std::uint64_t last = large.chunk_count() - 1;
   const std::uint64_t step = std::max<std::uint64_t>(1, last / kMaxChunksSampled);
   for (std::uint64_t chunk = 0; chunk < last; chunk += step) {

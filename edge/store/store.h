@@ -116,8 +116,8 @@ class Store {
   // Reads one chunk of a body; the read is queued if the disk is busy. Calls `done` once, possibly
   // synchronously, and without data on failure.
   SsdReadHandle read_body_chunk(const SsdChunkedObject& large, std::uint64_t chunk, SsdReader::OnChunk done);
-  // Counts a request for an object with a detached body. If the body is on SSD and fits in RAM, a second
-  // request soon after the first copies the whole object to RAM.
+  // Counts a request for an object whose head is in RAM but whose body is stored separately. If the body is
+  // on SSD and fits in RAM, a second request soon after the first copies the whole object to RAM.
   void record_detached_hit(const Ref<const Object>& object);
 
   // The following functions handle large bodies that are cached slice by slice, in any order
@@ -132,7 +132,7 @@ class Store {
   // Returns true if a sliced object was created while the SSD tier was not open, and that tier can now store
   // it.
   bool should_move_to_ssd(const Object& object) const;
-  // Stores the head of an object whose body is partly on SSD.
+  // Stores only the response head in RAM. The body stays on SSD, where some of its slices may be missing.
   void put_detached_head(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
     if (object) ram_.put_if(object, still_valid);
   }
@@ -166,7 +166,8 @@ class Store {
            cold_->recent_removals().was_removed_since(primary_hash, response_time_s, false);
   }
 
-  // Returns true if a stored object, under any derived key, may predate an invalidation of its resource.
+  // Returns true if the object's URL may have been invalidated since the object was fetched. Also works for
+  // objects such as Vary variants and partial responses.
   bool was_invalidated(const Object& object) const;
 
   // Returns the time of the key's invalidation, if it was recent.

@@ -6,9 +6,11 @@
 #include "edge/store/store.h"
 #include "edge/store/stored_object.h"
 
-// Bodies that are filled slice by slice. In RAM each slice is a separate object; on eviction it is offered to
-// SSD as chunks of its body. Each fill has a unique id, so a newer response head never finds older slices,
-// and removing the head suffices to discard them.
+// Stores large bodies slice by slice. In RAM, each slice is a separate object. When it is evicted, it is
+// offered to SSD, which stores it as chunks of the whole body.
+//
+// Slices are keyed by a fill id, which is unique to one version of the response and is stored with its head.
+// So a newer head never finds older slices, and removing the head suffices to discard them.
 namespace meridian::edge {
 namespace {
 
@@ -34,14 +36,16 @@ Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectM
   Ref<const Object> made =
       Object::make_detached(key, meta, head, length, DetachedBody::create(large, on_ssd));
   const std::uint64_t hash = large->hash;
-  // The first object stored in RAM wins; all concurrent requests then fill that object.
+  // Concurrent requests may each create an object for this key. Only the first is stored in RAM, and all of
+  // them add their slices to that one.
   const bool is_first =
       made && ram_.put_if(made, [&] { return still_valid() && ram_.find(hash, key).get() == replaces; });
   if (!is_first) return {};
   // Check that the new object is still current: it may have been invalidated or replaced in RAM meanwhile.
   const auto is_current = [&] { return still_valid() && ram_.find(hash, key).get() == made.get(); };
   const bool shown = on_ssd && cold_->ssd()->publish_chunked_object(*large, is_current);
-  // Any SSD copy is now outdated, unless it belongs to a later fill.
+  // If the new object is not on SSD, remove the older version there, unless a still newer object has replaced
+  // this one.
   if (!shown && cold_ != nullptr && is_current()) cold_->invalidate_on_ssd(hash, key);
   if (memcached_) memcached_->remove(key);
   return made;
@@ -67,8 +71,8 @@ bool Store::has_slice_range(const Object& object, std::uint64_t begin, const Byt
   return true;
 }
 
-// Treats the chunk as missing while the disk is stalled; otherwise the request would wait in vain for every
-// chunk.
+// Treats the chunk as missing while the disk is stalled, so that it is fetched upstream. Otherwise each
+// chunk's read would first have to time out.
 bool Store::can_read_chunk_at(const Object& object, std::uint64_t at) const {
   return has_chunk_at(object, at) && !is_disk_stalled();
 }
@@ -101,7 +105,8 @@ bool Store::put_slice(const Object& object, std::uint64_t begin, const ObjectMet
 
 void Store::remove_sliced_object(const Object& object) {
   const Ref<const Object> now = ram_.find(object.key_hash(), object.key());
-  // Compare fill ids rather than objects, because a 304 may have replaced the response head.
+  // Keep the entry if RAM now holds another version of the body. Compare fill ids, which identify the
+  // version, because a 304 creates a new Object for the same body.
   const bool another = now && (now->detached_body() == nullptr ||
                                get_ssd_object(*now).fill_id != get_ssd_object(object).fill_id);
   if (!another) remove(object.key());

@@ -17,8 +17,8 @@ constexpr std::string_view kDateName = "Date: ";
 constexpr std::string_view kViaStart = "Via: 1.1 ";
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kMoreTags = "more";
-// Date code in the object flags: 0 means the Date line is stored in the head; n means Date is the response
-// time minus n - 1 seconds.
+// Date code in the object flags. 0 means the Date line is stored in the head. Otherwise, Date =
+// response_time_s - (code - 1).
 constexpr unsigned kDateShift = 12;
 constexpr std::int64_t kMaxDateCode = 7;
 static_assert((kMaxDateCode << kDateShift) == kObjectDateMask);
@@ -55,8 +55,8 @@ void strip_date_line(std::string& head, ObjectMeta& meta) {
   }
 }
 
-// Types of the edge-only records appended to a head. Each record ends with a 2-byte length and a type byte
-// that no header line can end with.
+// Types of the edge-only records appended to a head. Each record ends with a 2-byte length and a type byte.
+// No header line ends with such a byte, so a parser that reads backwards can tell where the records stop.
 enum class RecordType : std::uint8_t { kLines, kTags, kTagsAndMore, kVouched, kCount };
 constexpr std::size_t kTailBytes = 3;
 constexpr std::size_t kMaxRecordBytes = 0xffff;
@@ -139,8 +139,8 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
   return own;
 }
 
-// Reads the last record appended to the head. A BodyEncodingInfo record shares its type byte with
-// `purge_checked_seq` but has a different size, so that older releases skip it.
+// Returns the BodyEncodingInfo, which is the head's last record if present. It has type kVouched, like the
+// record that holds `purge_checked_seq`, and differs only in size. That way older releases skip it.
 std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
   RecordType what{};
   std::string_view bytes;

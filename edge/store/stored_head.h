@@ -7,16 +7,20 @@
 #include "edge/tiers/object.h"
 #include "lib/http/message.h"
 
-// Storage format of a response head. The Date and Via lines are omitted when they can be derived from the
-// metadata, which saves 56 bytes per object, a fifth of a small object's overhead. Lines that only edges read
-// are appended, such as our targeted cache-control field (RFC 9213). That field must be stored because a
-// later 304 need not repeat it, and Cache-Control would then apply instead.
+// Storage format of a response head.
+//
+// The Date and Via lines are omitted when they can be derived from the metadata. That saves 56 bytes per
+// object, a fifth of a small object's overhead.
+//
+// Lines that only edges read are appended, such as Meridian-Cache-Control (RFC 9213). That header must be
+// stored because a 304 may omit it. Without a stored copy, revalidation would wrongly fall back to
+// Cache-Control.
 namespace meridian::edge {
 
 // Edge-only metadata of a stored head, appended after the header lines sent to clients. Uses no space when
 // empty, as it is for most heads.
 struct EdgeOnlyFields {
-  std::string lines = {};  // our targeted cache-control header lines (RFC 9213)
+  std::string lines = {};  // the Meridian-Cache-Control header lines (RFC 9213)
   std::string tags = {};   // the response's purge tags, encoded as TagHashes
   bool more_tags = false;  // true if `tags` was truncated
 
@@ -37,9 +41,11 @@ struct EdgeOnlyFieldsView {
   }
 };
 
-// Converts a response head to its storage format. Removes the Date line if it is at most a few seconds before
-// the response time, and the last line if it is our own Via; records both in the flags of `meta`. Other lines
-// keep their order, and `own` is appended.
+// Converts a response head to its storage format, and appends `own`. Removes two lines that can be restored
+// later, and records that in the flags of `meta`:
+// - Date, if it is at most a few seconds before the response time.
+// - This edge's own Via, if it is the last line.
+// Other lines keep their order.
 std::string encode_stored_head(std::string_view head, const EdgeOnlyFields& own, std::string_view via_name,
                                ObjectMeta& meta);
 // Appends the edge-only metadata to a head that is stored verbatim, as for a partial response or a marker.
@@ -48,7 +54,8 @@ void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head
 // Returns the full head, restoring the lines that encode_stored_head() removed: Date first and our Via last.
 // The result points into the object or `buffer`.
 std::string_view restore_full_head(const Object& object, std::string_view via_name, std::string& buffer);
-// Returns the stored header lines, without the edge-only metadata and without restoring Date and Via.
+// Returns the stored header lines, without the edge-only metadata. Date and Via may be missing, because
+// encode_stored_head() removes them; see restore_full_head().
 std::string_view stored_header_lines(std::string_view stored_head);
 
 EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head);
@@ -56,8 +63,8 @@ inline EdgeOnlyFieldsView parse_edge_only_fields(const Object& object) {
   return parse_edge_only_fields(object.head());
 }
 
-// Merges the edge-only metadata of two ranges of one body into `to`: the union of the tags and the lower
-// `purge_checked_seq`.
+// Merges `other` into `to`, when two cached byte ranges of one body are combined. The result has the purge
+// tags of both. It counts as checked against purges only as far as both were (the lower `purge_checked_seq`).
 void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to);
 
 // Appends the header that passes a response's tag hashes to a peer: hexadecimal words, followed by "more" if

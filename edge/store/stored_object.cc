@@ -140,8 +140,8 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
   found.absent = !found.object;
   if (!found.object) return found;
   if (!is_marker(found.object->meta())) {
-    // Ignore a response without variants if the site's rules now select a variant per request: it predates
-    // those rules.
+    // The site's rules now make this URL vary by request, but this response is not stored as a variant. So it
+    // was cached before those rules existed; ignore it.
     if (policy.selector) found.object.reset(), found.may_use_partial = false;
     return found;
   }
@@ -208,7 +208,7 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
   std::string_view lists, variants;
   const std::uint64_t hash = hash_of_key(key);
   Ref<const Object> old = tier.find(hash, key);
-  // Ignore a purged index: the variants it lists are purged too.
+  // If the URL's existing list of variants was purged, start a new list: the variants in it are purged too.
   if (old && tier.check_purges(*old).status == PurgeStatus::kHardPurged) old.reset();
   std::string body_of_old;
   ObjectMeta meta;
@@ -219,7 +219,8 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
     variants = body_of_old;
     meta.fill_seq = std::max(meta.fill_seq, old->meta().fill_seq);
   }
-  // Anything stored under an unlisted variant key is left over from an older index.
+  // If the URL's variant list does not have this key yet, remove anything stored under it. That would be left
+  // over from an earlier list, and may have missed invalidations.
   if (!contains_list_item(variants, variant)) remove_with_partial(tier, variant);
   std::size_t dropped = 0;
   const std::string head = move_to_front(names, lists, '\n', kMaxVaryLists, [](std::string_view) {});

@@ -22,13 +22,15 @@ class Store;
 
 // The bits of ObjectMeta::flags that the store defines. The values are persisted on disk and must not change.
 enum ObjectFlag : std::uint16_t {
-  // The object is a variant index. Its head has one line per canonical list of Vary names; its body has the
-  // NUL-terminated cache keys of the variants. Both are ordered newest first.
+  // The object is a variant index, which lists the cached variants of a URL. Its head has one line per
+  // distinct Vary header, as normalized header names. Its body has the NUL-terminated cache keys of the
+  // variants. Both are ordered newest first.
   kObjectVaryIndex = http::kStoredFirstFree,
   // Hit-for-miss marker: a recent response for this key was not shareable, so requests are not collapsed. In
   // an object with an HTTP status this bit has another meaning; see is_stored_compressed().
   kObjectHitForMiss = http::kStoredFirstFree << 1U,
-  // Flags for the lines that are left out of a stored head and restored from the metadata: see stored_head.h.
+  // Flags that record whether the Date and Via header lines were left out of the stored head, and how to
+  // restore them; see stored_head.h.
   kObjectDateMask =
       http::kStoredFirstFree << 2U | http::kStoredFirstFree << 3U | http::kStoredFirstFree << 4U,
   kObjectOwnVia = http::kStoredFirstFree << 5U,
@@ -45,8 +47,9 @@ inline bool is_hit_for_miss(const ObjectMeta& meta) {
 inline bool is_marker(const ObjectMeta& meta) {
   return (meta.flags & kObjectVaryIndex) != 0 || is_hit_for_miss(meta);
 }
-// Returns true if the object is a response whose body the edge stored compressed (body_encoding_info.h).
-// Older releases read such an object from disk or memcached as a hit-for-miss marker, and so never serve it.
+// Returns true if the object is a response whose body the edge stored compressed (body_encoding_info.h). This
+// deliberately reuses the hit-for-miss flag. Older releases, which cannot decompress the body, thus take such
+// an object from disk or memcached for a marker and never serve it.
 inline bool is_stored_compressed(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status != 0;
 }
@@ -76,21 +79,24 @@ struct CacheLookupResult {
   bool may_use_partial = true;
 };
 
-// Finds the cached response for a request in RAM or among the cold-tier results in `cold_results`. On input,
-// `variant` is the key to look up if the request target is spelled in a non-canonical way
-// (http::UrlCacheKey::key_with_raw_target), else empty. If variants exist, it is set to the key of the
-// variant that the newest Vary selects.
+// Finds the cached response for a request, in RAM or among the cold-tier results in `cold_results`.
+//
+// `variant` is both input and output:
+// - On input: empty, or for a non-canonical request target, the key to look up
+//   (http::UrlCacheKey::key_with_raw_target).
+// - On output, if the URL has Vary variants: the key of the variant that the newest Vary selects.
 CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>> cold_results,
                                   std::string_view key, std::uint64_t hash, const http::FieldList& request,
                                   const http::VaryPolicy& policy, std::int64_t now_s, std::string& variant);
 
-// Returns true if the site's current policy allows serving an object from a cold tier, which may predate an
-// upgrade. Rejects a heuristic lifetime if heuristics are off, and a Set-Cookie header that would not be
-// stored today.
+// Returns true if the site's current policy allows serving an object from SSD or memcached. The object may
+// have been stored before an upgrade, under another policy. Rejects a heuristic lifetime if heuristics are
+// off, and a Set-Cookie header that would not be stored today.
 bool is_allowed_by_store_policy(const Object& object, const http::StorePolicy& policy);
 
-// Options for add_variant(). That function records `names` as the key's newest Vary list and `variant` as its
-// newest variant. It evicts the oldest variants beyond `max` and returns how many it evicted.
+// add_variant() adds a response to the index of a URL's Vary variants. `names` holds the header names from
+// its Vary, and `variant` is its cache key; both become the newest entries. Evicts the oldest variants beyond
+// `max`, and returns how many it evicted.
 struct AddVariantOptions {
   std::size_t max = 1;
   std::uint32_t site = 0;

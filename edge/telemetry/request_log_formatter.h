@@ -32,8 +32,9 @@ class RequestLogFormatter {
   const std::string& region() const { return region_; }
   // Returns the client address, anonymized as configured; empty if addresses are not logged.
   std::string anonymized_ip(const std::string& ip) const;
-  // redacted_target() and anonymized_client() return the values as they are logged. Query filters match
-  // against these values, so that redacted data cannot be searched for.
+  // redacted_target() and anonymized_client() return the values as they are logged. Filters of live log
+  // queries must match against these values. With the raw values, a user could guess redacted data by testing
+  // which filters match.
   std::string_view redacted_target(std::string_view target, std::string& memory) const {
     return redactor_.redact(target, memory);
   }

@@ -40,7 +40,8 @@ class Trace final : public upstream::AttemptTracer {
   bool is_sampled() const { return request_span_.is_sampled; }
   bool has_parent() const { return start_.parent.has_value(); }
 
-  // Sets the target to report instead of the request's own.
+  // Sets the request target (path and query) that exported spans show, for example one with credentials
+  // removed.
   void set_target(std::string_view target);
   // Exports the spans of the finished request. Later spans are exported as they end.
   void export_spans(const RequestRecord& record, std::int64_t ended_us, TraceReason reason);

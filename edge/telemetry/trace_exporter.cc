@@ -103,7 +103,8 @@ bool TraceExporter::try_consume_trace_budget(std::int64_t now_ms) {
   const std::uint64_t second = static_cast<std::uint64_t>(now_ms / 1000) << kCountBits;
   std::uint64_t used = used_.load(std::memory_order_relaxed);
   while (true) {
-    // A worker whose cached time is still in the previous second counts toward the newer second.
+    // A worker's cached clock may lag. If another worker has already begun the next second, keep counting in
+    // that second.
     const std::uint64_t now = std::max(used, second);
     if ((now & ((1U << kCountBits) - 1)) >= config_.budget) return false;
     if (used_.compare_exchange_weak(used, now + 1, std::memory_order_relaxed)) return true;

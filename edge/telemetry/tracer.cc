@@ -26,8 +26,8 @@ std::int64_t Tracer::draw_sample_interval() {
   return gap < 1e15 ? 1 + static_cast<std::int64_t>(gap) : kNever;
 }
 
-// Returns the offset from the monotonic clock to Unix time. The wall clock is truncated to milliseconds, so
-// the largest observed offset is the best estimate.
+// Returns the offset from the monotonic clock to Unix time. The wall clock is rounded down to milliseconds,
+// so each measurement is up to 1 ms too low. The largest one is therefore the most accurate.
 std::int64_t Tracer::unix_clock_offset_us() {
   const std::int64_t seen_us = loop_.clock().wall_ms() * 1000 - loop_.clock().mono_ns() / 1000;
   unix_clock_offset_us_ = std::clamp(unix_clock_offset_us_, seen_us, seen_us + 1000);

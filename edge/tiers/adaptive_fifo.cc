@@ -12,8 +12,8 @@ constexpr std::size_t kMinRemembered = 64;
 // Number of ghost queue entries (two bytes each) per cached object. A longer ghost queue recognizes more
 // objects that are requested again after eviction, but also more that are not worth caching.
 constexpr std::size_t kGhostEntriesPerObject = 2;
-// Sizes the histories of objects that the main queue refused or evicted: one entry per this many cached
-// objects. The histories are short, so that the admission bonus adapts quickly.
+// `refused_by_main_` and `displaced_` each get one entry per this many cached objects. They are short, so
+// that `admission_bonus_`, which is tuned by hits in them, adapts quickly.
 constexpr std::size_t kObjectsPerHistoryEntry = 10;
 // The admission test applies only once the main queue is at least this full.
 constexpr double kNearlyFull = 0.8;
@@ -117,8 +117,8 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_from_main_queue(En
     displaced_.add(entries.hash(id));
     return Victim{id, true};
   }
-  // Record one hit in the frequency sketch per reinsertion, because cache hits only update the per-object
-  // counter.
+  // Cache hits update only the object's own counter, not the frequency sketch. So move one hit from that
+  // counter to the sketch each time the object is requeued.
   sketch_.add(entries.hash(id));
   entries.set_frequency(id, frequency - 1);
   push(main_, id, bytes);

@@ -10,23 +10,28 @@ namespace meridian {
 // Byte-based eviction policy after S3-FIFO (Yang et al., "FIFO queues are all you need for cache eviction",
 // SOSP 2023), with an adaptive admission test for the main queue.
 //
-// New objects enter a small queue. Those that are hit there move to the main queue; the others are evicted
-// and recorded in a ghost queue. The main queue reinserts an object once per hit, up to kMaxFrequency.
+// New objects enter a small queue. Those that are hit there move to the main queue. The others are evicted,
+// and a ghost queue remembers their hashes. The main queue reinserts an object once per hit, up to
+// kMaxFrequency.
 //
-// S3-FIFO always lets an object in the ghost queue re-enter the main queue directly. Here it must score
-// higher than the main queue's oldest object (TinyLFU, Einziger et al., 2017); the score is its recent
-// frequency, discounted for size. That suits stable popularity, but when popularity shifts, yesterday's
-// objects keep out today's. So the returning object gets an adaptive bonus, which grows whenever an object
-// that failed the test is requested again, and shrinks whenever an object evicted from the main queue is.
-// Equally many of both are tracked, so the bonus settles where both mistakes are equally likely.
+// In S3-FIFO, an object found in the ghost queue always enters the main queue directly. Here it must score
+// higher than the main queue's oldest object (TinyLFU, Einziger et al., 2017). The score is its recent
+// frequency, discounted for size.
+//
+// That test suits stable popularity, but when popularity shifts, old objects keep out new ones. So the
+// returning object gets a bonus, which adapts to two kinds of mistake:
+// - It grows when an object that failed the test is requested again.
+// - It shrinks when an object evicted from the main queue is requested again.
+// Equally many objects of both kinds are tracked, so the bonus settles where both mistakes are equally
+// likely.
 class AdaptiveFifo final : public EvictionPolicy {
  public:
   struct Options {
     double small_share = 0.03;  // the small queue's share of the capacity in bytes
 
-    // Exponent by which size lowers an object's retention score: 0 ignores size, 1 divides by it. Large
-    // objects displace more hits than they earn. In bench/replay, the default improves the request hit ratio
-    // everywhere and hardly changes the byte hit ratio.
+    // Exponent by which size lowers an object's retention score: 0 ignores size, 1 divides by it. A large
+    // object takes the space of many small ones, which together would get more hits. In bench/replay, the
+    // default improves the request hit ratio everywhere and hardly changes the byte hit ratio.
     double size_weight = 0.3;
   };
   explicit AdaptiveFifo(const Options& options) : options_(options) {}
@@ -40,7 +45,8 @@ class AdaptiveFifo final : public EvictionPolicy {
 
   std::uint64_t small_queue_bytes() const { return small_.bytes; }
   std::uint64_t main_queue_bytes() const { return main_.bytes; }
-  // Returns the bonus added to the score of an object that returns from the ghost queue.
+  // Returns the current admission bonus. It is added to a recently evicted object's frequency score when
+  // deciding whether that object may enter the main queue.
   double admission_bonus() const { return admission_bonus_; }
 
   static constexpr double kMinAdmissionBonus = -1;
@@ -69,8 +75,8 @@ class AdaptiveFifo final : public EvictionPolicy {
   Queue& queue_containing(EntryId id) { return (links_[id].newer & kInMain) != 0 ? main_ : small_; }
   void push(Queue& queue, EntryId id, std::uint64_t bytes);
   void unlink(Queue& queue, EntryId id, std::uint64_t bytes);
-  // Pops the small queue's oldest object and either promotes it to the main queue (returning nullopt) or
-  // evicts it. If `spare` is false, the object is evicted even if it had hits.
+  // Pops the small queue's oldest object. If it had hits and `may_retain` is true, moves it to the main queue
+  // and returns nullopt. Otherwise returns it as the victim.
   std::optional<Victim> try_evict_from_small_queue(EntryAccessor& entries, bool may_retain);
   std::optional<Victim> try_evict_from_main_queue(EntryAccessor& entries, bool may_retain);
 

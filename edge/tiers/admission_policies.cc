@@ -8,15 +8,16 @@
 namespace meridian {
 namespace {
 
-// Number of requests credited to a write candidate: one for the request that fetched it, or two if it also
-// had RAM hits.
+// Amounts added to the frequency sketch when an object is offered for writing: 1 for the request that fetched
+// it, or 2 if it also had RAM hits.
 constexpr unsigned kSeen = 1;
 constexpr unsigned kSeenAndReused = 2;
 constexpr double kMinRequests = 2;
 constexpr double kMaxRequests = FrequencySketch::kMax;
 
-// Counts the candidate in the sketch and returns true if its frequency reaches `threshold`. A per-key
-// fraction is added to the integer count, so that fractional thresholds work.
+// Counts the candidate in the sketch and returns true if its frequency reaches `threshold`. Counts are
+// integers, so a number in [0, 1) derived from the key's hash is added. A threshold of 2.3 thus admits 70% of
+// the keys with a count of 2.
 bool count_and_test_frequency(FrequencySketch& sketch, const AdmissionPolicy::Candidate& offer,
                               double threshold) {
   sketch.add(offer.hash, offer.reused ? kSeenAndReused : kSeen);
@@ -50,7 +51,8 @@ bool SizeAwareAdmission::admit(const Candidate& offer, double scarcity) {
   any_ = true;
   const double beside_usual = std::exp((log_bytes - usual_log_bytes_) / 2);
   const double more = scarcity * (kMaxRequests + 1 - kMinRequests) * beside_usual;
-  // When the write budget is nearly exhausted, the threshold rises for small objects too.
+  // Small objects need fewer requests to be admitted. This lower bound makes even them need many when the
+  // write budget is nearly exhausted.
   const double min_more = scarcity * scarcity * (kMaxRequests + 1 - kMinRequests);
   return count_and_test_frequency(sketch_, offer, kMinRequests + std::max(more, min_more));
 }

@@ -12,7 +12,8 @@ namespace meridian {
 // keep admitting the same subset of keys rather than random ones.
 double hash_to_unit_interval(std::uint64_t hash);
 
-// Admits all objects, except for a share of keys that grows as the write budget runs out.
+// Admits objects regardless of their popularity. Only the write budget limits it: with 30% of the budget
+// used, it rejects 30% of keys, chosen by hash.
 class AdmitAll final : public AdmissionPolicy {
  public:
   std::string_view name() const override { return "all"; }
@@ -35,8 +36,9 @@ class SecondHitAdmission final : public AdmissionPolicy {
   GhostQueue refused_;
 };
 
-// Aging period of the admission policy's frequency sketch, in write candidates per stored object. Most
-// objects are candidates only once, so a short period reduces collisions.
+// The admission policy's frequency sketch is halved after this many additions per object in the tier. Most
+// objects are offered only once. Halving often clears their counts, which would otherwise collide with those
+// of other keys.
 inline constexpr std::size_t kAdmissionSketchWindow = 3;
 
 // Admission policy that accepts objects requested at least twice recently, or more often when the write
@@ -52,8 +54,8 @@ class FrequencyAdmission final : public AdmissionPolicy {
   FrequencySketch sketch_{kAdmissionSketchWindow};
 };
 
-// Like FrequencyAdmission, but favours small objects when the write budget is low: the required request count
-// grows with the square root of the object's size relative to the average. Gives the best request hit ratio
+// Like FrequencyAdmission, but favours small objects when the write budget is low. The number of requests
+// needed for admission grows with sqrt(object size / average object size). Gives the best request hit ratio
 // for a given budget.
 class SizeAwareAdmission final : public AdmissionPolicy {
  public:

@@ -14,7 +14,7 @@ namespace meridian {
 class AdmissionPolicy {
  public:
   // A candidate for writing: an object evicted from RAM, or fetched from the origin and too large for RAM. An
-  // object is offered once each time it is fetched from beyond this tier.
+  // object is offered once for each time that it missed this tier and was fetched upstream.
   struct Candidate {
     std::uint64_t hash = 0;   // hash of the object's cache key
     std::uint64_t bytes = 0;  // bytes to write, including head and overhead

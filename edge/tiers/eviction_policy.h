@@ -10,9 +10,12 @@ namespace meridian {
 using EntryId = std::uint32_t;
 
 // Chooses which object to evict when space is needed. Sees only ids, hashes and sizes, so that trace replay
-// runs the same code as the tier. Hits are not reported to the policy: the entries' owner counts them,
-// saturating at kMaxFrequency, and the policy reads the counts when it picks a victim. Not thread-safe: the
-// owner serialises all calls.
+// runs the same code as the cache tier.
+//
+// Hits are not reported to the policy. The tier counts them per entry, up to kMaxFrequency, and the policy
+// reads the counts when it picks a victim.
+//
+// Not thread-safe: the tier serialises all calls.
 class EvictionPolicy {
  public:
   static constexpr unsigned kMaxFrequency = 2;

@@ -18,8 +18,8 @@ FrequencySketch::CounterPosition FrequencySketch::counter_position(std::uint64_t
 void FrequencySketch::reserve_objects(std::size_t objects) {
   if (blocks_.empty() && objects > 0) blocks_.resize(1);
   while (objects > blocks_.size() * kObjectsPerBlock) {
-    // Doubling splits each block's keys between two blocks. Both get a copy of all counts, which overestimate
-    // until they age.
+    // After doubling, a key of block i maps to block i or i + old. So copy each block to its new twin. The
+    // counts are then too high until halving reduces them.
     const std::size_t old = blocks_.size();
     blocks_.resize(2 * old);
     std::copy_n(blocks_.begin(), old, blocks_.begin() + static_cast<std::ptrdiff_t>(old));

@@ -8,16 +8,17 @@
 namespace meridian {
 
 // Estimates how often each key was seen recently. This is a count-min sketch of 4-bit counters (Einziger et
-// al., "TinyLFU", ACM Transactions on Storage 2017) with all four counters of a key in one cache line. Every
-// counter is halved once per `window` additions per tracked object; this is done one block at a time to
-// spread the cost. Uses 4 to 8 bytes per tracked object. Not thread-safe.
+// al., "TinyLFU", ACM Transactions on Storage 2017), with all four counters of a key in one cache line.
+//
+// In a sketch sized for n objects, every counter is halved once per `window` * n additions. This is done one
+// block at a time to spread the cost. Uses 4 to 8 bytes per object. Not thread-safe.
 class FrequencySketch {
  public:
   static constexpr unsigned kMax = 15;
   static constexpr std::size_t kWindow = 10;
 
-  // All counts are halved once per `window` additions per tracked object. A longer window means more
-  // collisions between keys.
+  // In a sketch sized for n objects, all counts are halved once per `window` * n additions. A longer window
+  // means more collisions between keys.
   explicit FrequencySketch(std::size_t window = kWindow) : window_(window) {}
 
   // Sizes the sketch for this many objects. Grows by doubling and never shrinks.

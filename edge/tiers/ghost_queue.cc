@@ -12,8 +12,8 @@ std::uint16_t GhostQueue::make_fingerprint(std::uint64_t hash) {
 void GhostQueue::set_limit(std::size_t entries) {
   if (buckets_.empty() && entries > 0) buckets_.resize(1);
   while (entries > buckets_.size() * kWays) {
-    // Doubling splits each bucket in two. A fingerprint does not show which half it belongs to, so both get a
-    // copy; misplaced entries match nothing and age out.
+    // After doubling, a key of bucket i maps to bucket i or i + old. Its fingerprint does not tell which, so
+    // copy each bucket to its new twin. The copy in the wrong bucket matches nothing and ages out.
     const std::size_t old = buckets_.size();
     buckets_.resize(2 * old);
     std::copy_n(buckets_.begin(), old, buckets_.begin() + static_cast<std::ptrdiff_t>(old));

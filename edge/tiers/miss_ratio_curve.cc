@@ -10,7 +10,7 @@
 namespace meridian {
 namespace {
 
-// Number of Fenwick tree positions and hash table slots per sample.
+// The Fenwick tree and the hash table each have this many entries per sampled key.
 constexpr std::size_t kSpread = 2;
 
 std::size_t samples_for(std::size_t memory_bytes, std::size_t own_bytes, std::size_t bytes_each) {
@@ -178,8 +178,9 @@ MissRatioCurve::Curve MissRatioCurve::evaluate_at(std::span<const std::uint64_t>
   curve.samples = sampled_keys_.size();
   curve.rate = static_cast<double>(threshold_) * 0x1p-64;
   if (requests_ < 1 || sampled_weight_ == 0) return curve;
-  // SHARDS-adj correction: a few hot keys cause most requests, so the sampled weight may differ from the real
-  // request count. Attribute the difference to the shortest distances.
+  // SHARDS-adj correction. The number of requests estimated from the sample differs from the real number,
+  // depending on whether a few hot keys were sampled. Hot keys hit at any cache size, so add the difference
+  // to the hits.
   const double missing = requests_ - sampled_weight_;
   for (const std::uint64_t size : sizes) {
     const std::size_t last = histogram_bucket(static_cast<double>(size));

@@ -10,13 +10,15 @@
 
 namespace meridian {
 
-// Estimates the miss ratio at other cache sizes from the LRU stack distances, in bytes, of a sample of keys
-// (fixed-size SHARDS with its correction: Waldspurger et al., "Efficient MRC construction with SHARDS", FAST
-// 2015). A key is sampled if its hash is below a threshold, which drops when the sample is full; each sampled
-// request also represents the skipped ones. The weight of older requests is halved periodically.
+// Estimates the miss ratio at other cache sizes. It measures LRU stack distances, in bytes, for a sample of
+// keys. This is fixed-size SHARDS with its correction (Waldspurger et al., "Efficient MRC construction with
+// SHARDS", FAST 2015).
 //
-// Thread-safe. Requests arrive through a MissRatioSampler, which takes the lock once per 16 sampled requests:
-// about once per thousand requests with a million keys and 16384 samples.
+// A key is sampled if its hash is below a threshold, which drops when the sample is full. Each sampled
+// request is weighted to stand for the skipped ones. The weight of older requests is halved periodically.
+//
+// Thread-safe. Requests arrive through a MissRatioSampler, which takes the lock once per 16 sampled requests.
+// With a million keys and 16384 samples, that is about once per thousand requests.
 class MissRatioCurve {
  public:
   struct Sample {
@@ -92,7 +94,7 @@ class MissRatioCurve {
   std::vector<SampledKey> sampled_keys_ GUARDED_BY(mutex_);
   std::vector<std::uint32_t> table_ GUARDED_BY(mutex_);  // open-addressing hash table of slot numbers
   std::vector<HeapEntry> by_hash_ GUARDED_BY(mutex_);    // max-heap of the sampled keys, ordered by hash
-  std::vector<std::uint64_t> sums_ GUARDED_BY(mutex_);   // Fenwick tree of bytes by position
+  std::vector<std::uint64_t> sums_ GUARDED_BY(mutex_);   // Fenwick tree of object sizes, in LRU order
   std::uint32_t last_position_ GUARDED_BY(mutex_) = 0;
   std::array<double, kSteps> weights_ GUARDED_BY(mutex_){};  // histogram of requests by stack distance
   double sampled_weight_ GUARDED_BY(mutex_) = 0;             // total weight of all sampled requests

@@ -10,7 +10,8 @@
 namespace meridian {
 namespace {
 
-// A block is retained only if at most 1/kWasteShare of it holds other data.
+// The object references a read buffer, instead of copying from it, only if at most 1/kWasteShare of the
+// buffer is not part of this body.
 constexpr std::size_t kWasteShare = 8;
 // Copied parts go into blocks of at most this size, so that no single allocation has to be huge.
 constexpr std::size_t kCopyBlock = 256 * 1024;

@@ -86,8 +86,8 @@ class alignas(64) ObjectShard {
     return nodes_.footprint_bytes() + buckets_.footprint_bytes();
   }
 
-  // Guards this shard's index. The only lock on the hit path, held for a few instructions. The SSD log calls
-  // in while holding its own lock.
+  // Guards this shard's index. The only lock on the hit path, held for a few instructions. Lock order: after
+  // the SSD log's lock.
   mutable Mutex mutex_;
   PagedArray<Link, 256> buckets_ GUARDED_BY(mutex_);
   PagedArray<Node, 128> nodes_ GUARDED_BY(mutex_);

@@ -38,8 +38,10 @@ class RamTier final : public Tier {
   Ref<const Object> find(std::uint64_t hash, std::string_view key);
   // Stores the object only if `still_valid` returns true; otherwise changes nothing and returns false.
   // `still_valid` runs under the writer lock, so it must be short and take no lock that callers of this tier
-  // hold. An invalidation first makes `still_valid` return false and then removes the key, so an invalidated
-  // object can never be found.
+  // hold.
+  //
+  // An invalidation must first make `still_valid` return false and then remove the key. A concurrent put is
+  // thus either rejected or removed, and the invalidated object can never be found.
   bool put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid);
   // Like put_if(), but only if the key is absent: an object in RAM is newer than one found in another tier.
   bool put_if_absent(const Ref<const Object>& object, const std::function<bool()>& still_valid);
@@ -58,18 +60,21 @@ class RamTier final : public Tier {
   // popularity history.
   void set_capacity(std::uint64_t capacity_bytes);
 
-  // Cursor for scan_step(), which scans all objects in small steps. Each step appends zero or more objects to
-  // `to`, optionally only those with the given hit count. Objects added or removed meanwhile may or may not
-  // be seen. At the end, scan_step() returns false and resets the cursor.
+  // scan_step() scans all objects in small steps, and keeps its position in a ScanCursor. Each step appends
+  // zero or more objects to `to`. If `frequency` is set, only objects with exactly that hit count are
+  // appended.
+  //
+  // Objects added or removed meanwhile may or may not be seen. At the end, scan_step() returns false and
+  // resets the cursor.
   struct ScanCursor {
     unsigned shard = 0;
     ObjectShard::NodeId node = 0;
   };
   bool scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
                  std::optional<unsigned> frequency = {}) const;
-  // Advances the cursor like scan_step() and decrements each saturated hit count, so that a later scan can
-  // tell which objects were requested since. An object that is not requested again loses one reinsertion
-  // before eviction.
+  // Advances the cursor like scan_step(), and decrements each hit count that is at its maximum. A later scan
+  // can then tell which objects were requested since. As a side effect, an object that is not requested again
+  // is evicted one pass through the eviction queue sooner.
   bool decay_saturated_hit_counts(ScanCursor& place);
 
   std::string_view name() const override { return "ram"; }

@@ -7,13 +7,17 @@
 
 namespace meridian {
 
-// Decides which objects a tier with expensive writes accepts: an admission policy under a write budget. When
-// the budget runs low, the policy becomes stricter, so that the rest goes to objects that are most likely to
-// be read again. When the budget is used up, nothing is admitted. Not thread-safe: the tier calls it under
-// the lock of its writers.
+// Decides which objects a tier with expensive writes (SSD) accepts, by combining an admission policy with a
+// write budget.
 //
+// As the budget runs low, the policy becomes stricter, so that the rest goes to the objects most likely to be
+// read again. When the budget is used up, nothing is admitted.
+//
+// Not thread-safe: the tier calls it under its writer lock.
+//
+// Example:
 //   if (admission.admit({hash, bytes, reused}, clock.mono_ms())) write(...);
-//   admission.charge(bytes_moved, clock.mono_ms());   // the tier's own writes: reinsertion, tables
+//   admission.charge_budget(bytes_moved, clock.mono_ms());  // the tier's own writes: reinsertion, tables
 class WriteAdmission {
  public:
   struct Counts {
@@ -34,8 +38,8 @@ class WriteAdmission {
   void set_budget(std::uint64_t bytes_per_day, std::int64_t now_ms) {
     budget_.set_rate(bytes_per_day, now_ms);
   }
-  // Returns the used fraction of the write budget, from 0 to 1. A tier may stop reinserting before it reaches
-  // 1.
+  // Returns the used fraction of the write budget, from 0 to 1. A tier may use this to stop rewriting old
+  // records during garbage collection before the budget is exhausted.
   double used_budget_fraction(std::int64_t now_ms) { return budget_.used_fraction(now_ms); }
 
   const AdmissionPolicy& policy() const { return *policy_; }

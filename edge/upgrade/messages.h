@@ -18,9 +18,9 @@ enum class UpgradeMessage : char {
   // Messages sent by the old process to the new process.
   kSsdReleased = 'G',
   kSsdKept = 'K',
-  kRemoved = 'X',  // reports a removed cache key, which follows the type byte
+  kRemoved = 'X',  // reports a removed cache key; the packet is this byte, then the key
   kEndOfRemovals = 'T',
-  kMayWrite = 'W',  // reply to kServing: the new process now owns the SSD tier
+  kMayWrite = 'W',  // the old process's reply to kServing: the new process may now write to the SSD tier
 };
 // Maximum packet size: the type byte plus the longest key.
 inline constexpr std::size_t kMaxPacketBytes = 1 + (64 << 10);

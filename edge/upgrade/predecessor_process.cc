@@ -79,7 +79,8 @@ bool PredecessorProcess::request_ssd_release() {
   return wait_for_message(UpgradeMessage::kSsdReleased, UpgradeMessage::kSsdKept, [](std::string_view) {});
 }
 
-// Removals are ignored here, because the predecessor applies them to the tier itself.
+// Ignores kRemoved messages while waiting for the reply. The old process gets the SSD tier back, and removes
+// those cache keys from it itself.
 void PredecessorProcess::return_ssd_tier() {
   if (!can_reply_) return;
   send_message(UpgradeMessage::kReturnSsd);

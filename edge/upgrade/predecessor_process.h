@@ -29,9 +29,11 @@ class PredecessorProcess final : public FdHandler {
   // Returns false if there is no predecessor, or if its release is too old to reply.
   bool can_reply() const { return can_reply_; }
 
-  // Requests the SSD tier and returns true if the predecessor released it. The predecessor may take it back
-  // until watch_messages() grants write access. Call this and the next two functions before the loop runs:
-  // they block until the predecessor replies or exits.
+  // Asks the old process to release the SSD tier, and returns true if it did. The old process can still take
+  // the tier back, so do not write to the tier until watch_messages() calls `may_write`.
+  //
+  // This function, return_ssd_tier() and fetch_removed_keys() block until the old process replies or exits.
+  // Call them before the event loop runs.
   bool request_ssd_release();
   // Returns the SSD tier to the predecessor. This process must have closed it.
   void return_ssd_tier();
@@ -48,7 +50,8 @@ class PredecessorProcess final : public FdHandler {
  private:
   void on_fd_ready(bool readable, bool writable) override;
   void send_message(UpgradeMessage message);
-  // Waits for one of the two messages. Returns false for `other`, or if the predecessor has exited.
+  // Blocks until the old process sends `expected` or `other`. Returns true for `expected`, and false for
+  // `other` or if the old process has exited.
   bool wait_for_message(UpgradeMessage expected, UpgradeMessage other, const KeyRemovedCallback& removed);
   void close();
 

@@ -27,7 +27,8 @@ SsdHandover::~SsdHandover() {
 
 void SsdHandover::release_tier(std::int64_t copy_ms, std::function<void(bool)> done) {
   if (state_ != State::kOurs) {
-    // The tier is still being reclaimed from a failed successor; release it again afterwards.
+    // The successor of an earlier upgrade failed, and this process is still taking the SSD tier back from it.
+    // Repeat this call once that has finished.
     taken_back_ = [this, copy_ms, done = std::move(done)] { release_tier(copy_ms, done); };
     return;
   }
@@ -54,8 +55,8 @@ void SsdHandover::flush_tier() {
   if (!is_wanted_) return resume_using_tier();
   state_ = State::kReleasing;
   timeout_.arm(kDiskFlushTimeoutMs);
-  // Start recording removals before the SSD log is closed, so that every later removal reaches the log, the
-  // new process, or both.
+  // Start recording removed cache keys before the SSD tier stops writing. Every later removal is then written
+  // to the SSD, forwarded to the new process, or both.
   removed_key_feed().start_recording([this, &loop = loop_, token = cancellation_.token()] {
     loop.post([this, token] {
       if (!token.is_cancelled() && removed_) removed_();

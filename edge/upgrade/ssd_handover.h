@@ -24,8 +24,9 @@ class SsdHandover {
 
   // Returns true if this process owns the tier and no handover is in progress.
   bool owns_tier() const { return state_ == State::kOurs; }
-  // Copies RAM objects to the tier for at most `copy_ms`, then releases the tier. Calls `done` once, never
-  // synchronously, unless reclaim_tier() comes first. The argument is false if this process keeps the tier.
+  // Copies RAM objects to the SSD tier for at most `copy_ms`, then releases the tier to the new process.
+  // Calls `done` once and asynchronously: with true if the tier was released, or false if this process keeps
+  // it. Calling reclaim_tier() first cancels `done`.
   void release_tier(std::int64_t copy_ms, std::function<void(bool)> done);
   // Reclaims the tier and calls `done`, possibly synchronously, once this process owns it again.
   void reclaim_tier(std::function<void()> done);
@@ -51,7 +52,7 @@ class SsdHandover {
   std::function<void()> taken_back_;
   std::function<void()> removed_;
   Timer timeout_;  // limits the time for flushing the tier to disk
-  Timer retry_;    // retries taking the file lock until the kernel has closed the other process's file
+  Timer retry_;    // retries locking the SSD cache file until the kernel has released the new process's lock
   std::thread writer_;
   CancellationSource cancellation_;
 };

@@ -20,7 +20,8 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::int64_t kSuccessorTimeoutMs = 60'000;
-// Maximum number of unsent packets. At this limit, further removed keys wait in the bounded removal feed.
+// Maximum number of packets queued for the new process. At this limit, further notices of removed cache keys
+// wait in RemovalFeed, a bounded queue.
 constexpr std::size_t kMaxUnsent = 4096;
 
 std::vector<char*> pointers_to(std::vector<std::string>& strings) {
@@ -181,8 +182,8 @@ void BinaryUpgrade::send_removals_unless_full() {
 void BinaryUpgrade::send_removed_keys() {
   if (socket_ < 0 || ssd_ == nullptr) return;
   const std::optional<std::vector<std::string>> keys = ssd_->removed_key_feed().take_queued_keys();
-  // Abort if the queue of removed keys has overflowed, because the new process would serve outdated
-  // responses.
+  // The queue of removed cache keys has overflowed, so some removals are lost. Abort, because the new process
+  // would keep serving those outdated responses.
   if (!keys) return is_in_progress() ? finish(false) : close();
   for (const std::string& key : *keys) send_message(UpgradeMessage::kRemoved, key);
 }
@@ -225,8 +226,8 @@ void BinaryUpgrade::abandon() {
   kill_successor();
 }
 
-// Kills the new process and reclaims the SSD tier. The tier is unchanged, because that process never received
-// kMayWrite.
+// Kills the new process and takes the SSD tier back. The tier is unchanged: the new process writes only after
+// it receives kMayWrite, which has not been sent.
 void BinaryUpgrade::kill_successor() {
   kill_and_wait(child_pidfd_);
   close();

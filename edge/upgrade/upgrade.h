@@ -15,10 +15,12 @@
 
 namespace meridian::edge {
 
-// Performs a zero-downtime binary upgrade. The running process starts its successor as a sibling process and
-// passes it the listening sockets. When the successor is ready to listen, it requests the SSD tier. Once it
-// is serving, the old process drains and forwards the keys that it removes meanwhile. Runs on the main event
-// loop.
+// Performs a zero-downtime binary upgrade. Runs on the main event loop.
+//
+// 1. This process starts its successor as a sibling process and passes it the listening sockets.
+// 2. When the successor is ready to listen, it requests the SSD tier.
+// 3. Once the successor is serving, this process drains its connections. Meanwhile it reports each cache key
+//    that it removes, so that the successor does not serve an outdated copy.
 class BinaryUpgrade final : public FdHandler {
  public:
   // `program` and `arguments` are this process's command line. The program path is resolved again at each

@@ -25,8 +25,9 @@ void ReservedConnections::drain_expired_connections() {
   if (!entries_.empty()) timer_.arm(kReservedLifetimeMs / 2);
 }
 
-// Passes the request to the worker with load shedding forced on. A request reads that state before it first
-// suspends, so the override can end with this call.
+// Passes the request to the worker with `pressure_` temporarily set to shed load. The request reads
+// `pressure_` before its first asynchronous step, so the old value can be restored as soon as the worker
+// returns.
 void ReservedConnections::on_request(http::Exchange& exchange) {
   exchange.close_after_response();
   const limits::ShedLevel usual = pressure_;

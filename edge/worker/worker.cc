@@ -140,8 +140,8 @@ void Worker::prefetch_for_drains(const std::set<DrainTarget>& places, const Logg
   const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainTarget& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
-  // When another edge starts draining, some keys that it inherited from earlier drained edges move here, so
-  // restart those edges' prefetches.
+  // A draining edge's keys pass to other edges. If one of those then drains too, some of the keys pass on to
+  // this edge. So restart the prefetches for all draining edges when a new one starts draining.
   std::erase_if(prefetches_, [&](const auto& each) {
     return !places.contains(each.first) || (has_new_edge && !each.first.edge.empty());
   });
@@ -160,7 +160,8 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
     stream->reset_on_close();
     return;
   }
-  // Evict the oldest reserved connection, so that idle clients cannot occupy them all.
+  // Few connections may use the file descriptors kept in reserve. At that limit, close the oldest, so that
+  // idle clients cannot occupy them all.
   if (is_reserved && reserved_.size() >= max_reserved_connections()) detach_connection(reserved_.oldest());
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   counters_.add(stats::kAccepted, transport);
@@ -221,7 +222,8 @@ int Worker::first_reserved_fd() const {
   return descriptor_limit_ - static_cast<int>(share * descriptor_limit_);
 }
 
-// The reserved connections of all workers together use an eighth of the descriptor reserve.
+// Returns how many client connections this worker may accept on the file descriptors kept in reserve. All
+// workers together may use an eighth of that reserve.
 std::size_t Worker::max_reserved_connections() const {
   return std::max<std::size_t>(
       static_cast<std::size_t>(descriptor_limit_ - first_reserved_fd()) / 8 / workers_, 1);
@@ -234,14 +236,16 @@ void Worker::on_client_rejected() {
                                  ": raise the limit on open files (ulimit -n, LimitNOFILE)");
 }
 
-// Closes the connections that have been idle longest, several at once because more clients are likely to
-// arrive. If none is idle, the new client gets a reserved connection.
+// Frees file descriptors by closing the connections that have been idle longest. Closes several at once,
+// because more clients are likely to arrive. If none is idle, the new client uses a descriptor from the
+// reserve; see ReservedConnections.
 void Worker::close_expendable_connections() {
   constexpr std::size_t kAtOnce = 32;
   constexpr std::int64_t kPauseMs = 100;
   const std::int64_t now_ms = loop_.now_ms();
   if (now_ms < next_idle_scan_ms_) return;
-  // Skip connections that became idle only recently, because their first request may be in flight.
+  // Skip connections idle for less than the header timeout. A newly accepted connection also counts as idle,
+  // and its first request may be in flight.
   const std::int64_t before_ms = now_ms - context_.current_site_view()->limits.header_timeout_ms;
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
   for (const auto& [connection, owned] : connections_) {

@@ -73,16 +73,16 @@ class Worker final : public http::ConnectionHost,
   void attach(TraceExporter& tracing);
   // Sets the rate limit counters and the overload monitor. Call before the worker runs.
   void attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
-  // Starts prefetching the responses that clients of these draining regions or edges will request once they
-  // move to this edge.
+  // `places` are the regions or edges being drained, whose traffic will move to this edge. Starts prefetching
+  // the responses that this traffic will request.
   void prefetch_for_drains(const std::set<DrainTarget>& places, const Logger& logger);
   // Sets the operators' active queries about live requests.
   void set_live_queries(const live::ActiveQueries& queries) { requests_.set_live_queries(queries); }
   std::vector<live::PartialQueryResult> take_live_query_results() {
     return requests_.take_live_query_results();
   }
-  // Serves a new client connection. `is_proxied` is true if its TCP peer is a load balancer, and
-  // `is_reserved` if its descriptor belongs to the reserve.
+  // Serves a new client connection. `is_proxied` is true if its TCP peer is a load balancer. `is_reserved` is
+  // true if it uses one of the last file descriptors, which are kept in reserve; see ReservedConnections.
   void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
               bool is_reserved = false);
   void set_stopping() { is_stopping_ = true; }
@@ -97,7 +97,8 @@ class Worker final : public http::ConnectionHost,
   void destroy_connections();
 
   Store& store() { return context_.store(); }
-  // Returns the lowest purge sequence number at which any of this worker's in-flight fetches started.
+  // Each fetch records the sequence number of the latest purge when it starts. Returns the lowest such number
+  // among this worker's in-flight fetches.
   std::uint64_t min_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:

@@ -77,7 +77,8 @@ void Account::send_order(const QueuedRequest& call) {
     const std::int64_t its_ms = loop_.now_ms() + *clock_offset_ms_;
     const std::int64_t days = (loop_.wall_ms() - its_ms) / kSkewDayMs;
     if (days > 0 && call.due_ms > its_ms) {
-      // Fail only this order. The next request to the CA measures the clock offset again.
+      // The renewal only looks due because the local clock is ahead of the CA's. Fail only this order: the
+      // next response from the CA measures the clock offset again.
       return complete_request(failed_http_result("the renewal is not due: the clock of this machine is " +
                                                  std::to_string(days) +
                                                  " d ahead of the authority's; set it"));
@@ -149,7 +150,8 @@ void Account::on_account(const HttpResult& answer) {
 void Account::on_signed_response(const HttpResult& answer) {
   QueuedRequest& call = calls_.front();
   if (answer.is_acme_error("accountDoesNotExist") && ++call.repeats <= kMaxCallRetries) return url_.clear();
-  // Retry without "replaces": an abandoned order may already have replaced the certificate.
+  // Retry a rejected order without its "replaces" field, which names the certificate being renewed. The CA
+  // may already count that certificate as replaced by an earlier order that we abandoned.
   if (call.kind == QueuedRequest::Kind::kOrder && !call.payload.empty() && !answer.error.empty() &&
       !answer.is_transient())
     return call.payload.clear();

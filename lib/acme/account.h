@@ -25,8 +25,10 @@ class Account {
   using RequestHandle = std::shared_ptr<Done>;
 
   // Places a certificate order for the host `name`. `replaces` is the certificate_renewal_id() of the current
-  // certificate, or empty. `due_ms` is the renewal time; the call fails without ordering if that time has
-  // passed only because the local clock is far ahead of the CA's.
+  // certificate, or empty. `due_ms` is the renewal time.
+  //
+  // Fails without ordering if the local clock is at least a day ahead of the CA's clock and, by the CA's
+  // clock, the renewal is not yet due.
   [[nodiscard]] RequestHandle new_order(std::string name, std::string replaces, std::int64_t due_ms,
                                         Done done);
   // Sends a signed POST. An empty payload makes it a POST-as-GET.

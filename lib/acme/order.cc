@@ -119,8 +119,8 @@ void Order::on_authorization(const HttpResult& answer) {
 void Order::prepare_challenge(const wire::Json& challenge) {
   has_started_challenge_ = true;
   challenge_url_ = string_member(challenge, "url");
-  // Only TLS-ALPN-01 needs stored state: edges answer HTTP-01 from the thumbprint, and the DNS record is
-  // permanent.
+  // Only a TLS-ALPN-01 challenge must be stored for the edges. They answer HTTP-01 from the account key's
+  // thumbprint, and DNS-PERSIST-01 uses a TXT record that the operator publishes once.
   if (string_member(challenge, "type") != kTlsChallenge) return propagation_timer_.arm(0);
   const std::string token = string_member(challenge, "token");
   if (!is_challenge_token(token)) return fail_attempt("the token of the challenge is malformed");

@@ -25,7 +25,8 @@ class Order {
     Account& account;
     std::vector<std::string_view> challenges;  // challenge types in order of preference
 
-    // Returns true if every edge can answer the challenge of the stored record.
+    // Returns true once every edge has received the ACME challenge saved in this certificate record, and can
+    // answer the CA's validation request.
     std::function<bool(const Record&)> has_propagated;
     // Callback that stores the certificate record and then calls `then`, unless the order attempt has ended
     // meanwhile.

@@ -61,11 +61,12 @@ void RenewalController::enqueue_host(std::string_view name) {
     if (accounts_.contains(record.ca_url)) renewal_polls_.emplace(host.next_poll_ms, key);
     return;
   }
-  // Order the due hosts by these criteria:
-  // 1. fewest failed passes over the list of CAs;
-  // 2. hosts in the middle of a pass first;
-  // 3. earliest expiry (a host without a certificate comes first);
-  // 4. on-demand hosts first, because a client is waiting.
+  // Rank the hosts that are due for a certificate. A host tries the configured CAs in turn; a round is one
+  // attempt at each CA. Priority goes to:
+  // 1. the fewest failed rounds;
+  // 2. hosts in the middle of a round;
+  // 3. the earliest expiry (a host without a certificate comes first);
+  // 4. on-demand hosts, because a client is waiting.
   const std::size_t count = settings_->cas.size();
   host.rank = {record.failures / count, record.failures % count == 0, record.not_after_ms,
                !record.is_on_demand};
@@ -98,7 +99,8 @@ void RenewalController::start_due_orders_and_polls() {
     const std::string_view name = due_.begin()->second;
     const Record& record = hosts_.find(name)->second.record;
     const OrderAttempt attempt = plan_next_order_attempt(record, *settings_, parts_.loop.wall_ms());
-    // Check again, because the wall clock may have been set back.
+    // Check that the order is still due, because the wall clock may have been set back since the host was
+    // queued.
     if (attempt.at_ms <= parts_.loop.wall_ms()) start_renewal_job(record, attempt);
     enqueue_host(name);
   }
@@ -117,9 +119,9 @@ void RenewalController::end_renewal_job(const std::string& name) {
   timer_.arm(0);
 }
 
-// Starts an order. An on-demand renewal first queries the permission endpoint (the edge did so for the first
-// order). Only an explicit denial stops it, so that customers keep their certificates while the endpoint is
-// down.
+// Starts a certificate order. Before renewing an on-demand certificate, asks the operator's `permission_url`
+// whether the host is still allowed. A first order skips this, because the edge has already asked. Only an
+// explicit denial stops the renewal, so that customers keep their certificates while that URL is down.
 void RenewalController::start_renewal_job(const Record& record, const OrderAttempt& attempt) {
   RenewalJob& job = *(jobs_[record.name] = std::make_shared<RenewalJob>());
   job.authority = attempt.ca->directory;
@@ -159,7 +161,8 @@ void RenewalController::save_order_progress(const Record& record, std::function<
     loop.post([this, job, name, then, saved] {
       if (job.expired()) return;
       if (saved) return then();
-      // Abandon an order that may not have been stored, because its certificate could be lost.
+      // Abandon the order if saving it failed. The saved order holds the private key, so without it a restart
+      // could lose the issued certificate.
       on_failed(name, {"cannot store the order: " + saved.error().context});
     });
   });
@@ -219,7 +222,8 @@ void RenewalController::on_renewal_info(const std::string& name, const HttpResul
   host.next_poll_ms =
       parts_.loop.now_ms() + std::clamp(answer.retry_after_ms > 0 ? answer.retry_after_ms : usual_ms,
                                         settings_->retry_ms, kMaxRenewalPollMs);
-  // The CA is unavailable: postpone the polls of all its hosts, so that orders do not queue behind them.
+  // The CA is unavailable: postpone the renewal information requests for all hosts that use it. Otherwise
+  // certificate orders would queue behind those failing requests.
   if (answer.is_transient()) {
     for (auto& [other_name, other] : hosts_) {
       if (other.record.ca_url != host.record.ca_url || other.next_poll_ms >= host.next_poll_ms) continue;

@@ -58,7 +58,8 @@ bool needs_certificate(const Record& record, const Settings& settings) {
 
 bool is_record_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms) {
   if (settings.names.contains(record.name)) return false;
-  // Keep a host without a certificate as long as it counts against the on-demand budget.
+  // Keep a record without a certificate for an hour after its creation, because OnDemandQuota counts it
+  // against the limit on new hosts per hour.
   return record.chain.empty() ? !is_recent(record, now_ms) : now_ms > record.not_after_ms;
 }
 

@@ -31,7 +31,7 @@ struct Error {
   ErrorCode code = ErrorCode::kInvalid;
   ErrorSource source = ErrorSource::kEdge;
   bool retryable = false;
-  std::string context;  // one sentence for the operator that names the failed operation and its object
+  std::string context;  // one sentence for the operator, such as "cannot read FILE"
 };
 
 }  // namespace meridian

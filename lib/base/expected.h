@@ -26,8 +26,8 @@ class Unexpected {
 template <class T, class E>
 class Expected;
 
-// True for Expected and Unexpected. Used to keep them from converting to the value of another Expected, where
-// Expected<bool, E> would turn a failure into `false`.
+// True for Expected and Unexpected. ValueFor uses this to reject them as the value of another Expected.
+// Otherwise a failed Expected could convert to a successful Expected<bool, E> that holds `false`.
 template <class T>
 inline constexpr bool kIsExpectedType = false;
 template <class E>

@@ -35,7 +35,8 @@ void append_log_time(std::int64_t wall_ms, std::string& to) {
 void write_log_message(const LogFormatter& formatter, LogLevel level, const std::string& message) {
   if (level < process_log_min_level) return;
   const std::string bytes = formatter.format(level, message, system_clock().wall_ms());
-  // stderr is unbuffered, so this is one write. Its lock keeps messages apart that exceed PIPE_BUF.
+  // stderr is unbuffered, so this is one write. fwrite() locks the stream, so messages from different threads
+  // do not interleave, even if they exceed PIPE_BUF.
   std::fwrite(bytes.data(), 1, bytes.size(), stderr);
 }
 

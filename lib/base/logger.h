@@ -11,13 +11,13 @@ namespace meridian {
 
 enum class LogLevel : std::uint8_t {
   kInfo,     // a normal event or a recovery
-  kWarning,  // a doubtful setting, or a fault elsewhere that the program works around
+  kWarning,  // a likely misconfiguration, or an external failure that the program works around
   kError,    // an operation of this program failed
 };
 
-// A copyable handle to a destination of messages for operators. Copies are used on several threads, so a
-// custom sink must be thread-safe unless its user has only one. A default-constructed logger discards
-// messages.
+// A copyable handle to a sink, the callback that receives log messages for operators. A custom sink must be
+// thread-safe, unless the logger and all its copies are used on a single thread. A default-constructed logger
+// discards messages.
 class Logger {
  public:
   Logger() = default;

@@ -44,7 +44,8 @@ std::size_t largest_shmem_page_bytes(const std::string& settings) {
 std::shared_ptr<PageFile> PageFile::create(const char* huge_page_settings) {
   const int fd = ::memfd_create("meridian-pages", MFD_CLOEXEC);
   if (fd < 0) return nullptr;
-  // Grow the file first: with huge=within_size, an empty file still reports small pages.
+  // Grow the file before reading its page size from st_blksize. With huge=within_size, the kernel reports the
+  // huge page size only once the file is large enough.
   if (::ftruncate(fd, static_cast<off_t>(kWindowBytes)) == 0) {
     const std::size_t page_bytes =
         std::max({static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)), file_block_bytes(fd),
@@ -87,7 +88,8 @@ std::size_t PageFile::remove_free_range(std::uint64_t offset) {
   return bytes;
 }
 
-// Uses best fit, so that large free ranges remain for large bodies and an empty window is used last.
+// Takes the smallest free range that fits (best fit). Large ranges thus remain for large bodies, and a mapped
+// part of the file (a window) that is entirely free is used last.
 Ref<PageExtent> PageFile::reserve(std::size_t bytes) {
   if (file_block_bytes(fd_) > page_bytes_) return {};
   bytes = round_up_to_pages(std::clamp(bytes, std::size_t{1}, kExtentMaxBytes));

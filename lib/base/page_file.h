@@ -16,10 +16,13 @@ namespace meridian {
 class PageExtent;
 
 // An anonymous in-memory file (memfd) for zero-copy sending. Sockets read it with sendfile(), and all other
-// code reads it through a mapping. Pages are written only once. Freed pages are hole-punched, so a socket
-// that still references a page keeps its content and later writes at that offset get a new page. The file is
-// mapped in fixed-size windows. Free space is reused before a new window is mapped, and unused windows are
-// unmapped, so the mappings grow with live data only. Thread-safe.
+// code reads it through a mapping. Thread-safe.
+//
+// A socket may still reference a page after it is freed, so pages are never overwritten. Freeing punches a
+// hole in the file: the socket keeps the old page, and a later write at that offset gets a new one.
+//
+// The file is mapped in fixed-size windows. Free space is reused before a new window is mapped, and unused
+// windows are unmapped. The mapped size therefore grows only with the live data.
 class PageFile : public std::enable_shared_from_this<PageFile> {
  public:
   // Creates the file. Returns nullptr if the kernel lacks memfd, or would use pages larger than
@@ -35,9 +38,9 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   static constexpr std::size_t kPageMaxBytes = std::size_t{64} << 10U;
   static constexpr std::size_t kExtentMaxBytes = std::size_t{16} << 20U;
 
-  // Returns the largest page size that the kernel may use for this file. Extents are aligned to it and never
-  // share a page, because punching a hole in part of a page zeroes it in place, even while a socket still
-  // references it.
+  // Returns the largest page size that the kernel may use for this file. Extents are aligned to this size, so
+  // that freeing one punches out whole pages only. Punching out part of a page would zero those bytes in
+  // place, even while a socket is still sending them.
   std::size_t page_bytes() const { return page_bytes_; }
 
   // Reserves a range of `bytes` (at most kExtentMaxBytes), which uses no memory until written. Returns null
@@ -74,8 +77,8 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   std::set<std::pair<std::size_t, std::uint64_t>> free_by_size_ GUARDED_BY(mutex_);
 };
 
-// A contiguous range of a PageFile. One owner writes it from front to back. Written bytes are shared
-// read-only at once, even while more are being written.
+// A contiguous range of a PageFile. One owner writes it from front to back. Readers may use the bytes already
+// written, which never change, while the owner appends more.
 class PageExtent final : public RefCounted {
  public:
   // Copies as many bytes as fit and returns a reference to the copy, which is empty if nothing fits.

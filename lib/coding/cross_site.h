@@ -4,13 +4,15 @@
 
 #include "lib/http/message.h"
 
-// Checks against compression side channels: the size of a compressed body can leak its content to a page on
-// another site.
+// Functions that guard against compression side channels: the size of a compressed body can leak its content
+// to a page on another site.
 namespace meridian::coding {
 
 // Returns true if a page on another site caused the request, other than by top-level navigation. Such a page
-// can repeat requests until the sizes reveal a secret in a personalized response (BREACH). Without
-// Sec-Fetch-Site, Origin and Referer are compared with `authority`.
+// can repeat requests and infer a secret in a personalized response from the compressed response sizes
+// (BREACH).
+//
+// Uses the Sec-Fetch-Site header. If that is absent, compares Origin and Referer with `authority`.
 bool is_cross_site_subrequest(const http::FieldList& request, std::string_view authority);
 
 // Returns true if a dictionary-compressed (delta) response is safe to send: the requesting page may read the

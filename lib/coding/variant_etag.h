@@ -7,12 +7,11 @@
 
 #include "lib/coding/coding.h"
 
-// Entity tags of encoded variants. Each embeds the origin's tag and can be converted back to it:
-//
-//   origin    variant
-//   "v1"      "v1~br~0123456789ab"   stored; the digits are a hash of its bytes
-//   "v1"      W/"v1~br~s"            compressed while streaming, so its bytes are unknown
-//   W/"v1"    W/"v1~br~w"
+// Entity tags of compressed variants of a response. Each embeds the origin's tag and can be converted back to
+// it. Examples for Brotli:
+// - "v1" becomes "v1~br~0123456789ab" for a stored variant. The digits are a hash of its bytes.
+// - "v1" becomes W/"v1~br~s" for a variant compressed while streaming, whose bytes are not known yet.
+// - The weak tag W/"v1" becomes W/"v1~br~w".
 namespace meridian::coding {
 
 // Appends the entity tag of an encoded variant. `content_hash` is the hash of a stored variant, or nullopt

@@ -140,8 +140,8 @@ void AnswerBuilder::append_name(std::string_view wire) {
         answer_.pointers.push_back(static_cast<std::uint16_t>(to.size()));
       return append_u16(to, kPointer | known->second);
     }
-    // Remember this name for compression only if its offset still fits in a pointer when the longest possible
-    // query name precedes it.
+    // Remember this name as a compression target only if a 14-bit pointer can reach it. Leave a margin of
+    // kMaxNameBytes, because reusing the answer for a longer query name shifts all offsets.
     const std::size_t at = begin_ + to.size();
     if (at + kMaxNameBytes <= kMaxPointed) name_offsets_.emplace(wire, at);
     const std::size_t label = static_cast<std::size_t>(wire[0]) + 1;

@@ -62,7 +62,8 @@ struct Reply {
   bool is_truncated = false;       // sets the TC flag, so that the client retries over TCP
   const Answer* answer = nullptr;  // nullptr if the reply has no records
 
-  // Added to compression pointers: the query name's length minus that of the name given to AnswerBuilder.
+  // Bytes to add to the compression pointers in `answer`. Nonzero when an answer built for a wildcard is
+  // reused for a longer name: the query name's length minus the wildcard name's length.
   std::size_t pointer_shift = 0;
   std::uint8_t scope = 0;            // client subnet scope prefix length (RFC 7871)
   std::string_view server_cookie{};  // DNS server cookie (RFC 7873); empty if none is sent

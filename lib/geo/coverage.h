@@ -19,8 +19,8 @@ class DataCoverage {
   bool has_countries() const { return !countries_.empty(); }
   bool has_continents() const { return has_continents_; }
   bool has_asns() const { return has_asns_; }
-  // Returns the address family ("IPv4" or "IPv6") for which a large data set has no countries. Returns "" if
-  // both are covered or the data set is small.
+  // Returns "IPv4" or "IPv6" if the sources map no address of that family to a country. Returns "" if both
+  // families are covered, or if the sources have too few address ranges to tell.
   std::string_view missing_address_family() const;
   // Returns true if at least a quarter of the country's address ranges have coordinates. The threshold keeps
   // a small geofeed from making a country-only database count as having coordinates.

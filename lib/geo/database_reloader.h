@@ -40,7 +40,7 @@ class DatabaseReloader {
   };
   // Callback that receives each new Locator.
   using LocatorCallback = std::function<void(std::shared_ptr<const Locator>)>;
-  // Logs a message for operators.
+  // `on_locator` receives each new Locator, and `logger` receives the messages for operators.
 
   DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Logger logger);
   DatabaseReloader(const DatabaseReloader&) = delete;

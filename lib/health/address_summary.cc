@@ -35,8 +35,8 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
     const FamilyEvidence evidence = collect_family_evidence(region, family),
                          other = collect_family_evidence(region, other_family);
     other_has_answered = other_has_answered || other.has_answered;
-    // Skip the observer's own region: a local response does not prove that the family can reach other
-    // regions.
+    // Skip the probing node's own region: a local response over IPv4 or IPv6 does not prove that the same
+    // protocol reaches other regions.
     if (region.is_own && regions.size() > 1) continue;
     if (evidence.answers) return false;
     has_answered = has_answered || evidence.has_answered;
@@ -70,8 +70,9 @@ struct HostState {
     answers_steadily =
         answers_steadily || (probes.is_consistently_responding() && !probes.has_just_recovered());
     is_improving = is_improving || probes.was_last_probe_successful();
-    // Treat a just-recovered address as still ill. A short outage hits a region's addresses at slightly
-    // different times, and their ill periods must overlap.
+    // Treat a just-recovered address as still ill (slow or returning errors). A region counts as ill only
+    // while none of its addresses is up. A short outage hits them at slightly different times, so it could
+    // otherwise go unnoticed.
     const RegionHealthState seen = probes.has_just_recovered() ? RegionHealthState::kIll : probes.state();
     if (state && *state <= seen) return;
     state = seen;
@@ -86,8 +87,10 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
   const auto any = [&](const auto& test) {
     return std::any_of(hosts.begin(), hosts.end(), [&](const auto& each) { return test(each.second); });
   };
-  // Report faults only if another address is stable; otherwise the whole region or the path to it may be
-  // failing or recovering. In an ill region, an address that consistently returns errors counts as stable.
+  // Blame individual addresses only if another address of the region is a steady reference. Otherwise the
+  // whole region, or the path to it, may be failing or recovering. The reference must normally pass its
+  // probes consistently. If the whole region is ill (slow or returning errors), it only has to respond
+  // consistently.
   const bool has_reference = any([&to](const HostState& host) {
     return to.state == RegionHealthState::kIll ? host.answers_steadily : host.is_steady;
   });
@@ -129,7 +132,8 @@ std::optional<wire::HealthObservation> summarize_region_probes(
   HostStates hosts;
   if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
   for (const AddressProbeResults& address : readings.addresses) {
-    // An address that responds is usable, even if its family is considered unusable.
+    // Ignore addresses of the `unusable` family, for which this node seems to have no connectivity. Still
+    // count one that answered its last probe.
     const bool is_unusable_here = unusable != AddressFamily::kNone &&
                                   host_address_family(address.host) == unusable &&
                                   !address.probes->was_last_probe_answered();
@@ -170,8 +174,8 @@ std::optional<wire::HealthObservation> summarize_region_probes(
 
 bool is_state_contradicted(const RegionProbeResults& readings, RegionHealthState state) {
   const auto& all = readings.addresses;
-  // A single response from any address contradicts "dead". Any other state is contradicted unless some
-  // address is stably at least that healthy.
+  // A response from any address contradicts kDead. Any other `state` holds only if some address is in that
+  // state or a healthier one, and that address's recent probes agree with its state.
   if (state == RegionHealthState::kDead)
     return std::any_of(all.begin(), all.end(), [](const AddressProbeResults& each) {
       return each.probes->was_last_probe_answered();

@@ -12,7 +12,7 @@
 // Pure functions that aggregate one observer's per-address probe results into an observation of a region.
 namespace meridian::health {
 
-enum class AddressFamily : std::uint8_t { kNone, kIpv4, kIpv6 };  // kNone is for host names
+enum class AddressFamily : std::uint8_t { kNone, kIpv4, kIpv6 };  // kNone: not an IP address, but a host name
 AddressFamily host_address_family(const std::string& host);
 
 // The probe results for one port of one address.
@@ -25,24 +25,27 @@ struct AddressProbeResults {
 struct RegionProbeResults {
   std::string region;
   std::vector<AddressProbeResults> addresses;
-  bool is_own = false;  // true if the observer is in this region
+  bool is_own = false;  // true if the node that sends the probes is itself in `region`
 
-  // True if the observer does not know its own region, so any response may have come over its local network.
-  // If only one address family of this region has ever responded, the observer then abstains on the other
-  // family.
+  // True if the probing node does not know its own region. It then cannot tell whether an address family
+  // works beyond its local network. So if this region has only ever responded over one family (say IPv4), the
+  // node reports no opinion on the region's addresses of the other family.
   bool needs_history = false;
 };
 
-// Returns the address family that this observer has no connectivity for, or kNone. A family is unusable if
-// all of these hold:
-// - the other family has responded;
-// - none of its addresses in other regions responds now;
-// - it has never responded, or it is silent in at least two regions that respond over the other family.
+// Returns the address family for which the probing node has no connectivity, or kNone. For example, IPv6 is
+// unusable if all of these hold:
+// - some IPv4 address has responded;
+// - no IPv6 address in another region responds now;
+// - no such IPv6 address has ever responded, or at least two regions with IPv6 addresses respond only over
+//   IPv4.
 AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions);
 
-// Returns the observation of a region, or nullopt if there are too few results. A region is as healthy as its
-// best address, and every worse address is reported as a fault. `site_faults` are the results of site probes;
-// a fault without a site fails its address for all sites.
+// Summarizes the probe results of a region, or returns nullopt if there are too few. The region gets the
+// state of its healthiest address. Every less healthy address is reported as a fault.
+//
+// `site_faults` lists the failures found by probing individual sites. An entry with an empty site name means
+// that its address fails for all sites.
 std::optional<wire::HealthObservation> summarize_region_probes(
     const RegionProbeResults& readings, AddressFamily unusable,
     std::span<const wire::AddressFault> site_faults);

@@ -16,12 +16,15 @@ struct ObserverCandidate {
   bool operator==(const ObserverCandidate&) const = default;
 };
 
-// Chooses the nodes that probe each region (its observers): at most kMaxPerRegion, from as many other regions
-// as possible, so that probe traffic does not grow with the fleet.
-// The choice is hash-based, so it is deterministic and changes little when nodes join or leave. The same few
-// nodes of each region are always chosen. Each therefore probes several regions, and can distinguish a
-// region's outage from its own.
-// Edges have one assignment; neighbouring control nodes and name servers have another.
+// Chooses the observers of each region: the nodes that send health probes to it. A region has at most
+// kMaxPerRegion observers, so that probe traffic does not grow with the fleet. They come from as many other
+// regions as possible.
+//
+// The choice is hash-based, so it is deterministic and changes little when nodes join or leave. Every region
+// supplies the same few nodes as observers. Each of them therefore probes several regions, and can tell a
+// remote outage from its own.
+//
+// One instance chooses among the edges, and a separate one among neighbouring control nodes and name servers.
 class ObserverAssignment {
  public:
   static constexpr std::size_t kMaxPerRegion = 5;
@@ -30,7 +33,8 @@ class ObserverAssignment {
 
   // Returns the names of the nodes that probe `region`. The region need not contain any candidate nodes.
   std::vector<std::string> observers_for_region(std::string_view region) const;
-  // Returns the regions that the node `member` probes. Considers only regions that contain candidate nodes.
+  // Returns the regions that the node `member` probes. Considers only the regions of the nodes passed to the
+  // constructor.
   std::vector<std::string> regions_observed_by(std::string_view member) const;
 
  private:

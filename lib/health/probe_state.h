@@ -50,7 +50,8 @@ class ProbeState {
   bool is_stably_healthy() const {
     return has_ever_succeeded_ && good_in_a_row_ >= rules_.rise + kSteadyProbes;
   }
-  // Returns true if each of the last `rise` + kSteadyProbes probes got a response, with any status.
+  // Returns true if all recent probes got a response, with any status. Checks kSteadyProbes more probes than
+  // the `rise` successes that an address needs to recover.
   bool is_consistently_responding() const;
   // Returns true if the state has just changed from ill to up.
   bool has_just_recovered() const {
@@ -86,12 +87,13 @@ class ProbeState {
   bool has_probed_ = false;
   // Number of consecutive successful probes; saturates at kNeverFailed.
   unsigned good_in_a_row_ = kNeverFailed;
-  bool was_ill_ = false;  // true if the address has been ill, but not dead, since it was last stably healthy
+  // True after a change from kUp to kIll; cleared by kDead or once is_stably_healthy() holds.
+  bool was_ill_ = false;
   bool has_ever_succeeded_ = false;          // true if any probe has succeeded since startup
   std::optional<std::int64_t> baseline_ms_;  // baseline latency, close to that of the fastest good responses
 
-  // Duration of the current run of slow responses (the sum of the probe intervals), and the lowest latency in
-  // that run.
+  // `slow_for_ms_` is how long the responses have been continuously slow. `slow_ms_` is the lowest latency
+  // during that time.
   std::int64_t slow_for_ms_ = 0;
   std::int64_t slow_ms_ = 0;
 };

@@ -7,8 +7,8 @@
 namespace meridian::health {
 namespace {
 
-// Returns the size of the sliding window of results in which `fall` failures count as a fault. Region probes
-// use the same size.
+// Returns how many recent probe results are examined for a fault. The address is faulty if at least
+// `rules.fall` of them failed. Region probes use the same window size.
 unsigned failure_window_size(const HealthCheckRules& rules) { return 2 * rules.fall - 1; }
 
 }  // namespace

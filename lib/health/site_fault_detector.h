@@ -29,19 +29,21 @@ class ResultHistory {
 // the address. A value type that does no I/O.
 class SiteFaultDetector {
  public:
-  // Number of consecutive successes that the reference address needs before the probed address can be
-  // declared faulty. An origin that fails half of all requests rarely produces this many.
+  // A suspect address is compared with a reference: another address that serves the same site. The reference
+  // must succeed this many times in a row before the suspect is declared faulty. This keeps a flaky origin
+  // from being blamed on the address: one that fails half of all requests rarely succeeds so often in a row.
   static constexpr unsigned kCleanReferences = 8;
 
-  // Adds a result of the suspected address. `failure` is empty for a good response.
+  // Records one probe of the site at the address being checked. `failure` is the error text, or empty for a
+  // good response.
   void add_result(std::string failure);
   // Re-evaluates whether the address is faulty. Call after each result from the address or the reference.
   void compare_with_reference(const ResultHistory& reference, const HealthCheckRules& rules);
 
   bool is_faulty() const { return is_faulty_; }
   const std::string& failure_reason() const { return failure_reason_; }
-  // Returns true if recent probes of the address failed, so that the reference address must be probed for
-  // comparison.
+  // Returns true if the site recently failed at this address. The caller must then probe the same site at
+  // another address (the reference), to tell an address fault from an origin outage.
   bool needs_reference_probe(const HealthCheckRules& rules) const;
   // Returns the delay between probes of the address: short while the result may be about to change, and long
   // otherwise, to spare a failing origin.

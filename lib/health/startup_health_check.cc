@@ -9,8 +9,8 @@ StartupHealthCheck::StartupHealthCheck(std::set<std::string> regions, const Heal
                                        std::int64_t now_ms)
     : pending_(std::move(regions)),
       answer_at_ms_(now_ms + kMaxWaitMs),
-      // End the check when a verdict must have arrived: after `fall` failed probes, plus the two intervals
-      // for which a single vote must persist.
+      // End the startup check once any dead region must have been declared dead. That takes `fall` failed
+      // probes, plus two probe intervals for which a single observer's report must persist.
       end_at_ms_(answer_at_ms_ + rules.fall * rules.timeout_ms + (rules.fall + 3) * rules.interval_ms),
       may_answer_(pending_.empty()) {}
 
@@ -25,7 +25,8 @@ void StartupHealthCheck::update(std::span<const wire::HealthObservation> observa
     if (each.state == wire::RegionHealthState::kDead) pending_.erase(each.region);
   }
   if (now_ms >= end_at_ms_) pending_.clear();
-  // Keep waiting if an address has failed or not responded yet, because its verdict may be imminent.
+  // Delay answering DNS queries while an address of a live region has failed a probe or has no result yet.
+  // The fleet may be about to declare that address faulty.
   const bool has_doubt = std::any_of(observations.begin(), observations.end(), [](const auto& each) {
     return each.state != wire::RegionHealthState::kDead &&
            (!each.abstains.empty() || (each.faults && !each.faults->empty()));

@@ -11,19 +11,25 @@
 
 namespace meridian::health {
 
-// Decides whether a name server votes on a region that has not responded to it since startup. Such a region
-// is either dead or firewalled. The node assumes that it is dead if the node reaches another region and no
-// neighbour reaches this one. Does no I/O; the caller passes monotonic time.
+// Decides whether a name server reports a region as dead when the region has not answered its probes since
+// startup. The region may be dead, or merely firewalled from this node. It is reported only if both of these
+// hold:
+// - this node gets responses from another region;
+// - no neighbouring node gets responses from the silent region.
+// Does no I/O; the caller passes monotonic time.
 class UnreachedRegionPolicy {
  public:
   // A region counts as firewalled if a neighbour reaches it for this long while this node does not.
   static constexpr std::int64_t kFirewallMs = 10'000;
 
-  // Sets the regions that this node should be able to reach. The node abstains on other unreached regions.
+  // Sets the regions that this node should be able to reach. Any other region that has never responded is
+  // left out of its health reports.
   void set_expected_regions(std::set<std::string> regions) { expected_ = std::move(regions); }
 
-  // Returns the health observations to report: all in `reached`, plus those in `unreached` whose region this
-  // node assumes to be dead. `neighbours` holds the current observations of all neighbouring nodes.
+  // Returns the health observations that this node should report. `reached` holds its results for regions
+  // that have responded since startup; all are returned. `unreached` holds its results for the other regions;
+  // one is returned only if the region is assumed dead. `neighbours` holds the current observations of all
+  // neighbouring nodes.
   std::vector<wire::HealthObservation> observations_to_report(
       std::vector<wire::HealthObservation> reached, std::span<const wire::HealthObservation> unreached,
       std::span<const wire::HealthObservation> neighbours, std::int64_t now_ms);

@@ -22,7 +22,8 @@ inline constexpr std::size_t kBadMessageCount = 0
 std::string_view bad_message_name(BadMessageReason reason);
 std::string_view bad_message_explanation(BadMessageReason reason);
 int bad_message_status(
-    // HTTP status for a request rejected for this reason; a rejected response yields 502.
+    // Returns the HTTP status to send when a request is rejected for `reason`. If an upstream response is
+    // rejected instead, the client always gets 502.
     BadMessageReason reason);
 
 }  // namespace meridian::http

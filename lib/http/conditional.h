@@ -57,9 +57,13 @@ bool is_if_range_satisfied(const FieldList& request, const Validators& validator
 // that request.
 bool append_revalidation_headers(const Validators& stored, std::string& block);
 
-// Returns true for the conditional request headers. On a cacheable miss, these and Range must not reach the
-// origin, because a 304 or 206 is useless to other clients. A request with If-Match or If-Unmodified-Since is
-// an exception: it is always forwarded, and its response is not shared with collapsed requests.
+// Returns true for the conditional request headers.
+//
+// On a cacheable miss, these headers and Range must be removed from the origin request, because a 304 or 206
+// is useless to other clients.
+//
+// A request with If-Match or If-Unmodified-Since is an exception. It is always forwarded, and its response is
+// not shared with collapsed requests.
 bool is_conditional_field(
     FieldId id);  // If-Match, If-None-Match, If-Modified-Since, If-Unmodified-Since, If-Range
 bool has_origin_only_precondition(

@@ -23,9 +23,9 @@ struct ForwardingHeaderPolicy {
   // are kept and extended. Otherwise they are all dropped: a header that a client can set, and that is not
   // part of the cache key, must not reach the origin.
   bool trusted_client = false;
-  // True if the response may be cached and served to other clients. Even a trusted proxy's forwarding headers
-  // are then dropped unless they only identify the client, because the proxy passes on whatever its own
-  // clients send. Host, scheme and port are always those of the cache key.
+  // True if the response may be cached and served to other clients. Of a trusted proxy's forwarding headers,
+  // only those that identify the client are then kept. The others are dropped, because the proxy passes on
+  // whatever its own clients send. The forwarded host, scheme and port are always those of the cache key.
   bool for_cache = true;
   // Whether to add this CDN to CDN-Loop. Only the edge that contacts the origin does; peer requests leave the
   // header unchanged.

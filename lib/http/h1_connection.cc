@@ -126,8 +126,9 @@ bool H1Connection::flush_and_update_events() {
   return true;
 }
 
-// Times out a half-closed connection. Otherwise a silent exchange (server-sent events, a long poll) would
-// outlive its client until the origin sends data, and the application would consider the client connected.
+// Starts a timeout when the client has half-closed the connection and there is nothing to send. The client
+// may be gone, and only a write would reveal that. Without the timeout, an idle response (server-sent events,
+// a long poll) would stay open, and the origin would consider the client still connected.
 void H1Connection::update_half_close_deadline() {
   if (!client_ended_ || phase_ != Phase::kExchange || !out_.empty()) {
     half_close_deadline_ms_ = 0;
@@ -242,9 +243,9 @@ void H1Connection::on_timer() {
   if (is_stalled) notify_if_stalled();
 }
 
-// Calls the handler's on_stalled() if queued output is still waiting for the client. The queue is checked
-// here because, for speed, the stall deadline is not cleared when it drains. Output in the current write
-// batch does not count, because it has not been sent yet.
+// Calls the handler's on_stalled() if queued output is still waiting for the client. The queue may be empty
+// by now: for speed, draining it does not cancel the stall deadline. Output that waits for the event loop's
+// batched send is not stalled, because no write has been attempted yet.
 void H1Connection::notify_if_stalled() {
   stall_ms_ = 0;
   if (out_.empty() || batched_.scheduled() || phase_ != Phase::kExchange || handler_ == nullptr) return;

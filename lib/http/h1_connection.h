@@ -21,10 +21,11 @@ namespace meridian::http {
 // The server side of an HTTP/1.1 connection (RFC 9112). It also serves as the Exchange, reused for every
 // request. Owned by its ConnectionHost and used on one event loop.
 //
-// All progress happens in run_state_machine(), which is entered only from the loop: on stream readiness, a
-// deadline, or `soon_`. Calls from a handler only change state and leave the rest to run_state_machine(), so
-// handlers are never re-entered. The host may destroy the connection in any callback, so callers check a
-// DestructionGuard afterwards.
+// All work happens in run_state_machine(). Only the event loop calls it: on stream readiness, on a deadline,
+// or through the deferred callback `soon_`. A call from a request handler only changes state for
+// run_state_machine() to act on later, so handlers are never re-entered.
+//
+// The ConnectionHost may destroy the connection in any callback, so check a DestructionGuard after each one.
 class H1Connection final : public ServerConnection,
                            public Exchange,
                            private StreamHandler,

@@ -6,9 +6,9 @@
 
 #include "lib/http/http1.h"
 
-// The result of repairing a malformed but unambiguous response head, as other proxies do (RFC 9112 sections
-// 2.2 and 5.2): bare LF line ends, folded lines, control characters in values, and lines that are not fields.
-// Requests with these defects are rejected.
+// The result of repair_response_head(). Like other proxies, that function repairs these unambiguous defects
+// in a response head (RFC 9112 sections 2.2 and 5.2): bare LF line ends, folded lines, control characters in
+// values, and lines that are not fields. Requests with these defects are rejected instead.
 namespace meridian::http {
 
 struct HeadRepairResult {

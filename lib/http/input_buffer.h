@@ -36,9 +36,10 @@ class InputBuffer {
   void reallocate(std::unique_ptr<char[]> memory, std::size_t capacity);
 
   std::unique_ptr<char[]> data_;
-  std::unique_ptr<char[]> pinned_buffer_;  // the old buffer, kept for its pinned bytes after a reallocation
+  // The buffer before a reallocation, kept until unpin() so that views into it stay valid.
+  std::unique_ptr<char[]> pinned_buffer_;
   std::size_t capacity_ = 0;
-  std::size_t floor_ = 0;  // bytes below this offset are pinned
+  std::size_t floor_ = 0;  // bytes below this offset are still referenced and must not move until unpin()
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   bool pinned_ = false;

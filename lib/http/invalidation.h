@@ -13,9 +13,12 @@ namespace meridian::http {
 // status.
 bool should_invalidate_cache(Method method, int status);
 
-// Returns the distinct cache keys to invalidate: the target's, and those of Location, Content-Location and a
-// WebDAV Destination if they have the same scheme, host and port. Each key stands for all its variants and
-// spellings. Empty if should_invalidate_cache() is false.
+// Returns the distinct cache keys to invalidate, or none if should_invalidate_cache() is false. The keys are
+// those of:
+// - the request's target;
+// - the URLs in Location, Content-Location and a WebDAV Destination, if they have the target's scheme, host
+//   and port.
+// Each key covers all Vary variants, and all URLs that normalize to it.
 std::vector<std::string> cache_keys_to_invalidate(const RequestHead& request, const ResponseHead& response,
                                                   const UriPolicy& policy);
 

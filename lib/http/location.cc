@@ -36,7 +36,8 @@ std::optional<std::string_view> strip_origin_prefix(std::string_view location, s
   if (!parse_http_url(location, target) || !parse_http_url(origin_url, origin)) return std::nullopt;
   if (!equals_ignoring_case(target.scheme, origin.scheme) || target.port_number() != origin.port_number())
     return std::nullopt;
-  // Treat the client's host as the origin only if Location has an explicit port. Without a port, the origin
+  // An origin may build Location from the client's Host header and its own port, as in
+  // http://www.example.test:8080/. Recognize this only if the port is explicit. Without a port, the origin
   // may really mean the public URL.
   const bool is_client_host = !target.port.empty() &&
                               split_authority(client_authority, client_host, client_port) &&

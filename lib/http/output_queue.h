@@ -31,8 +31,9 @@ class OutputQueue {
   // Writes queued data to the stream. Returns kOk once the queue is empty, otherwise kWouldBlock or kError.
   IoResult::Kind flush(Stream& stream);
 
-  // Returns true if the queue is small enough for a batched send: one short copied part, optionally followed
-  // by one referenced buffer that would not be sent with sendfile().
+  // Returns true if the queue is small enough for a batched send. It must hold one short run of copied bytes,
+  // such as a response head, followed by at most one shared buffer, such as a body. That buffer must not be
+  // one that would be sent with sendfile().
   bool fits_batched_send(std::size_t min_file_bytes) const;
   // batched_message() returns the bytes for a batched send. record_sent() applies the result of that send,
   // and returns the same status as flush().

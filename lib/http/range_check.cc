@@ -47,8 +47,8 @@ RangeResponseValidator::Result RangeResponseValidator::check_head(const Response
   }
   const Result result =
       range && range->has_range ? check_length_against_range(head, *range, length) : Result::kConsistent;
-  // An unrequested 206 is still valid for this client, which may have requested a range through another
-  // header, such as x-ms-range.
+  // A 206 to a request without a Range header can still be served to this client. The client may have asked
+  // for a range through another header, such as x-ms-range.
   return result == Result::kConsistent && requested == RangeUnit::kNone ? Result::kUnrequested : result;
 }
 
@@ -90,8 +90,9 @@ RangeResponseValidator::Result RangeResponseValidator::check_200_with_range(
 RangeResponseValidator::Result RangeResponseValidator::check_length_against_range(
     const ResponseHead& head, const ContentRange& range, std::optional<std::uint64_t> length) {
   if (length == range.range.size()) return Result::kConsistent;
-  // Tolerate a length mismatch in a compressed body: a proxy that compresses on the fly keeps the
-  // Content-Range of the uncompressed bytes.
+  // A proxy that compresses on the fly keeps the Content-Range of the uncompressed bytes. So serve a
+  // compressed body even if its length differs from the range. If the declared length differs, do not share
+  // it with other clients.
   if (head.fields.has(FieldId::kContentEncoding)) return length ? Result::kInconsistent : Result::kConsistent;
   if (!length) {
     expected_bytes_ = range.range.size();

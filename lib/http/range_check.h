@@ -24,11 +24,12 @@ class RangeResponseValidator {
     kConsistent,    // status, headers and length agree, possibly after a correction
     kUnrequested,   // a 206 to a request without Range; must not be shared with other clients
     kInconsistent,  // status, headers and length disagree; must not be shared with other clients
-    kInvalid,       // no status and headers can describe the body correctly; must not be served
+    kInvalid,       // the body cannot be described correctly, even by a corrected head; must not be served
   };
 
-  // Checks a response head, and prepares a corrected head if needed. `requested` is the unit of the Range
-  // header sent to the server. `length` is the declared body length.
+  // Checks that a response's status, Content-Range and length agree. Prepares any fix for corrected_head() to
+  // return, such as status 206 for partial content sent with 200. `requested` is the unit of the Range header
+  // sent to the server. `length` is the declared body length.
   Result check_head(const ResponseHead& head, RangeUnit requested, std::optional<std::uint64_t> length);
   // Returns the corrected response head, or `checked` if it needs no correction. The result holds views into
   // `checked`.

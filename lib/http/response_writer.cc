@@ -145,7 +145,8 @@ bool ResponseWriter::finish(std::string_view trailer_block, OutputQueue& out) {
 }
 
 std::size_t ResponseWriter::withdraw_unsent_body(std::size_t bytes, OutputQueue& out) {
-  // Chunked data cannot be withdrawn, because a chunk's size is sent before its bytes.
+  // Bytes of a chunked body cannot be removed from the output queue, because each chunk's size is sent before
+  // its bytes.
   const std::uint64_t body_bytes =
       framing_ == BodyFraming::kChunked ? 0 : std::min<std::uint64_t>(total_bytes_ - head_bytes_, out.size());
   bytes = static_cast<std::size_t>(std::min<std::uint64_t>(bytes, body_bytes));

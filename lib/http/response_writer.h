@@ -25,9 +25,11 @@ class ResponseWriter {
   // Ends the body. Returns false if its length differs from the declared length; the caller must then abort
   // the connection.
   bool finish(std::string_view trailer_block, OutputQueue& out);
-  // Removes up to `bytes` of unsent body from the end of the queue, and copies what remains so that no sender
-  // buffer stays referenced. Returns the number of bytes removed. The caller must write them again, and then
-  // call finish() again.
+  // Removes up to `bytes` of unsent body from the end of the queue, and returns the number removed. The bytes
+  // that stay queued are copied, so that the sender's buffers can be freed.
+  //
+  // The caller must write the removed bytes again later. If it had already called finish(), it must call that
+  // again too.
   std::size_t withdraw_unsent_body(std::size_t bytes, OutputQueue& out);
 
   bool started() const { return framing_ != BodyFraming::kNotStarted; }

@@ -44,7 +44,8 @@ std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& r
 }
 
 // Returns true if the request's directives reject the stored response as too old (RFC 9111 section 5.2.1).
-// max-age=0 always forces revalidation, because ages are whole seconds and could otherwise equal 0.
+// max-age=0 always forces revalidation. It needs a special case because ages are whole seconds: a response
+// stored under a second ago has age 0 and would pass.
 bool client_refuses(const CacheControl& request, std::int64_t age_s, std::int64_t ttl_s) {
   if (request.no_cache) return true;
   if (request.max_age_s && (*request.max_age_s == 0 || age_s > *request.max_age_s)) return true;

@@ -120,10 +120,14 @@ class Exchange {
   // Requests on_drained() once at most `queued` bytes remain, for a sender that pauses below the high-water
   // mark.
   virtual void notify_when_drained_to(std::size_t queued) = 0;
-  // Frees memory held for a stalled client: removes up to `bytes` of the body from the end of the queue and
-  // copies the rest, so that the queue references no sender buffers. Returns how many bytes the sender must
-  // resend; if finish() was already called, it must be called again. on_drained() follows once the client
-  // reads. Returns 0 for a chunked body, whose chunk sizes are already sent.
+  // Frees the memory held for a stalled client. Removes up to `bytes` of body from the end of the output
+  // queue, and returns the number removed. The bytes that stay queued are copied, so that the sender's
+  // buffers can be freed.
+  //
+  // on_drained() is called once the client reads again. The sender must then resend the removed bytes, and
+  // repeat finish() if it had called it.
+  //
+  // Returns 0 for a chunked body, because its chunk sizes are already sent.
   virtual std::size_t withdraw_unsent_body(std::size_t bytes) {
     static_cast<void>(bytes);
     return 0;
@@ -136,14 +140,19 @@ class Exchange {
   virtual void truncate_response() = 0;
   // Closes an HTTP/1.1 connection after this response. Not needed in HTTP/2, where requests are independent.
   virtual void close_after_response() = 0;
-  // The raw stream that upgrade() returns after it sends a 101 response, whose header blocks must include
-  // Connection and Upgrade. The exchange then ends without on_closed(). For the rest of the event loop
-  // iteration, only the request, the addresses and bytes_sent() may be read, and tls() is nullptr. In HTTP/2
-  // the stream is the request's own stream; see lib/http/h2/websocket.h.
+  // The raw stream that upgrade() returns after it sends a 101 response. The caller must include Connection
+  // and Upgrade in the headers of that response.
+  //
+  // upgrade() ends the exchange without calling on_closed(). For the rest of the event loop iteration, only
+  // the request, the addresses and bytes_sent() may be read, and tls() returns nullptr.
+  //
+  // In HTTP/2 the tunnel uses the request's own stream; see lib/http/h2/websocket.h.
   struct Tunnel {
     std::unique_ptr<Stream> stream;
-    SharedBytes early;   // bytes that the client sent after its request head
-    SharedBytes unsent;  // output not yet accepted by the kernel, usually empty; must be written first
+    SharedBytes early;  // bytes that the client sent after its request head
+
+    // Leftover output, usually empty; the caller must write it to `stream` before any other data.
+    SharedBytes unsent;
   };
   virtual Tunnel upgrade(const OutgoingResponseHead& start) = 0;
 
@@ -199,8 +208,8 @@ class ServerConnection {
   // Closes the connection gracefully: immediately if idle, otherwise after the current response, with
   // Connection: close. A new client gets a short grace period for its first request.
   virtual void drain() = 0;
-  // Signals that the host will close the connection in `left_ms`. HTTP/2 notifies the client now, because
-  // that loses no request. HTTP/1.1 has no such message and waits for drain().
+  // Signals that the server will close this connection in `left_ms`. HTTP/2 can warn the client early with
+  // GOAWAY, which still lets in-flight requests finish. HTTP/1.1 has no such message and waits for drain().
   virtual void announce_shutdown(std::int64_t left_ms) { static_cast<void>(left_ms); }
   // Returns the approximate memory held by the bodies of the connection's streams. Only HTTP/2 reports this.
   virtual std::size_t buffered_body_bytes() const { return 0; }

@@ -130,10 +130,14 @@ bool is_assumed_public(const StoreContext& c) {
   return has_default_lifetime(policy, c.status()) || (policy.heuristics && is_usual);
 }
 
-// Checks that the response has a freshness lifetime, or is otherwise safe to store. A response without cache
-// directives may be personalized, such as a file behind a login. Without heuristics it is not stored even for
-// revalidation: an origin that compares only dates would validate one user's file for another, and an origin
-// failure would serve it stale. The same applies to always-revalidate responses if the request may identify
+// Checks that the response has a freshness lifetime, or is otherwise safe to store.
+//
+// A response without cache directives may be personalized, such as a file behind a login. Unless the site's
+// policy assumes that it is public, it is not stored, even for revalidation. A stored copy could reach
+// another user in two ways:
+// - an origin that compares only dates would answer that user's revalidation with 304;
+// - the copy would be served stale when the origin fails.
+// For the same reasons, a response that must always be revalidated is not stored if the request may identify
 // its user.
 NotStoredReason check_lifetime(const StoreContext& c) {
   const CacheControl& control = c.control();

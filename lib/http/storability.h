@@ -24,7 +24,7 @@ std::string_view bad_message_explanation(NotStoredReason reason);
 // frameworks add a session cookie to every response, even to long-lived static files. Caching that would give
 // every user the same session.
 enum class SetCookiePolicy : std::uint8_t {
-  kExplicit,  // stored only with an explicit lifetime from the origin, not a heuristic or default one
+  kExplicit,  // the response is stored only if the origin gives it an explicit lifetime
   kPublic,    // stored only with public, s-maxage or a targeted field
   kNever,     // never stored
   kStrip,     // stored without its Set-Cookie
@@ -43,7 +43,8 @@ struct StorePolicy {
   // Maximum lifetime of a 400 response, which may be caused by one client's header. A 400 is stored only with
   // an explicit lifetime.
   std::int64_t bad_request_max_s = 60;
-  // An error response is not stored if the request had a header value longer than this.
+  // Do not cache an error response if its request had a header value longer than this. That header may have
+  // caused the error, which other clients must not get.
   std::size_t plain_value_bytes = 1024;
   std::size_t plain_header_bytes = 8192;
   std::size_t vary_names_max = 8;
@@ -57,7 +58,8 @@ struct StorabilityInput {
   std::int64_t response_delay_ms = 0;  // time from sending the request to receiving the response head
 
   // True if `response` is a stored response updated by a 304 or a HEAD response (RFC 9111 sections 4.3.4,
-  // 4.3.5). The request may then be a HEAD, and a 206 needs no Range.
+  // 4.3.5). Two rules are then relaxed: the request may be a HEAD, and a 206 stays storable even if the
+  // request has no Range header.
   bool is_update = false;
 };
 
@@ -74,8 +76,9 @@ struct StorabilityDecision {
 
 StorabilityDecision decide_storability(const StorabilityInput& input, const StorePolicy& policy);
 
-// Returns true if the request has no overlong or non-ASCII header values and no method override. Otherwise an
-// error response may have been caused by such a header, which is not part of the cache key.
+// Returns true if the request has no overlong or non-ASCII header values and no method override. An error
+// response is cached only if this holds. Such a header may have caused the error but is not in the cache key,
+// so other clients would get the error too.
 bool is_free_of_suspect_headers(const RequestHead& request, const StorePolicy& policy);
 
 // Returns true if this cache implements the caching rules of the status (RFC 9110 section 15), as

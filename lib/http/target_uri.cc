@@ -134,8 +134,9 @@ bool is_dropped(std::string_view parameter, const UriPolicy& policy) {
       [&](const std::string& pattern) { return matches_pattern(pattern, parameter_name(parameter)); });
 }
 
-// Separates the normalized cache key from the URL as the client sent it. Unambiguous, because URLs contain no
-// line feed and Vary names are never empty.
+// Separates the normalized cache key from the URL as the client sent it. Two line feeds cannot occur
+// elsewhere in a key: URLs contain none, and in the key of a Vary variant each line feed is followed by a
+// header name.
 constexpr std::string_view kSpelling = "\n\nas ";
 
 void begin_spelling(std::string_view sent, UrlCacheKey& key) {
@@ -147,8 +148,8 @@ struct QueryParameter {
   std::string_view normal;
 };
 
-// Appends the query parameters that the policy keeps, sorted by normalized name if it requires that. `path`
-// is the path as received.
+// Appends the query parameters that `policy` keeps to the cache key. Sorts them by normalized name if
+// `policy.sort_query` is set. `path` is the path as received.
 UriError append_chosen(std::string_view path, std::string_view query, const UriPolicy& policy,
                        UrlCacheKey& key) {
   std::string normal;  // all normalized parameters; reserved for the worst case, so views into it stay valid
@@ -186,7 +187,8 @@ UriError append_chosen(std::string_view path, std::string_view query, const UriP
   return UriError::kNone;
 }
 
-// Returns the offset of the first character that may need normalization, including a dot after a slash.
+// Returns the offset of the first character that may need normalization. A dot counts only directly after a
+// slash, where it may start a "." or ".." segment.
 std::size_t plain_prefix(std::string_view path) {
   std::size_t i = 0;
   for (; i < path.size(); ++i) {

@@ -7,21 +7,25 @@
 
 #include "lib/http/message.h"
 
-// Builds the cache key by normalizing the target URI (RFC 3986 section 6.2, RFC 9110 section 4.2.3).
-// Different resources never share a key, and all spellings of one resource do, so purges and invalidations
-// find them all.
+// Options for building the cache key from the target URI. The key is the normalized URI (RFC 3986 section
+// 6.2, RFC 9110 section 4.2.3): "scheme://host[:port]path[?query]". Different resources never share a key.
+// Equivalent URLs, such as /a and /%61, do share one, so a purge or an invalidation finds them all.
 //
-// The key is "scheme://host[:port]path[?query]". The host is lowercased, and a trailing dot and a default
-// port are dropped. In the path, percent-encoded unreserved characters are decoded, other encodings use
-// uppercase hex, disallowed raw characters are encoded, and dot segments are removed; %2F, // and ";" are
-// kept. %00 in a path, control characters, a fragment and an invalid host are rejected. Query parameters are
-// normalized individually in the same way; an empty query differs from none. Legacy applications send "%"
-// without two hex digits: in a path it counts as "%25", and a parameter that contains it is left unchanged.
+// Normalization:
+// - Host: lowercased; a trailing dot and a default port are dropped.
+// - Path: percent-encoded unreserved characters are decoded, other encodings use uppercase hex, and
+//   disallowed raw characters are encoded. Dot segments are removed. %2F, // and ";" are kept.
+// - Query: each parameter is normalized in the same way. An empty query differs from none.
+// - A "%" without two hex digits, which legacy applications send, counts as "%25" in a path. A query
+//   parameter that contains one is left unchanged.
+// - Rejected: %00 in a path, control characters, a fragment and an invalid host.
 //
 // The origin receives the path and query byte for byte as the client sent them (RFC 9110 section 7.7),
-// because applications sign them and build links from them. Responses to two spellings may therefore differ,
-// so each is cached separately; otherwise one client could choose the response that all others get. For the
-// same reason, parameters that the policy drops or sorts are also dropped or sorted for the origin.
+// because applications sign them and build links from them. It may therefore answer /a and /%61 differently.
+// So the two share a key for purging, but their responses are stored separately (see
+// UrlCacheKey::storage_key()). Otherwise one client could choose the response that all others get. For the
+// same reason, parameters that the policy drops or sorts in the key are also dropped or sorted for the
+// origin.
 namespace meridian::http {
 
 struct UriPolicy {

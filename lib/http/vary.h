@@ -19,8 +19,8 @@ struct VaryPolicy {
   // Whether to sort the Accept-Language members that have equal weight. Off by default, because some origins
   // use the first member.
   bool sort_languages = false;
-  // Optional extra value that selects the cache variant, in addition to the request headers named in Vary.
-  // May be empty.
+  // Identifies the site rules that matched the request and that change its response. If set, even to "", it
+  // becomes part of the variant key, like a request header named in Vary.
   std::optional<std::string> selector;
   // Headers whose client values are not forwarded to the origin. They are treated as absent when selecting a
   // variant.
@@ -29,10 +29,11 @@ struct VaryPolicy {
   std::vector<std::string> ignored_cookies;
 };
 
-// Pseudo-name that represents the selector in a canonical Vary list. No header can have this name.
+// Pseudo-header name that stands for VaryPolicy::selector (the site rules that matched the request) in a
+// canonical Vary list. No real header can have this name.
 inline constexpr std::string_view kSelectorName = ":selector";
-// Returns true if a stored Vary list is usable under this policy: it must include the selector if the policy
-// has one.
+// Returns true if a stored Vary list is usable under this policy. If `policy.selector` is set, responses also
+// vary by the site rules that matched, so the list must include kSelectorName.
 bool is_vary_list_usable(std::string_view names, const VaryPolicy& policy);
 
 enum class VaryKind : std::uint8_t {

@@ -29,7 +29,7 @@ struct LiveQuery {
   std::string id;            // query id, as 16 hex digits
   std::optional<TopBy> top;  // what to rank in a top-keys query; nullopt for a query that samples log lines
   std::vector<RawFilter> filter;
-  std::uint64_t limit = 0;  // maximum log lines per second, or maximum number of keys
+  std::uint64_t limit = 0;  // maximum number of keys if `top` is set; otherwise maximum log lines per second
   bool operator==(const LiveQuery&) const = default;
 };
 

@@ -61,7 +61,8 @@ std::vector<WeightedLogLine> LogLineReservoir::weighted_lines() const {
   weighted.reserve(lines.size());
   std::uint64_t given = 0;
   for (const LogLine* const line : lines) {
-    // Spread the remainder of the division evenly over the lines.
+    // Weight each sampled line by the number of requests that it represents: `requests_` divided by the
+    // number of lines, rounded so that the weights sum to `requests_`.
     const std::uint64_t until = requests_ * (weighted.size() + 1) / lines.size();
     weighted.push_back({line->json, until - given});
     given = until;

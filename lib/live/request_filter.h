@@ -13,8 +13,9 @@
 #include "lib/net/address.h"
 #include "lib/stats/labels.h"
 
-// Operators' live queries about the requests that the fleet is serving, and the edges' results. Pure
-// functions, used by the control plane and by edges.
+// A live query lets an operator inspect the requests that the fleet is serving right now. This namespace
+// defines those queries and the edges' results. Its functions are pure, and are used by the control plane and
+// by edges.
 namespace meridian::live {
 
 // A filter as an operator writes it, such as the name "status" and the value "5xx".

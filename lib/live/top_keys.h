@@ -28,8 +28,9 @@ class TopKeys {
   TopKeys(std::size_t max_keys, std::uint64_t seed);
 
   void add(std::string_view key, std::uint64_t count = 1);
-  // Returns the top keys, largest first. Counts are lower bounds: they omit occurrences before the key got
-  // its counter, at most the total divided by the number of counters.
+  // Returns the top keys, largest count first. Each count is a lower bound, because it omits occurrences from
+  // before the key was tracked. The error is at most the total of all counts divided by the number of
+  // counters.
   std::vector<KeyCount> top_keys(std::size_t max_keys) const;
 
  private:

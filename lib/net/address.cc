@@ -179,7 +179,8 @@ SocketAddress extract_embedded_ipv4(const SocketAddress& address) {
   const auto begins = [bytes](const unsigned char(&prefix)[12]) {
     return std::memcmp(bytes, prefix, sizeof prefix) == 0;
   };
-  // True for :: and ::1, which do not embed an IPv4 address.
+  // `is_low` matches ::0 to ::ff. These addresses, such as :: and ::1, have the IPv4-compatible prefix but do
+  // not embed an IPv4 address.
   const bool is_low = bytes[12] == 0 && bytes[13] == 0 && bytes[14] == 0;
   const bool is_last = begins(kMappedPrefix) || begins(kNat64) || (begins(kCompatible) && !is_low);
   const bool is_6to4 = bytes[0] == 0x20 && bytes[1] == 0x02;

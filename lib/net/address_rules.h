@@ -20,8 +20,8 @@ class OutboundAddressRules {
     std::vector<Cidr> allowed = {};  // addresses in these networks are always allowed
 
     // Addresses on which this program listens; connections to them are forbidden. An unspecified address
-    // (0.0.0.0, ::) stands for all addresses of this machine. Only `allowed` overrides this, not
-    // `allows_loopback`.
+    // (0.0.0.0, ::) stands for all addresses of this machine. Listing an address in `allowed` lifts this ban.
+    // Setting `allows_loopback` does not.
     std::vector<SocketAddress> own = {};
     bool operator==(const Options&) const = default;
   };

@@ -95,7 +95,8 @@ std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse_certificate(
     now = before;
   } else {
     now = std::make_shared<ServerCertificate>(files.certificate, *std::move(chain), *std::move(key));
-    // Decode a replacement immediately, so that a half-written renewal cannot displace a working certificate.
+    // If the files changed since the last load, parse them now rather than on first use. A half-written
+    // renewal is then detected below, and the working certificate stays in use.
     if (before != nullptr) now->load();
   }
   if (now->state() != State::kBroken || before == nullptr || before->state() == State::kBroken) return now;

@@ -31,8 +31,9 @@ class CertificateIndex {
  public:
   using Certificates = std::vector<std::shared_ptr<ServerCertificate>>;
 
-  // Reads the files, deferring their decoding. Certificates are reused from `previous`, which may be nullptr,
-  // if their files are unchanged or now invalid.
+  // Reads the certificate files, deferring their decoding. `previous` is the index before a reload, or
+  // nullptr. Its certificate is reused if the files are unchanged. It also stays in use if the files have
+  // become invalid, so that a bad update does not break TLS.
   CertificateIndex(const std::vector<CertificateFiles>& files, const CertificateIndex* previous);
 
   // Returns all certificates in file order, including invalid ones.

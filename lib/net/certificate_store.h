@@ -46,10 +46,12 @@ class CertificateStore {
   void put_challenge_certificate(const std::string& host, std::string certificate_pem, std::string key_pem);
   void remove_challenge_certificate(const std::string& host);
 
-  // Hook for on-demand certificates. Called on a worker thread, without a lock, for a host that matches a
-  // site (including wildcards and "*") but has no certificate. Must not block. Returning false rejects the
-  // handshake immediately. After true, handshakes for the host wait for put_certificate(),
-  // release_waiting_handshakes() or kMaxWaitMs, and further handshakes join the wait without another call.
+  // Hook that requests an on-demand certificate. Called for a host that matches a site (including wildcards
+  // and "*") but has no certificate. Runs on a worker thread without a lock, and must not block.
+  //
+  // If it returns false, the handshake is rejected immediately. If it returns true, the handshake waits until
+  // put_certificate() or release_waiting_handshakes() is called, or kMaxWaitMs passes. Further handshakes for
+  // the host join that wait without calling the hook again.
   using OnDemandHook = std::function<bool(const std::string& host)>;
   void set_on_demand_hook(OnDemandHook demand);
   // Resumes the handshakes that wait for this host, without a certificate.

@@ -43,7 +43,8 @@ class PresentedClientCertificate {
     kMissing,
     kInvalid,
     kRevoked,
-    kNotRequested,  // the handshake requested a certificate for other CAs, so a new handshake may succeed
+    // The handshake did not ask for a certificate from this site's CAs; a new handshake may succeed.
+    kNotRequested,
   };
 
   // `connection` must have completed a handshake configured by `handshake_cas`, and must outlive all use of

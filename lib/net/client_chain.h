@@ -8,8 +8,9 @@
 
 #include "lib/net/x509.h"
 
-// Verification of client certificate chains. OpenSSL keeps only the leaf certificate in a session, so the
-// intermediates and the expiry of the result are stored as session application data, which tickets carry.
+// Verification of client certificate chains. OpenSSL keeps only the leaf certificate in a TLS session. The
+// intermediates, and the time until which the verified chain stays valid, are therefore stored as session
+// application data, which session tickets carry.
 namespace meridian {
 
 // Verifies the chain, checking every certificate against the store's CRLs if it has any. On success, stores
@@ -25,8 +26,9 @@ std::vector<X509Ptr> verified_intermediates(SSL_SESSION* session);
 // OpenSSL verification callback. Always lets the handshake continue; PresentedClientCertificate reports the
 // result afterwards.
 int client_verify_callback(X509_STORE_CTX* context, void*);
-// OpenSSL ticket callback. If the handshake requests a client certificate, resumes only sessions whose
-// verification is still valid, because a client that had no certificate may have one now.
+// OpenSSL session ticket callback. If a client certificate is requested, allows resumption only if the
+// session has a verified chain that has not expired. Other clients get a full handshake, so that one that had
+// no valid certificate before can present one now.
 SSL_TICKET_RETURN check_session_resumption(SSL* ssl, SSL_SESSION* session, const unsigned char*, std::size_t,
                                            SSL_TICKET_STATUS status, void*);
 

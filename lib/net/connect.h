@@ -25,8 +25,9 @@ struct ConnectOptions {
   std::shared_ptr<TlsClientContext> tls;  // nullptr for plain TCP
   std::string server_name;                // sent as SNI and verified against the certificate
 
-  // Local address to connect from, for a machine with several addresses whose peers identify it by one. The
-  // port is ignored. If the machine does not have the address, the kernel chooses another.
+  // Local address to connect from. Set this if the machine has several addresses and its peers expect a
+  // particular one. The port is ignored. If the machine does not have the address, the kernel chooses
+  // another.
   SocketAddress source = {};
 };
 
@@ -48,17 +49,21 @@ Network& system_network();
 [[nodiscard]] std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
                                                  const ConnectOptions& options, ConnectCallback done);
 
-// Non-blocking DNS resolver for one event loop. Consults the hosts file, then the name servers and search
-// domains of resolv.conf, and reloads both when they change; "localhost" needs neither. Answers are cached
-// for their TTL, clamped to [min, max], and failures for one second. Concurrent lookups of one name share a
-// query. IPv4 addresses come first. An IP literal is returned unchanged. With port 0, a name such as
-// "_http._tcp.example.test" is resolved by its SRV records (RFC 2782), yielding addresses with their ports in
-// the order in which to try them.
+// Non-blocking DNS resolver for one event loop.
 //
-// The last good answer is kept beyond its TTL, so that origins stay reachable while DNS is down (RFC 8767).
-// If a new query fails or takes longer than kStaleAfterMs, the stale addresses are returned, for up to
-// kMaxStaleMs. After a negative answer they are returned for kMaxStaleAfterNegativeMs, because many such
-// answers are transient.
+// Sources: the hosts file, then the name servers and search domains of resolv.conf. Both files are reloaded
+// when they change. "localhost" needs neither, and an IP literal is returned unchanged.
+//
+// Results: IPv4 addresses come first. With port 0, a name such as "_http._tcp.example.test" is resolved by
+// its SRV records (RFC 2782). That yields addresses with their ports, in the order in which to try them.
+//
+// Caching: answers are cached for their TTL, clamped to [`min_ttl_ms`, `max_ttl_ms`]. Failures are cached for
+// one second. Concurrent lookups of one name share a query.
+//
+// Stale answers (RFC 8767): the last good answer is kept beyond its TTL, so that origins stay reachable while
+// DNS is down. It is returned:
+// - for up to kMaxStaleMs, if a new query fails or takes longer than kStaleAfterMs;
+// - for kMaxStaleAfterNegativeMs after a negative answer, because many such answers are transient.
 class Resolver {
  public:
   // The outcome of a DNS query.

@@ -39,8 +39,10 @@ class DnsClient {
   const Options options_;
   FileWatch watch_;
   ResolvConf conf_;
-  std::vector<SocketAddress> servers_;   // name servers in their current order of preference
-  std::int64_t avoids_until_ms_ = 0;     // when to restore the configured server order; 0 if it is in effect
+  std::vector<SocketAddress> servers_;  // name servers in their current order of preference
+
+  // When to restore the configured server order; 0 if the order is unchanged.
+  std::int64_t avoids_until_ms_ = 0;
   std::unique_ptr<DnsChannel> channel_;  // channel for new queries; nullptr before the first query
 
   // Replaced channels, kept until their last query completes.

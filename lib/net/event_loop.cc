@@ -26,9 +26,10 @@ void ignore_sigpipe() {
 event_base* new_base() {
   event_config* config = event_config_new();
   if (config == nullptr) return nullptr;
-  // Other threads reach the loop only through its own queue, so libevent needs no locks. libevent's epoll
-  // changelist stays off: with it, a descriptor that another process still holds could stay in the epoll set
-  // after it is closed here.
+  // Disable libevent's locks: other threads reach the loop only through its own queue.
+  //
+  // Do not enable libevent's epoll changelist. It delays removals from the epoll set, possibly until after
+  // the descriptor is closed. If another process still holds that descriptor, it would then stay in the set.
   event_config_set_flag(config, EVENT_BASE_FLAG_NOLOCK);
   // The loop's timers wake it through a timerfd, so libevent does not need to cache the time.
   event_config_set_flag(config, EVENT_BASE_FLAG_NO_CACHE_TIME);

@@ -177,10 +177,14 @@ class EventLoop {
   std::vector<std::function<void()>> posted_running_;
 };
 
-// A one-shot timer on an event loop. Postponing or cancelling an armed timer costs one store, because the
-// timer wheel rechecks it at the old deadline. The resolution is 10 ms; a timer never fires early relative to
-// the cached time of the iteration that armed it. Destroying the timer cancels it. on_fire may destroy or
-// re-arm the timer.
+// A one-shot timer on an event loop. Destroying the timer cancels it. `on_fire` may destroy or re-arm the
+// timer.
+//
+// The resolution is 10 ms. The delay counts from the loop's cached time at arm(), and the timer never fires
+// before it has passed.
+//
+// Postponing or cancelling an armed timer is cheap: it only updates the deadline field, which the timer wheel
+// rechecks at the old deadline.
 class Timer {
  public:
   Timer(EventLoop& loop, std::function<void()> on_fire);

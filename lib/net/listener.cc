@@ -90,7 +90,8 @@ class Listener::Impl final : private FdHandler {
   }
 
   // Moves the connection to the lowest free descriptor number and returns it, or closes it and returns -1.
-  // The number matters because it is used to estimate descriptor usage.
+  // The kernel always assigns the lowest free number, so a descriptor's number serves as an estimate of how
+  // many are open.
   int move_below(int fd) {
     descriptor_reserve_->close_expendable_connections();
     const int moved = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);

@@ -44,8 +44,9 @@ class DescriptorReserve {
  public:
   // Returns the lowest reserved descriptor number; see lib/net/descriptors.h.
   virtual int first_reserved_fd() const = 0;
-  // Closes expendable connections to free file descriptors. The new client then gets the lowest free
-  // descriptor, which may be a reserved one.
+  // Called when a new client's descriptor is in the reserved range. Closes expendable connections to free
+  // lower descriptors. The client is then moved to the lowest free descriptor, and is accepted even if that
+  // one is still in the reserved range.
   virtual void close_expendable_connections() = 0;
   // Called when a client was rejected because no descriptor was available.
   virtual void on_client_rejected() = 0;
@@ -64,8 +65,8 @@ class Listener {
   // `reserve` must outlive the listener; if it is nullptr, clients may use all descriptors.
   Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
            OnStream on_stream, DescriptorReserve* reserve = nullptr);
-  // Receives each accepted, non-blocking descriptor. Returns false if no stream could be created, in which
-  // case it must not have destroyed the listener.
+  // Receives each accepted, non-blocking descriptor. Returns false if no stream could be created. The
+  // callback may destroy the listener only if it returns true.
   using OnSocket = std::function<bool(int fd, const SocketAddress& peer)>;
   Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorReserve* reserve);
   ~Listener();

@@ -60,12 +60,14 @@ struct Entry {
   Addresses addresses;             // addresses from the last successful lookup
   std::string found_as;            // fully qualified name that resolved to `addresses`
   std::int64_t good_until_ms = 0;  // when the TTL of `addresses` expires
-  std::int64_t gone_until_ms = 0;  // when to drop `addresses` after a negative answer; 0 if there was none
+
+  // When to drop `addresses` after NXDOMAIN or NODATA; 0 until such an answer arrives.
+  std::int64_t gone_until_ms = 0;
   std::int64_t refresh_at_ms = 0;  // the cached result is served without a new query until this time
   std::string failure;             // why the last lookup failed; empty after a complete answer
   std::vector<std::shared_ptr<Waiter>> waiters;
   std::vector<std::string> full_names;  // search list candidates, tried until one has addresses
-  std::size_t name_index = 0;           // index into `full_names` of the running query
+  std::size_t name_index = 0;           // index of the entry in `full_names` that is being queried
   std::uint64_t round = 0;              // query generation, used to ignore late answers
   int queries_in_flight = 0;            // number of A and AAAA queries in flight
   DnsAnswer v4;
@@ -235,8 +237,9 @@ void DnsResolver::on_answer(const std::string& name, std::uint64_t round, DnsTyp
   if (addresses && type == DnsType::kA) entry.grace_timer.arm(kOtherFamilyMs);
 }
 
-// Stops waiting: completes the lookup if only the AAAA answer is late, and otherwise serves stale addresses
-// to the waiters while the query continues.
+// Called when a DNS query is too slow to keep the callers waiting. If the A answer has arrived, completes the
+// lookup without the AAAA answer. Otherwise gives the callers any stale addresses, and lets the query
+// continue.
 void DnsResolver::on_grace_timeout(const std::string& name) {
   Entry& entry = *entries_.at(name);
   if (entry.v4.kind == DnsAnswer::Kind::kFound) return finish_lookup(entry);

@@ -219,8 +219,9 @@ void SniHandshake::end_certificate_wait() {
   waiting_.reset();
 }
 
-// Sets the session ID context, within which alone OpenSSL resumes a session. It covers the host and the
-// trusted CAs, because a ticket carries the client certificate's verification result.
+// Sets the session ID context. OpenSSL resumes a session only under the same context. The context is a hash
+// of the host and the trusted client CAs, because a ticket carries the client certificate's verification
+// result.
 void SniHandshake::set_session_id_context(std::string_view settings, const std::string& host) {
   const std::string context = sha256(std::to_string(host.size()) + " " + host + std::string(settings));
   SSL_set_session_id_context(ssl_, reinterpret_cast<const unsigned char*>(context.data()),

@@ -34,8 +34,8 @@ struct SniSettings {
   bool has_default = false;  // true if the first certificate file is the default for hosts without their own
   bool serves_any_name = false;  // true to also accept SNI names that belong to no site
 
-  // Host names of the load balancers in front of the listener, which their health checks send as SNI. Unless
-  // a site has such a name, it is treated like a handshake without SNI.
+  // Host names of the load balancers in front of the listener. Their health checks send these names as SNI.
+  // Such a handshake is treated as if it had no SNI, unless the name is also a site's host.
   std::vector<std::string> balancer_names;
 };
 

@@ -10,17 +10,21 @@ namespace meridian {
 struct SrvResolver::CachedService {
   CachedService(EventLoop& loop, std::string its_name)
       : name(std::move(its_name)), grace_timer(loop, [this] { on_grace_timeout(); }) {}
-  // Serves the stale records to the waiters while the query continues.
+  // Called when the DNS query is slow. Gives the expired records to the waiting lookups, while the query
+  // continues.
   void on_grace_timeout() {
     failure = "no answer yet";
     notify_waiters(*this);
   }
 
   const std::string name;
-  std::vector<ServiceRecord> records;   // records from the last successful lookup
-  std::string found_as;                 // fully qualified name that resolved to `records`
-  std::int64_t good_until_ms = 0;       // when the TTL of `records` expires
-  std::int64_t gone_until_ms = 0;       // when to drop `records` after a negative answer; 0 if there was none
+  std::vector<ServiceRecord> records;  // records from the last successful lookup
+  std::string found_as;                // fully qualified name that resolved to `records`
+  std::int64_t good_until_ms = 0;      // when the TTL of `records` expires
+
+  // After DNS has answered that the name has no records: the time at which the stale `records` are dropped. 0
+  // without such an answer.
+  std::int64_t gone_until_ms = 0;
   std::int64_t refresh_at_ms = 0;       // the cached result is served without a new query until this time
   std::string failure;                  // why the last lookup failed; empty after a success
   std::vector<std::string> full_names;  // search list candidates, tried until one has records
@@ -162,8 +166,9 @@ void SrvResolver::send_query(CachedService& service) {
              });
 }
 
-// Returns true if the next search list candidate should be tried. A name that resolved before and is briefly
-// missing must not be replaced by a later candidate; earlier candidates never resolved.
+// Returns true if the next name from the DNS search list should be queried. While cached records are usable,
+// the search only moves past names that have no records, and stops at the name that supplied the cache
+// (`found_as`). Otherwise a brief outage of that name would switch to a different service.
 bool SrvResolver::should_try_next_name(const CachedService& service, const DnsAnswer& answer) const {
   using Kind = DnsAnswer::Kind;
   if (answer.kind == Kind::kFound || service.name_index + 1 == service.full_names.size()) return false;

@@ -14,7 +14,8 @@ int select_alpn_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* 
                          const unsigned char* offered, unsigned int offered_size, void* names);
 
 // Verification callback that accepts a client with an untrusted certificate as if it had none. Such a client
-// gets no session ticket, because the result may change, for example when a clock is corrected.
+// gets no session ticket, because its certificate may pass verification later, for example after a clock is
+// corrected.
 int verify_optional_client_cert(X509_STORE_CTX* context, void*);
 
 // Rejects a session ticket whose client certificate has expired. The chain was verified in the original

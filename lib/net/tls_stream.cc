@@ -134,8 +134,8 @@ void TlsStream::continue_handshake() {
   }
   update_poll_interest();
   if (phase_ == Phase::kHandshake) return;
-  // The request may have arrived with the last handshake message. A failure is reported to both the read and
-  // the write handler.
+  // The handshake has ended. Notify the reader if OpenSSL has already buffered application data that arrived
+  // with the last handshake message. If the handshake failed, both the reader and the writer are notified.
   notify_handler(want_read_ && has_pending_read(), want_write_);
 }
 

@@ -74,8 +74,8 @@ void NeighbourGossip::broadcast_observations() {
   NeighbourMessage message{.from = options_.self, .run_id = run_, .view = parts_.local_view()};
   message.view.next_report_within_ms = kBroadcastIntervalMs;
   // Neighbours reject timestamps that do not increase, so keep them increasing even if the clock was set
-  // back. If it was set back by more than the allowed skew, use the clock again: neighbours rejected the
-  // earlier timestamps anyway.
+  // back. Exception: if the last timestamp is more than kMaxClockSkewMs ahead of the clock, restart from the
+  // clock. Neighbours have rejected timestamps that far ahead, so they do not compare against them.
   const std::int64_t now_us = parts_.loop.clock().wall_ms() * 1000;
   message.sent_us = last_us_ - now_us > kMaxClockSkewMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
   const std::vector<std::string> datagrams = options_.cipher.encrypt(message);
@@ -140,8 +140,8 @@ std::string NeighbourGossip::handle_message(const Result<NeighbourMessage>& mess
   const std::int64_t wall_ms = parts_.loop.clock().wall_ms();
   if (std::abs(message->sent_us / 1000 - wall_ms) > kMaxClockSkewMs)
     return "the neighbour's clock and this node's differ by more than 30 seconds; set both by NTP";
-  // Skip the replay check if the stored timestamp is far in the future, as after both clocks were wrong. It
-  // would block all later messages.
+  // Skip the replay check if the stored timestamp is far in the future. This happens when both nodes' clocks
+  // ran ahead and were then corrected. That timestamp would make every later message look like a replay.
   const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMaxClockSkewMs;
   if (is_comparable && message->sent_us <= from.last.sent_us) return from.last_error;
   const std::int64_t now_ms = parts_.loop.clock().mono_ms();

@@ -19,8 +19,9 @@
 namespace meridian::probe {
 
 // Exchanges region health observations with neighbouring nodes over UDP, twice a second and on every change.
-// Each address has one vote, so a neighbour cannot forge others' votes. A message is accepted if it is
-// authentic, newer than the previous one, and no older than kMaxClockSkewMs. Runs on one loop.
+// Only one report is kept per source address, so a neighbour cannot gain extra votes on a region's health by
+// claiming other names. A message is accepted if it is authentic, newer than the previous one, and no older
+// than kMaxClockSkewMs. Runs on one event loop.
 class NeighbourGossip final : FdHandler {
  public:
   static constexpr std::int64_t kBroadcastIntervalMs = 500;

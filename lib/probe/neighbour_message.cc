@@ -24,8 +24,9 @@ constexpr std::size_t kMaxWhyBytes = 120;
 
 Failure bad(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }
 
-// Truncates the reasons. Faults with the same site and state get the first fault's reason, so that they
-// serialize as one object.
+// Shortens the faults' reason texts to keep the datagram small. Consecutive faults with the same site and
+// state all get the first one's reason, because the serializer writes faults that differ only in address as
+// one JSON object.
 void shorten(std::vector<wire::AddressFault>& faults) {
   const wire::AddressFault* previous = nullptr;
   for (wire::AddressFault& fault : faults) {

@@ -29,8 +29,8 @@ class MessageCipher {
  public:
   // The largest datagram that avoids IP fragmentation on any network.
   static constexpr std::size_t kMaxBytes = 1232;
-  // Maximum size of a datagram that cannot be split because it describes one region with very many faults. IP
-  // fragments such a datagram.
+  // Maximum size of an oversized datagram. Messages are split only between regions, so one region with very
+  // many faults can exceed kMaxBytes. Such a datagram relies on IP fragmentation.
   static constexpr std::size_t kMaxFragmentedBytes = 32 * 1024;
 
   // Parses a secrets file with one secret of 32 hex digits per line, as for DNS cookies

@@ -6,8 +6,8 @@
 namespace meridian::probe {
 namespace {
 
-// Time without messages after which a neighbour's probes are reassigned to other nodes. Until then, a region
-// may be without up to four of its five observers.
+// Time without messages after which a neighbour's probes are reassigned to other nodes. Each region is probed
+// by at most five nodes. Until the reassignment, up to four of them may be silent neighbours.
 constexpr std::int64_t kNeighbourExpiryMs = 60'000;
 // A neighbour counts as reachable if its last message is at most this old.
 constexpr std::int64_t kReachableWithinMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
@@ -121,8 +121,9 @@ wire::HealthView NodeObserver::build_local_health_view() {
   bool reaches_region = false;
   for (const RegionObserver::RegionStatus& each : *seen) {
     (each.was_reached ? reached : unreached).push_back(each.observation);
-    // Only a stably healthy region proves connectivity: a partitioned node loses regions one by one, so a
-    // region in doubt may be next.
+    // Count another region as proof of connectivity only if it is up and no recent probe contradicts that. A
+    // node that is cut off marks regions dead one by one, so a region with failing probes may just not be
+    // marked yet.
     reaches_region =
         reaches_region || (each.observation.region != options_.self.region &&
                            each.observation.state == wire::RegionHealthState::kUp && !each.is_in_doubt);

@@ -26,8 +26,8 @@ class NodeObserver {
     health::ObserverCandidate self;
     std::optional<NeighbourGossip::Options> neighbours;  // nullopt if the node observes without neighbours
 
-    // If true, a probe response from another region counts as proof that this node is not partitioned from
-    // the network, as reaching an origin does.
+    // This node normally proves that it is not cut off from the network by reaching an origin server. If
+    // true, a probe response from another region is accepted as proof too.
     bool trusts_regions = false;
   };
   struct Dependencies {
@@ -64,8 +64,11 @@ class NodeObserver {
     wire::HealthView view;
     std::int64_t age_ms = 0;  // time since this node's last message
   };
-  // Returns the observations of this node (first) and its neighbours. Call frequently: while probes fail and
-  // no neighbour in another region is reachable, this also checks origins to detect a network partition.
+  // Returns the health observations of this node (first) and of its neighbours.
+  //
+  // Call this frequently, because it also drives the detection of network partitions. If probes fail and no
+  // neighbour in another region is reachable, it starts a check of whether this node can still reach an
+  // origin server.
   std::vector<NodeReport> collect_health_reports();
   const NeighbourGossip* gossip() const { return gossip_.get(); }
 

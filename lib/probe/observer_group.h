@@ -20,7 +20,7 @@ struct ObserverGroup {
   // The shared secret for neighbour messages (see MessageCipher::parse()). Empty if the caller is not
   // admitted.
   std::string secret;
-  std::string refusal;  // why the caller is not admitted
+  std::string refusal;  // why the caller may not join the group of observers
   std::vector<SocketAddress> members;
   // False if the control node has just started, so that members may be missing.
   bool is_complete = true;

@@ -8,9 +8,9 @@
 
 namespace meridian::probe {
 
-// Returns the URLs at which a region is probed. If the fleet configuration gives the region its own
-// addresses, where clients are sent, these are combined with the edges' schemes and ports. Otherwise the
-// edges' URLs are used.
+// Returns the URLs at which a region is probed. By default these are the URLs of its edges. If the fleet
+// configuration lists client-facing addresses for the region, the URLs use those addresses as hosts, with the
+// edges' schemes and ports.
 std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges,
                                            const std::vector<SocketAddress>& region,
                                            const std::vector<std::string>& host_names = {});

@@ -73,8 +73,9 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
           std::make_unique<RegionProber>(context_, RegionProber::Callbacks{probed, not_allowed, answered})};
 }
 
-// Logs a warning for a region that has never responded. A firewall would keep this node from detecting the
-// region's failure, and nothing else would reveal that.
+// Logs a warning for a region that has never answered this node's probes. The cause may be a firewall that
+// blocks them. This node then cannot detect when the region really fails, and only this warning reveals the
+// problem.
 void RegionObserver::warn_if_never_reached(const std::string& region) const {
   const RegionProber& watch = *probers_by_region_.find(region)->second.addresses;
   if (!is_node_ || watch.has_ever_succeeded() || watch.counts().silent != kProbesBeforeWarning) return;

@@ -35,8 +35,8 @@ struct ObserverConfig {
 };
 
 // Probes the health of the regions assigned to this program (lib/health/observers.h). A control node or name
-// server also probes its own region: that vote does not count, but it distinguishes a dead region from a
-// broken network path. Runs on one loop.
+// server also probes its own region. That result does not count in the vote on the region's health, but it
+// helps to tell a dead region from a broken network path. Runs on one event loop.
 class RegionObserver {
  public:
   struct Dependencies {
@@ -57,7 +57,7 @@ class RegionObserver {
   struct RegionStatus {
     wire::HealthObservation observation;
     RegionProber::ProbeCounts counts;
-    bool is_in_doubt = false;  // true if recent probes contradict the observation
+    bool is_in_doubt = false;  // true if recent probes contradict the health state in `observation`
     bool was_reached = true;   // true if a probe of the region has ever succeeded
   };
   // Returns the status of every region that has probe results, sorted by name.
@@ -77,7 +77,8 @@ class RegionObserver {
   std::unique_ptr<Resolver> resolver_;
   ProbeContext context_;
   std::map<std::string, RegionProbers> probers_by_region_;
-  std::string own_region_;  // this node's region; empty on an edge
+  // The region of this control node or name server. Empty on an edge, which does not probe its own region.
+  std::string own_region_;
   bool is_node_ = false;
   std::uint64_t lost_requests_ = 0;
   Timer requests_timer_;

@@ -47,8 +47,8 @@ std::unique_ptr<RegionProber::Target> RegionProber::make_probe_target(std::vecto
   auto made =
       std::make_unique<Target>(Target{std::move(urls), std::move(host), health::ProbeState(context_.rules)});
   Target& target = *made;
-  // Jitter the first probe: all observers receive the fleet configuration at the same time, and must not
-  // probe in lockstep.
+  // Delay the first probe by a random time. All nodes that probe this region receive the fleet configuration
+  // at the same time, and must not probe in lockstep.
   const auto first_ms = static_cast<std::int64_t>(context_.loop.random().next_u64() %
                                                   static_cast<std::uint64_t>(context_.rules.interval_ms));
   PeriodicProber::Callbacks callbacks{

@@ -8,7 +8,8 @@ namespace {
 
 // Number of reference URLs tried in quick succession before the site counts as failing everywhere.
 constexpr unsigned kQuickReferences = 4;
-// Extra time, beyond the probe timeout, that the origin may take for a reference request.
+// Extra time, beyond the probe timeout, that the origin may take when the site is requested through another
+// edge for comparison.
 constexpr std::int64_t kSlowPageMs = 5000;
 
 }  // namespace
@@ -40,7 +41,8 @@ void SiteFaultCheck::mark_url_suspect(const std::string& url) {
   suspect.suspected_ms = context_.loop.clock().mono_ms();
   if (suspect.loop != nullptr) return;
   PeriodicProber::Callbacks callbacks{
-      // Extend the timeout, so that a page that is slow everywhere does not count as failing here.
+      // Extend the timeout by twice the page's latency at the comparison edge. Otherwise a page that is slow
+      // at every edge would count as a fault of `url`.
       .next =
           [this, url, &suspect] {
             suspect.was_direct = is_direct_;
@@ -109,19 +111,21 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() 
   };
   const auto failing = std::find_if(suspects_.begin(), suspects_.end(), fails);
   if (failing == suspects_.end()) {
-    // No suspect is failing: clear the reference results, so that old successes cannot confirm a later fault.
+    // No URL under test is failing, so no comparison with another edge is needed. Clear the earlier
+    // comparison results, so that old successes cannot confirm a later fault.
     reference_results_ = {};
     return std::nullopt;
   }
   for (std::size_t i = 0; i < references_.size(); ++i, ++reference_) {
     const std::string& url = references_[reference_ % references_.size()];
-    // Use a reference with the same scheme, because the other scheme may only redirect.
+    // Compare only with a URL that has the same scheme as the failing URL, because the other scheme may just
+    // return a redirect.
     if (url.starts_with("https:") != failing->first.starts_with("https:")) continue;
     const auto suspect = suspects_.find(url);
     if (suspect == suspects_.end() || !fails(*suspect)) return build_probe_request(url, kSlowPageMs);
   }
-  // No usable reference URL remains, because the site fails at every address. Record that as a reference
-  // failure.
+  // No URL is left to compare with, because the site fails at every address. Record this as a failed
+  // comparison request.
   reference_results_.add(false);
   update_fault_states();
   return std::nullopt;

@@ -19,8 +19,8 @@ namespace meridian::probe {
 // event loop.
 class SiteFaultCheck {
  public:
-  // A suspected URL is no longer probed after this many probe intervals, unless it is found faulty or
-  // reported again.
+  // How many probe intervals an edge URL stays under test after mark_url_suspect(). Another call restarts the
+  // period. A URL that is found faulty stays under test for as long as it is faulty.
   static constexpr std::int64_t kSuspicionIntervals = 10;
 
   // `references` are the URLs that may serve the site, best first. `context` must outlive the check.
@@ -29,14 +29,17 @@ class SiteFaultCheck {
   SiteFaultCheck(const SiteFaultCheck&) = delete;
   SiteFaultCheck& operator=(const SiteFaultCheck&) = delete;
 
-  // Applies a new configuration. Suspected URLs that are not among the references any more are dropped.
+  // Applies a new configuration. `references` are the edge URLs that may now serve the site. Stops testing
+  // any URL marked by mark_url_suspect() that is not in this list.
   void reconfigure(health::ProbedSite site, std::vector<std::string> references);
   // Marks `url` as suspected of failing for this site, or renews the mark.
   void mark_url_suspect(const std::string& url);
-  // Drops expired suspicions. Returns false if none remain.
+  // Stops testing URLs that were marked more than kSuspicionIntervals ago and are not faulty. Returns false
+  // if no URL remains under test.
   bool expire_suspect_urls();
 
-  // Returns true if the site has recently failed at all reference URLs that were tried.
+  // Returns true if requests for the site have recently failed at all the other edges that were tried for
+  // comparison.
   bool is_failing_everywhere() const;
   // Adds a fault for each address that fails while the reference works.
   void append_address_faults(std::vector<wire::AddressFault>& to) const;
@@ -49,8 +52,9 @@ class SiteFaultCheck {
     bool was_direct = false;
     std::unique_ptr<PeriodicProber> loop;
   };
-  // Returns true if probes must use a random path instead of a random query, because three consecutive cache
-  // hits show that the site's cache key ignores the query. A single hit may just be a repeated request.
+  // Returns true if probes must use a random path to bypass the cache. They normally add a random query, but
+  // three consecutive cache hits show that the site's cache key ignores the query. One hit is not enough,
+  // since it may just be a repeated request.
   bool should_use_random_path() const { return cached_in_a_row_ >= 3; }
   PeriodicProber::Request build_probe_request(const std::string& url, std::int64_t extra_ms) const;
   std::optional<std::string> failure_reason(const PeriodicProber::Response& response);
@@ -64,9 +68,9 @@ class SiteFaultCheck {
   const ProbeContext& context_;
   health::ProbedSite site_;
   const std::function<void()> changed_;
-  // True if the next probe should go directly to the origin; false if through peers and the shield, like a
-  // cache miss. Either route can fail alone, so probes alternate between them, and stay on a route while it
-  // fails.
+  // The route of the next probe. If true, the edge fetches directly from the origin. If false, it fetches
+  // through peers and the shield, as for a cache miss. Either route can fail alone, so probes alternate
+  // between them. After a failure they stay on that route, to confirm the fault.
   bool is_direct_ = false;
   unsigned cached_in_a_row_ = 0;  // consecutive cache hits among the successful responses
   std::map<std::string, Suspect> suspects_;

@@ -95,8 +95,9 @@ void SiteFaultMonitor::start_certificate_probes(const std::string& url, Endpoint
       context_.rules.interval_ms / 2);
 }
 
-// Ensures capacity for another site check. At the limit, evicts a check whose site fails everywhere, so that
-// dead origins cannot block other sites. Returns false if none can be evicted.
+// Makes room for another site check. Returns false if there is none. At the limit of kMaxChecked, removes a
+// check whose site fails at every edge. Such a site has a dead origin, and must not keep other sites from
+// being checked.
 bool SiteFaultMonitor::ensure_capacity_for_check() {
   if (checks_.size() < kMaxChecked) return true;
   const auto evicted = std::find_if(checks_.begin(), checks_.end(),

@@ -35,13 +35,15 @@ class SiteDirectory {
   std::unordered_map<std::uint64_t, const health::ProbedSite*> by_host_hash_;
 };
 
-// Finds the sites that fail at addresses of one region while they work elsewhere. A site is suspected if an
-// edge reports many 5xx responses for it, or if its certificate has expired; a SiteFaultCheck then decides. A
-// healthy region causes no request to any origin. On one loop.
+// Finds sites that fail at some addresses of one region but work elsewhere.
+//
+// A site is suspected if an edge reports many 5xx responses for it, or if its certificate has expired. A
+// SiteFaultCheck then tests the site. While the region is healthy, no request reaches any origin. Runs on one
+// event loop.
 class SiteFaultMonitor {
  public:
-  // Maximum number of sites checked at once. If that many fail at one address, the address counts as failing
-  // for all sites.
+  // Maximum number of sites checked at once. If an address fails for kMaxChecked different sites, it is
+  // reported as failing for all sites.
   static constexpr std::size_t kMaxChecked = wire::EdgeCondition::kMaxSites;
 
   // `context` must outlive this object. `changed` is called when the result of faults() changes.
@@ -73,7 +75,8 @@ class SiteFaultMonitor {
 
   // Running checks, keyed by the hash of the site's first host name.
   std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;
-  // When each site's check was evicted for failing everywhere, keyed like `checks_`.
+  // When a site's check was removed to make room for another, because the site was failing at every edge.
+  // Keyed like `checks_`.
   std::map<std::uint64_t, std::int64_t> evicted_ms_;
 };
 

@@ -43,8 +43,9 @@ bool read_token_field(std::string_view name, std::string_view value, AccessGrant
   });
 }
 
-// Parses the fields of an Akamai token, rejecting unknown and repeated ones. Otherwise a client could get the
-// path "/a~acl=*" signed, and reuse the signed text (with its "url=") as a token for every path.
+// Parses the fields of an Akamai token. Rejects unknown and repeated fields, which prevents this attack:
+// 1. A client gets a token for the path "/a~acl=*". The signed text is then "exp=...~url=/a~acl=*".
+// 2. The client sends that text as a token's fields. If "url" were ignored, "acl=*" would grant every path.
 std::optional<AccessGrant> read_token_fields(std::string_view fields) {
   AccessGrant grant;
   std::vector<std::string_view> names;

@@ -72,7 +72,8 @@ std::string undo_browser_escaping(std::string_view target) {
     written += is_by_browser ? decoded[0] : target[i];
     if (is_by_browser) i += 2;
   }
-  // Require valid UTF-8, because the JSON writer would map all invalid bytes to the same character.
+  // Require valid UTF-8. The JSON writer replaces all invalid bytes with the same character, so different
+  // URLs would produce the same policy text and share one signature.
   return wire::is_utf8(written) ? written : std::string(target);
 }
 

@@ -28,8 +28,11 @@ struct UrlPattern {
   bool matches(const Url& url) const;
 };
 
-// Appends the patterns for a path, which may have a query after "\?" or "?". Without a query, a path ending
-// in "*" allows any query and other paths allow none. `origin` supplies the scheme and authority.
+// Appends to `to` the URL patterns that a signed wildcard path allows. `origin` supplies the scheme and
+// authority.
+// - "\?" separates the path from the query.
+// - A plain "?" may be that separator or a one-character wildcard, so both patterns are added.
+// - Without a query, a path ending in "*" allows any query, and other paths allow none.
 void append_url_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to);
 
 // The access that a signature allows.

@@ -37,7 +37,8 @@ struct Labels {
   }
 };
 
-// Converts an enum value to a value of the label set that was registered for that enum.
+// Casts an application's enum value to the metric label type `Registered`. The names of that label's values
+// are supplied at startup by Registry::register_labels().
 template <class Registered, class E>
 constexpr Registered label(E value) {
   return static_cast<Registered>(static_cast<std::uint8_t>(value));

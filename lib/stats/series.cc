@@ -31,9 +31,9 @@ class SeriesWalker {
   }
 
  private:
-  // Loads label combination `index` (row-major, as in Labels::index) into `labels_`. Unregistered values are
-  // shown as "other". Returns false if any value has no name, which happens when a registered set has fewer
-  // values than its maximum.
+  // Loads label combination `index` (row-major, as in Labels::index) into `labels_`. Some labels reserve
+  // `max_values` values, but have fewer names registered at startup. A value without a name is shown as
+  // "other". Returns false if the combination has such a value.
   bool load_labels(const MetricDefinition& row, std::size_t index) {
     bool is_named = true;
     count_ = row.set_count;

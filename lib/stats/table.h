@@ -19,8 +19,8 @@ struct MetricDefinition {
   Program program = Program::kEvery;
   MetricType type = MetricType::kCounter;
   bool sourced = false;
-  // Per-thread metrics only: the label sets (the last varies fastest) and the index of the metric's first
-  // cell in ThreadCounters.
+  // Per-thread metrics only. `sets` holds the metric's `set_count` labels. ThreadCounters stores the counters
+  // of all label value combinations as a row-major array, which starts at index `first`.
   LabelSet sets[2] = {};
   std::size_t set_count = 0;
   std::size_t first = 0;

@@ -48,8 +48,9 @@ class SteeringMap {
 
   struct Region {
     std::string name;
-    // `is_excluded` is true while the region is excluded as ill or dead. After recovery the region gets no
-    // clients before the time `back_ms`, and then ramps up gradually.
+    // `is_excluded` is true while the region gets no clients because it is dead, slow or returning errors.
+    // `back_ms` is the time at which a recovered region starts to get clients again. Its traffic then ramps
+    // up gradually.
     bool is_excluded = false;
     std::int64_t back_ms = 0;
     bool operator==(const Region&) const = default;
@@ -72,13 +73,15 @@ class SteeringMap {
   // when the map was built.
   std::optional<ClassId> find_site_class(RegionConstraint constraint) const;
 
-  // Returns how an area's clients are split among regions for a site class; never empty. A region may appear
-  // more than once, because the position of a share determines which clients it gets.
+  // Returns how an area's clients are split among regions for a site class; never empty. The shares cover
+  // consecutive ranges of the client network hash, in list order. A region appears more than once if it
+  // serves several separate ranges.
   std::span<const SteeringShare> region_shares(ClassId site_class, geo::AreaId area) const;
   // Returns the index of the region that serves a client. `network` comes from network_hash().
   std::uint16_t region_for_client(ClassId site_class, geo::AreaId area, std::uint64_t network) const;
 
-  // Returns the time of the last non-urgent move of clients between regions.
+  // Returns the time of the last gradual rebalancing step. Moving clients away from an excluded region does
+  // not count.
   std::int64_t last_rebalance_ms() const { return last_rebalance_ms_; }
   // Returns true if both maps send every client to the same region.
   bool has_same_routing(const SteeringMap& other) const;
@@ -99,8 +102,9 @@ std::uint64_t network_hash(const SocketAddress& client);
 // Hashes the network of a raw 4-byte or 16-byte IP address.
 std::uint64_t network_hash(std::string_view address);
 
-// Serializes the map as JSON. Areas and regions are written by name for compatibility between releases with
-// different areas: when parsing, a missing area is served like the nearest listed area.
+// Serializes the map as JSON. Areas and regions are written by name, because releases may define different
+// geographic areas. If the text lacks an area, parse_steering_map() routes it like the nearest area in the
+// text.
 std::string to_text(const SteeringMap& map);
 [[nodiscard]] Result<SteeringMap> parse_steering_map(std::string_view text);
 

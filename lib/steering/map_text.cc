@@ -136,7 +136,8 @@ class MapReader {
     return sum == SteeringMap::kParts ? shares : std::vector<SteeringShare>();
   }
 
-  // Gives each missing area the shares of the nearest listed area. Returns false if no area is listed.
+  // Fills in the geographic areas that the parsed map does not mention. Each gets the traffic split of the
+  // nearest area that the map does mention. Returns false if the map mentions no area.
   static bool fill_missing_areas(std::vector<std::vector<SteeringShare>>& cells) {
     std::vector<std::size_t> known;
     for (std::size_t i = 0; i < cells.size(); ++i) {

@@ -42,8 +42,9 @@ enum class BodyRecordError : std::uint8_t {
 std::string_view describe(BodyRecordError error);
 
 // Decodes and verifies the records of one body, without copying the payloads. A payload is released only
-// after its digest has matched, so the output is always a prefix of the body that was sent. The payload that
-// completes an announced length is released only by finish(). After an error all calls return that error.
+// after its digest has matched, so the output is always a prefix of the body that was sent. If the body's
+// `length` is known, the last payload is withheld until finish(), so that a failed body never looks complete.
+// After an error all calls return that error.
 class BodyRecordDecoder {
  public:
   explicit BodyRecordDecoder(std::optional<std::uint64_t> length) : length_(length) {}

@@ -24,8 +24,8 @@ struct EdgeRecordView {
   // True if the edge has just joined with a token, so it is new or has lost its disk. Set only in events, not
   // in snapshots.
   bool has_just_joined = false;
-  // Snapshots only: the Unix time at which the edge started or stopped owning keys in its region. 0 means
-  // unknown, and probably long ago.
+  // The Unix time at which the edge started or stopped being responsible for a share of its region's cache
+  // keys. 0 means unknown, and probably long ago. Set only in state snapshots, not in events.
   std::int64_t since_ms = 0;
   bool can_own_keys() const { return has_joined && !is_draining; }
   bool operator==(const EdgeRecordView&) const = default;

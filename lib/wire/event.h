@@ -16,13 +16,18 @@
 //   {"event":"heartbeat","epoch":3,"seq":121,"chain":"03bc...","time_ms":...}
 //   {"event":"heartbeat","epoch":3,"seq":121,"chain":"03bc...","time_ms":...,"current":false}
 //
-// A delta follows the event with the sequence number `prev`. Numbers between the two belong to log entries
-// that do not concern edges. `chain` is a checksum of all deltas up to `seq`, in order: two programs with the
-// same `seq` and `chain` have seen the same history. If a delta's `prev` is not the edge's own position, or
-// its `chain` differs from the one that the edge has computed, the edge has missed events or follows a
-// different history. The edge then asks for a snapshot. An epoch older than the last one comes from a node
-// that is no longer the leader. A node that does not reach its store is not current: it relays no leader's
-// entries, and the log may have advanced elsewhere.
+// - `seq` is the position in the control plane's log.
+// - `prev` is the `seq` of the preceding event. Numbers between the two belong to log entries that do not
+//   concern edges.
+// - `chain` is a checksum of all deltas up to `seq`, in order. Two programs with the same `seq` and `chain`
+//   have seen the same history.
+// - `epoch` is the leader's term. An epoch older than the last one comes from a node that is no longer the
+//   leader.
+// - `current` is false if the sending node cannot reach its log store. The log may then have newer entries
+//   that this node cannot deliver.
+//
+// An edge asks for a snapshot if a delta's `prev` is not its own position, or if `chain` differs from the
+// checksum that it has computed. It has then missed events or follows a different history.
 namespace meridian::wire {
 
 struct Event {

@@ -10,13 +10,16 @@
 #include "lib/base/result.h"
 #include "lib/wire/rollout_plan.h"
 
-// The fleet configuration, as the log stores it and edges receive it. There are three kinds of log entries:
+// The fleet configuration, as the control plane's log stores it and edges receive it. There are three kinds
+// of log entries:
 //
-//   config-part  a chunk of a configuration that is too long for one entry; has no effect by itself
-//   config       a new version (its last chunk and its roll-out plan), or a rollback.
-//                Not allowed while another version is being rolled out, unless that roll-out is halted
-//                and no rollback is possible
-//   rollout      progress of the roll-out: a stage was reached, or it was halted, resumed or finished
+// - "config-part": one chunk of a configuration that is too long for one entry. Has no effect by itself.
+// - "config": a new version (its last chunk and its roll-out plan), or a rollback.
+// - "rollout": progress of the roll-out. A stage was reached, or the roll-out was halted, resumed or
+//   finished.
+//
+// A new version is rejected while another is being rolled out. The exception is a halted roll-out that has no
+// earlier version to roll back to.
 //
 // The control plane and every edge apply these entries with the same code (FleetConfig).
 namespace meridian::wire {
@@ -60,8 +63,8 @@ struct RolloutLogEntry {
   std::uint64_t stage = 0;  // kStage only: the stage that begins
   std::string halt_reason;  // kHalt only: why the roll-out was halted
 
-  // kStage only: the error rate, before the roll-out, of the edges that this stage adds, in parts per
-  // million.
+  // kStage only: the baseline error rate in parts per million. Measured on the edges that get the new version
+  // in this stage, before they get it.
   std::optional<std::uint64_t> baseline_ppm;
   bool operator==(const RolloutLogEntry&) const = default;
 };

@@ -10,9 +10,9 @@
 // goes to, anything other than an edge.
 namespace meridian::wire {
 
-// The position of an edge-to-edge request on the path to the origin. An edge may forward a request only with
-// a higher role than it received, so no misconfiguration can cause a loop: there are at most three peer
-// requests between the client's edge and the origin.
+// The step that an edge-to-edge request represents on the path to the origin. The roles are ordered as listed
+// here. An edge may forward a request only with a later role than it received. So no misconfiguration can
+// cause a loop, and there are at most three peer requests between the client's edge and the origin.
 enum class PeerRequestRole : std::uint8_t {
   kNone,        // a client's request, not a peer request
   kPeer,        // request to the edge that owns the cache key in the same region
@@ -25,12 +25,15 @@ constexpr bool may_forward_with_role(PeerRequestRole received, PeerRequestRole o
   return outgoing > received;
 }
 
-// Whether the receiving edge must fetch from the origin on behalf of an edge that cannot reach it. A relay
-// request has the highest PeerRequestRole, and is never forwarded to another relay.
+// Whether the receiving edge acts as a relay, which fetches from the origin for an edge that cannot reach the
+// origin itself. A relay request has the role kShieldPeer, the last step before the origin. It is never
+// forwarded to another relay.
 enum class PeerRelayMode : std::uint8_t {
   kNone,
   kCached,  // the relay may use its cache; earlier releases treat this as an ordinary request
-  kPass,    // the relay must bypass its cache. Written as the role `pass`, which earlier releases reject
+
+  // The relay must bypass its cache. Sent in the header as `role=pass`, which earlier releases reject.
+  kPass,
 };
 
 // The Meridian-Hop header field of a peer request.
@@ -47,26 +50,29 @@ struct PeerRequestHeader {
   std::string scheme = {};      // the client's scheme, "http" or "https"; may be empty
   std::string request_id = {};  // ID of the client's request; may be empty
 
-  // Identifies the site rules that matched the request, if they affect the stored response beyond its cache
-  // key; otherwise empty. See docs/internals/peer-protocol.md#rules.
+  // Identifies the site's configuration rules that matched the request, so that the receiving edge applies
+  // the same rules. Empty unless the rules change the cached response in a way that the cache key does not
+  // capture. See docs/internals/peer-protocol.md#rules.
   std::string rules = {};
-  // True if the edge generated the request's traceparent header, and false if it came from the client.
+  // True if the requesting edge generated the traceparent header. False if that header came from the client.
   bool traced = false;
-  // Identifies the site's access requirements under which the first edge admitted the client. Empty if the
-  // site has none.
+  // A digest of the site's access requirements (`require` blocks) that the client passed at the first edge.
+  // Empty if the site has none.
   std::string access = {};
   // If `client` is a trusted proxy: the address of the client behind it, or "unknown". Otherwise empty.
   std::string proxied_client = {};
   // True if the requesting edge can verify a body that is sent as checksummed records; see
   // lib/wire/body_records.h.
   bool accepts_digest = false;
-  // Whether to relay to the origin; kPass requires the role kShieldPeer.
+  // Whether the receiver must fetch from the origin on the requester's behalf. With PeerRelayMode::kPass,
+  // `role` must be kShieldPeer, because the header encodes both as `role=pass`.
   PeerRelayMode relay = PeerRelayMode::kNone;
   bool operator==(const PeerRequestHeader&) const = default;
 };
 
-// The Meridian-Fill header field of a peer response. Carries the sender's exact age, freshness and fill_seq,
-// so that the receiver need not estimate them. Ages are durations, because edges' clocks may differ.
+// The Meridian-Fill header field of a response between edges. Carries the response's exact age and freshness,
+// and the last purge applied before it was fetched (`fill_seq`), so that the receiver need not estimate them.
+// Ages are durations, because edges' clocks may differ.
 struct PeerResponseHeader {
   static constexpr std::string_view kField = "Meridian-Fill";
   // Sequence number of the last purge that the fetching edge had applied when it sent its request to the
@@ -81,7 +87,8 @@ struct PeerResponseHeader {
   // Hash of this response's primary cache key. The receiver ignores a response for a key that it did not
   // request.
   std::uint64_t key_hash = 0;
-  std::string rules = {};   // site rules that selected this response, identified as in PeerRequestHeader
+  // The site's configuration rules applied to this response; see PeerRequestHeader::rules.
+  std::string rules = {};
   bool has_digest = false;  // true if the body is sent as checksummed records
 
   // With `has_digest`: the length of the body without the record headers, if it is known.
@@ -89,20 +96,23 @@ struct PeerResponseHeader {
   bool operator==(const PeerResponseHeader&) const = default;
 };
 
-// Returns the Meridian-Hop header value with which a client checks that an edge has applied the client's
-// purge. `verifier` is the secret whose hash was submitted with the purge. The edge responds normally and
-// adds PeerResponseHeader.
+// Returns the Meridian-Hop header value that a client sends to check that an edge has applied its purge. The
+// client first submits the hash of a secret with the purge, and then passes the secret itself as `verifier`.
+// The edge responds normally and adds a Meridian-Fill header (PeerResponseHeader), which shows whether the
+// response predates the purge.
 std::string serialize_purge_verifier(std::string_view verifier);
 std::optional<std::string> parse_purge_verifier(std::string_view value);
 
-// Why an edge refused a peer request, sent in the response's header field. The requester should try
-// elsewhere.
+// Why an edge refused a request from another edge. Sent as `refused=` in the response's Meridian-Fill header.
+// The requester should try elsewhere.
 enum class PeerRefusalReason : std::uint8_t {
-  kBehind,       // the edge has not yet applied purge `min_seq`
-  kLoop,         // forwarding the request would violate the role order that prevents loops
-  kOverload,     // the edge has too many requests running
-  kUnable,       // the edge does not know the site, or the site's rules refuse the request
-  kUnreachable,  // only from a relay: it cannot reach the origin either, and the request may be repeated
+  kBehind,    // the edge has not yet applied purge `min_seq`
+  kLoop,      // forwarding the request would violate the role order that prevents loops
+  kOverload,  // the edge has too many requests running
+  kUnable,    // the edge does not know the site, or the site's rules refuse the request
+
+  // The edge was asked to relay the request, but cannot reach the origin either. The request may be retried.
+  kUnreachable,
 };
 std::string_view name_of(PeerRefusalReason refusal);
 

@@ -37,7 +37,8 @@ PurgeScope detect_scope(const Json& json, JsonObjectReader& fields) {
   for (const PurgeScope scope : {PurgeScope::kUrl, PurgeScope::kPrefix, PurgeScope::kTag, PurgeScope::kAll}) {
     if (fields.has(name_of(scope))) return scope;
   }
-  // Report an unknown member first, so that a typo such as "tg" does not produce a misleading message.
+  // Only "site" is left as a scope. If it is absent too, report an empty object or name the unknown member.
+  // Otherwise a typo such as "tg" would be reported as a missing "site".
   if (json.member_names().empty()) {
     fields.report_invalid("", "must have one of url, prefix, tag, site and all");
   } else if (!fields.has(name_of(PurgeScope::kSite))) {

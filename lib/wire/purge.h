@@ -45,8 +45,9 @@ struct PurgeTarget {
 struct Purge {
   PurgeMode mode = PurgeMode::kHard;
   std::vector<PurgeTarget> targets;
-  // The SHA-256 (64 hex digits) of a secret chosen by the purging client. A client that presents the secret
-  // learns whether a response predates the purge (peer_headers.h). Empty disables this.
+  // Lets the purging client verify its purge; empty disables this. The client chooses a secret and puts its
+  // SHA-256 (64 hex digits) here. When a later request presents the secret, the edge reveals whether the
+  // response predates the purge (peer_headers.h).
   std::string challenge = {};
   bool operator==(const Purge&) const = default;
 };

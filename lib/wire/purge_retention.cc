@@ -36,10 +36,11 @@ bool is_purge_summary(std::int64_t time_ms, std::string_view payload) {
 }
 
 std::vector<PurgeRetention::Item> PurgeRetention::summarize_old_purges(const std::vector<Item>& items) const {
-  // Rank each purge by its depth: the total weight of that purge and all newer purges of the same site.
-  // Discarding the deepest purges first leaves every site the same share. A purge of several sites gets the
-  // smallest of their depths.
-  // Pairs of a purge's depth and its index in `items`.
+  // Rank each purge by its depth: the sum of charged_bytes() of that purge and all newer purges of the same
+  // site. Discarding the deepest purges first trims the largest sites to the same size. A purge of several
+  // sites gets the smallest of their depths.
+  //
+  // `depths` holds pairs of (depth, index in `items`).
   std::vector<std::pair<std::size_t, std::size_t>> depths;
   std::map<std::string_view, std::size_t> site_weights;
   for (std::size_t i = items.size(); i-- > 0;) {

@@ -24,14 +24,19 @@ struct RetainedPurge {
 // Returns the sites that a purge is restricted to, sorted. Empty if a target can match objects of any site.
 std::vector<std::string> purge_target_sites(const Purge& purge);
 
-// Returns true if a retained purge is a summary. A summary replaces discarded purges of some sites, and
-// forces revalidation of all older objects of those sites. It is encoded as a hard purge of the sites with a
-// reserved timestamp, so earlier releases read it safely.
+// Returns true if a retained purge is a summary: one entry that replaces several discarded purges of some
+// sites. A summary forces revalidation of all older cached objects of those sites.
+//
+// A summary is stored as a hard purge of the whole sites, marked by a reserved `time_ms`. Earlier releases
+// simply purge those sites, which is safe.
 bool is_purge_summary(std::int64_t time_ms, std::string_view payload);
 
-// Limits the list of retained purges by count and total size. Discarding the oldest purge affects every site.
-// So once single-site purges fill a quarter of the list, the oldest purges of the sites that use the most
-// space are replaced by per-site summaries instead. Deterministic, so all nodes get the same result.
+// Limits the list of retained purges by count and total size. Deterministic, so all nodes get the same
+// result.
+//
+// Discarding the oldest purge affects every site on an edge that has missed it. So once site-specific purges
+// fill a quarter of the list, the sites that use the most space give up their oldest purges instead. Those
+// are replaced by a summary: one entry that forces revalidation of the whole site.
 class PurgeRetention {
  public:
   using Item = std::shared_ptr<const RetainedPurge>;
@@ -39,8 +44,8 @@ class PurgeRetention {
   PurgeRetention(std::size_t max_purges, std::size_t max_bytes)
       : max_purges_(max_purges), max_bytes_(max_bytes) {}
 
-  // Appends `purge` to `list` and enforces the limits. `list` is a deque-like container of Item that only
-  // this object may modify.
+  // Appends `purge` to `list`, then drops old purges until `max_purges` and `max_bytes` are met. `list` holds
+  // Items and has the interface of std::deque. Only this object may modify it.
   template <class List>
   void append(List& list, RetainedPurge purge) {
     push(list, std::make_shared<const RetainedPurge>(std::move(purge)));
@@ -49,21 +54,24 @@ class PurgeRetention {
     while (is_over_limit(list.size())) discard_oldest(list);
   }
 
-  // Returns the seq of the newest purge that was discarded without a summary, or 0 if there is none.
+  // Returns the sequence number of the newest purge that was discarded outright, with no site-wide entry to
+  // replace it (see is_purge_summary()). 0 if there is none.
   std::uint64_t discarded_through_seq() const { return discarded_through_seq_; }
   void set_discarded_through_seq(std::uint64_t floor) { discarded_through_seq_ = floor; }
-  // Returns the seq after which the list holds every purge unmodified.
+  // Returns the newest sequence number at which a purge was discarded or replaced. All later purges are in
+  // the list unchanged.
   std::uint64_t complete_after_seq() const { return std::max(discarded_through_seq_, newest_summary_); }
 
  private:
   bool is_over_limit(std::size_t count) const { return count > max_purges_ || bytes_ > max_bytes_; }
-  // Returns the space that a purge is charged for, in bytes: its payload size, but at least max_bytes_ /
-  // max_purges_.
+  // Returns the bytes that a purge counts for when sites' use of the list is compared. This is its payload
+  // size, but at least max_bytes_ / max_purges_, because even a tiny purge takes one of the max_purges_
+  // slots.
   std::size_t charged_bytes(const RetainedPurge& purge) const {
     return std::max(purge.payload.size(), max_bytes_ / max_purges_);
   }
-  // Returns a copy of `items` in which old site-restricted purges, totalling an eighth of the size limit, are
-  // replaced by summaries.
+  // Returns a copy of `items` without some old purges that apply only to specific sites. Removes purges worth
+  // max_bytes_ / 8. Each affected site gets one site-wide entry instead (see is_purge_summary()).
   std::vector<Item> summarize_old_purges(const std::vector<Item>& items) const;
 
   template <class List>
@@ -90,15 +98,15 @@ class PurgeRetention {
     list = List();
     bytes_ = site_weight_ = 0;
     for (Item& item : summarize_old_purges(items)) push(list, std::move(item));
-    // Discard the oldest purges if summarizing freed too little, as happens when every site has few purges.
-    // Otherwise every append would summarize again.
+    // Replacing a site's purges with one site-wide entry frees little if every site has few purges. In that
+    // case discard the oldest purges too. Otherwise every append would repeat this work.
     while (site_weight_ > target_weight) discard_oldest(list);
   }
 
   std::size_t max_purges_;
   std::size_t max_bytes_;
   std::size_t bytes_ = 0;
-  std::size_t site_weight_ = 0;  // total weight of the site-restricted purges
+  std::size_t site_weight_ = 0;  // sum of charged_bytes() over the purges that apply only to specific sites
   std::uint64_t discarded_through_seq_ = 0;
   std::uint64_t newest_summary_ = 0;
 };

@@ -85,8 +85,9 @@ bool RendezvousHash::Score::is_better_than(const Score& other) const {
   return mine != theirs ? mine < theirs : seed < other.seed;
 }
 
-// Returns the time at which a new member starts to own a key. Rehashes so that the ramp-up order is
-// independent of the score; otherwise the member would get its best-scoring keys first.
+// Returns the time at which a new member takes over a key. Takeovers are spread over `ramp_ms_` by a second
+// hash. Reusing `mixed_hash`, which determines the score, would give the member its best-scoring keys first
+// instead of a random sample.
 std::int64_t RendezvousHash::key_takeover_time_ms(const Member& member, std::uint64_t mixed_hash) const {
   constexpr std::int64_t kParts = 1000;
   constexpr std::int64_t kAtOnce = 100;
@@ -133,8 +134,9 @@ std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uin
   return choices.first(found);
 }
 
-// Returns when the current owner last acquired the key, either by ramping up or because a better-scoring
-// member left. It may also have owned the key earlier. Returns 0 if it always has.
+// Returns the start of the period in which `owner` has owned the key without interruption, or 0 if it always
+// has. The period starts when `owner` takes the key over as a new member, or when a better-scoring member
+// leaves.
 std::int64_t RendezvousHash::ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const {
   const Member& m = members_[owner];
   const std::int64_t takes_ms = key_takeover_time_ms(m, mixed(hash ^ m.seed));
@@ -156,8 +158,8 @@ std::span<const RendezvousHash::Index> RendezvousHash::previous_owners(std::uint
   if (last_change_ms_ <= oldest_ms) return choices.first(0);
   Index owner = this->owner(hash, now_ms);
   if (owner != member && !compute_score(member, hash, now_ms).is_before_ramp_in) return choices.first(0);
-  // Returns the last time before `ms` at which any member was present, since all may have left before the
-  // next joined.
+  // Returns the last time before `ms` at which any member was present. This is normally `ms` - 1. It is
+  // earlier if all members had left before the next one joined.
   const auto moment_before = [this](std::int64_t ms) {
     std::int64_t last_ms = 0;
     for (const Member& each : members_) {

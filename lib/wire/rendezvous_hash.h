@@ -18,16 +18,19 @@ struct RendezvousMember {
   std::int64_t until_ms = 0;
 };
 
-// Maps each key to its owner and fallback members by weighted rendezvous hashing (Thaler and Ravishankar,
-// IEEE/ACM ToN 1998; weights by -w / ln(u): Schindelhauer and Schomaker, SPAA 2005): every member has a score
-// for each key, and the best score wins. Adding or removing a member moves only that member's keys. All
-// arithmetic is on integers, so results are identical across processes, machines and versions, and
-// independent of member order. Immutable and thread-safe; a lookup allocates nothing and takes about 7 ns per
+// Maps each key to an owner and to fallback members by weighted rendezvous hashing. Every member has a score
+// for each key, and the best score wins. Adding or removing a member moves only that member's keys.
+//
+// A new member ramps up: it gets a tenth of its keys at once, and the rest gradually over `ramp_ms`. Members
+// that joined within `ramp_ms` of the first member get all their keys at once, since no cache is warm yet. A
+// departing member loses all its keys at once.
+//
+// All arithmetic is on integers, so results are identical across processes, machines and versions. Member
+// order does not matter. Immutable and thread-safe. A lookup allocates nothing and takes about 7 ns per
 // member.
 //
-// A new member gets a tenth of its keys at once, and the rest gradually over `ramp_ms`. Members that joined
-// within `ramp_ms` of the first member get all their keys at once, since no cache is warm yet. A departing
-// member loses all its keys at once.
+// See Thaler and Ravishankar, IEEE/ACM ToN 1998. For weights by -w / ln(u), see Schindelhauer and Schomaker,
+// SPAA 2005.
 class RendezvousHash {
  public:
   using Index = std::uint16_t;
@@ -48,13 +51,14 @@ class RendezvousHash {
 
   // Returns the key's owner at `now_ms`. There must be at least one member.
   Index owner(std::uint64_t hash, std::int64_t now_ms = kSettled) const;
-  // Fills `choices` with the members to try for a key, best first, and returns the filled part. Members whose
-  // ramp-up has not yet reached the key come last.
+  // Fills `choices` with the members to try for a key, best first, and returns the filled part. A new member
+  // takes over its keys gradually during `ramp_ms`. Until this key's turn has come, that member is listed
+  // last.
   std::span<const Index> preference_order(std::uint64_t hash, std::span<Index> choices,
                                           std::int64_t now_ms = kSettled) const;
-  // Fills `choices` with the members that may have cached the key before `member`, most recent first, and
-  // returns the filled part. These are the previous owners, plus the current owner if `member` is still
-  // ramping up to the key. Empty if `member` is only a fallback.
+  // Fills `choices` with the key's previous owners, most recent first, and returns the filled part. They may
+  // still have the key cached. If `member` is new and has not taken the key over yet, the current owner is
+  // included too. The result is empty if `member` neither owns the key nor is waiting to take it over.
   std::span<const Index> previous_owners(std::uint64_t hash, Index member, std::int64_t now_ms,
                                          std::span<Index> choices) const;
 
@@ -77,13 +81,15 @@ class RendezvousHash {
       return since_ms <= now_ms && (until_ms == 0 || until_ms > now_ms);
     }
   };
-  // A member's score for a key: `distance` / `weight`, where smaller is better.
+  // A member's score for a key: `distance` / `weight`, where smaller is better. `distance` is -log2 of the
+  // hash of key and member, with the hash scaled to (0, 1).
   struct Score {
     std::uint64_t distance;
     std::uint64_t seed;
     std::uint32_t weight;
     Index member;
-    bool is_before_ramp_in;  // true if the member is still ramping up and does not take this key yet
+    // True if the member is new and takes over its keys gradually, and this key's turn has not come yet.
+    bool is_before_ramp_in;
     bool is_better_than(const Score& other) const;
   };
   Score compute_score(Index member, std::uint64_t hash, std::int64_t now_ms) const;
@@ -94,7 +100,8 @@ class RendezvousHash {
   std::vector<std::string> names_;
   std::uint64_t total_weight_ = 0;  // total weight of the members that are not leaving
   std::int64_t ramp_ms_ = 0;
-  std::int64_t last_change_ms_ = 0;  // no key changes its owner after this time
+  // Time at which the last membership change is complete. After it, every key keeps its owner.
+  std::int64_t last_change_ms_ = 0;
 };
 
 }  // namespace meridian::wire

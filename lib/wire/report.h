@@ -12,9 +12,13 @@
 #include "lib/wire/site_traffic.h"
 #include "lib/wire/verdict.h"
 
-// The status report that an edge sends to every control node (`POST /v1/edges/self/report`), as its heartbeat
-// and soon after it has applied or rejected a change. Nodes keep reports in memory for a while; the log
-// stores only widened purges.
+// The status report that an edge sends to every control node (`POST /v1/edges/self/report`). It is sent as a
+// heartbeat, and soon after the edge has applied or rejected a change.
+//
+// Nodes keep reports in memory for a while. Only `widened` is written to the log. It lists purges that the
+// edge could not fully parse, and therefore applied to more objects than requested.
+//
+// An example follows; EdgeStatusReport describes the fields.
 //
 //   {"edge":"fra-1","region":"eu","version":"0.4.0","started_ms":...,"after_crash":false,
 //    "draining":false,
@@ -41,7 +45,7 @@ struct PurgeMatchCount {
 // A purge that the edge could not fully parse, and therefore applied to a wider scope than requested.
 struct WidenedPurge {
   std::uint64_t seq = 0;
-  std::string applied_scope;  // the scope applied, such as "site shop" or "all"
+  std::string applied_scope;  // what the edge purged instead, such as "site shop" or "all"
   std::string why;            // human-readable reason
   bool operator==(const WidenedPurge&) const = default;
 };
@@ -53,8 +57,9 @@ struct RefusedConfig {
   bool operator==(const RefusedConfig&) const = default;
 };
 
-// Versions of the log format. Format 1 is that of the first release; format 2 adds verdicts, maps, drains,
-// client load and certificates. A node states its format in each response to a report.
+// Format versions of the control plane's log. Format 1 is that of the first release. Format 2 adds entries
+// for region health verdicts, steering maps, region drains, client load and certificates. A control node
+// sends its version in the kLogFormatField header whenever it answers an edge's status report.
 inline constexpr std::uint64_t kFirstLogFormat = 1;
 inline constexpr std::uint64_t kLogFormat = 2;
 inline constexpr std::string_view kLogFormatField = "Meridian-Log-Format";
@@ -104,7 +109,7 @@ struct EdgeStatusReport {
   // Traffic of the sites that had requests since they were last reported to this node. Included only in some
   // reports.
   std::vector<SiteTraffic> sites;
-  // Among the other control nodes that this edge reports to, the node with the oldest log format; nullopt if
+  // The most outdated of the other control nodes that this edge reports to, by log format version. nullopt if
   // none is outdated.
   std::optional<OutdatedControlNode> older_node;
   bool operator==(const EdgeStatusReport&) const = default;

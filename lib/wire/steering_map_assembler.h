@@ -11,13 +11,13 @@
 
 namespace meridian::wire {
 
-// Reassembles the steering map (lib/steering) from log entries of kind "map", each of which carries one chunk
-// of the map's text:
+// Reassembles the steering map (lib/steering) from log entries of kind "map". Each entry carries one chunk of
+// the map's text:
 //
 //   {"part":0,"parts":2,"text":"..."}
 //
-// The last chunk activates the map. Every follower of the log applies these entries with this class. Copies
-// share the texts.
+// The last chunk activates the map. Every program that follows the log uses this class. Copying an assembler
+// is cheap, because the strings are held by shared_ptr.
 class SteeringMapAssembler {
  public:
   static constexpr std::string_view kKind = "map";
@@ -30,8 +30,9 @@ class SteeringMapAssembler {
   // Returns the text of the active map, or nullptr if there is none yet.
   const std::shared_ptr<const std::string>& text() const { return text_; }
 
-  // Applies the next log entry. A first chunk is always accepted, because a previous leader may have stopped
-  // in mid-map. Returns false and changes nothing if the payload is malformed or earlier chunks are missing.
+  // Applies a log entry that carries one chunk of a map's text. Chunk 0 is always accepted and discards any
+  // incomplete map, because the previous leader may have stopped before writing all its chunks. Returns false
+  // and changes nothing if the payload is malformed or earlier chunks are missing.
   [[nodiscard]] bool apply(const Json& payload);
 
   // Writes the members "text", "pieces" and "parts" into an open JSON object, omitting those that are unset.

@@ -53,7 +53,8 @@ struct Weights {
     }
   }
   int coding_weight(std::size_t i) const { return codings[i].value_or(any.value_or(0)); }
-  // Returns the weight that a coding must reach to be preferred to the uncompressed file.
+  // Returns the minimum Accept-Encoding q-value, in thousandths, that a coding needs to be preferred to the
+  // uncompressed file.
   int identity_weight() const { return identity.value_or(any.has_value() && *any == 0 ? 0 : 1); }
 };
 

@@ -57,7 +57,7 @@ class Query {
                    std::to_string(limit));
     return number.value_or(fallback);
   }
-  // Applies the remaining parameters as header fields.
+  // Sets a response header for each query parameter that has not been consumed yet.
   void apply_fields(HeaderBlock& headers) {
     std::vector<std::string> seen;
     for (const auto& parameter : parameters_) {

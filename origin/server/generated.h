@@ -40,7 +40,8 @@ struct GeneratedResourceRequest {
   std::string_view boundary;      // delimiter for multipart/byteranges
 };
 
-// Maximum size of /_bytes and /_chunked. Larger sizes would only trigger overflows in other software.
+// Maximum N for /_bytes/N and /_chunked/N (4 TiB). A larger size has no use in tests, and risks integer
+// overflows in the clients and proxies that handle it.
 inline constexpr std::uint64_t kMaxGeneratedBytes = std::uint64_t{1} << 42;
 
 // Returns true if the path names a generated resource, such as /_bytes or /_echo.

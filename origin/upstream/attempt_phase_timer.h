@@ -12,7 +12,7 @@ namespace meridian::upstream {
 // iteration is not recorded.
 class AttemptPhaseTimer {
  public:
-  // `to` receives the durations and must outlive the clock.
+  // `to` receives the durations and must outlive this timer.
   explicit AttemptPhaseTimer(PhaseDurations& to) : to_(to) {}
 
   // Starts a phase, discarding the running phase without recording it.

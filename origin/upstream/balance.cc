@@ -34,7 +34,8 @@ std::size_t PowerOfTwoChoices::pick(std::span<const BalanceCandidate> candidates
   const std::size_t b = draw(candidates, a, random >> 32U);
   const std::uint64_t load_a = std::uint64_t{candidates[a].running + 1U} * candidates[b].weight;
   const std::uint64_t load_b = std::uint64_t{candidates[b].running + 1U} * candidates[a].weight;
-  // Break ties in favor of the first draw, which preserves the weights.
+  // On equal load, pick `a`. It was drawn from all candidates in proportion to their weights, so ties follow
+  // the weights too.
   return load_b < load_a ? b : a;
 }
 

@@ -8,12 +8,13 @@
 namespace meridian::upstream {
 
 // Keeps one client connection from using all connections to an origin. Its first six concurrent fetches (as
-// many as a browser's HTTP/1.1 connections) use the main queue class; further fetches use the capped side
-// class. One object per fetch, used on one event loop.
+// many as a browser's HTTP/1.1 connections) wait in the normal queue, QueueClass::kMain. Further fetches wait
+// in QueueClass::kSide, which may use only part of the origin's concurrency limit. One object per fetch, used
+// on one event loop.
 class ClientFetchQuota {
  public:
-  // The number of running main-class fetches per client connection (Request::client_connection). Must outlive
-  // the objects that refer to it.
+  // Maps each client connection (Request::client_connection) to the number of its running fetches that use
+  // QueueClass::kMain. Must outlive the objects that refer to it.
   using Counts = std::unordered_map<std::uint64_t, unsigned>;
   static constexpr unsigned kMaxInMainClass = 6;
 
@@ -37,7 +38,7 @@ class ClientFetchQuota {
 
  private:
   Counts& counts_;
-  std::uint64_t counted_ = 0;  // client connection that this fetch is counted for; 0 if not counted
+  std::uint64_t counted_ = 0;  // key of the entry in `counts_` that this fetch incremented; 0 if none
   QueueClass queue_class_ = QueueClass::kMain;
 };
 

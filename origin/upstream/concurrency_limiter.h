@@ -15,9 +15,9 @@ namespace meridian::upstream {
 
 class ConcurrencyLimiter;
 
-// The queue in which a request waits for a concurrency slot. Free slots alternate between the two queues.
-// kSide holds the excess requests of clients with many concurrent requests, and may use at most three
-// quarters of the slots.
+// The queue in which a request waits for a concurrency slot. A client connection's first few concurrent
+// requests use kMain, and any further ones use kSide (see ClientFetchQuota). Free slots go to the two queues
+// in turn. kSide may use at most three quarters of the slots.
 enum class QueueClass : std::uint8_t { kMain, kSide };
 
 // RAII permit to run one request at a target. Destroying it releases the slot.
@@ -74,10 +74,13 @@ class SlotQueueTicket {
   std::shared_ptr<QueueEntry> entry_;
 };
 
-// Limits concurrent requests to one target across all workers, and queues the rest in a FIFO per QueueClass.
-// Acquiring a free slot for kMain is one compare-and-swap. A freed slot is posted to the first waiter's event
-// loop, so a later request cannot steal it. No wake-up is lost, because a waiter checks again after it is
-// counted as waiting. Thread-safe; held by shared_ptr, and outlives its slots and tickets.
+// Limits concurrent requests to one upstream server across all workers. Further requests wait in one FIFO per
+// QueueClass. Thread-safe; held by shared_ptr, and outlives its slots and tickets.
+//
+// - Acquiring a free slot for QueueClass::kMain is one compare-and-swap.
+// - A freed slot is posted to the first waiter's event loop, so a later request cannot steal it.
+// - A slot may be freed just before a waiter is queued. enqueue_waiter() therefore checks for free slots
+//   again after queueing, so no wake-up is lost.
 class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimiter> {
  public:
   ConcurrencyLimiter(unsigned running_max, unsigned waiting_max)
@@ -119,8 +122,8 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   const unsigned waiting_max_;
   std::atomic<unsigned> running_{0};
   std::atomic<unsigned> waiting_{0};
-  // Guards the wait queues. Held while a waiter is pushed, or popped and posted to. Acquiring a free slot for
-  // kMain needs no lock.
+  // Guards the wait queues. Held while a waiter is queued, and while one is dequeued and its slot is posted
+  // to its event loop. Acquiring a free slot for QueueClass::kMain (ordinary requests) needs no lock.
   Mutex mutex_;
   std::array<Queue, 2> queues_ GUARDED_BY(mutex_);
   unsigned running_in_side_ GUARDED_BY(mutex_) = 0;

@@ -5,10 +5,14 @@
 
 namespace meridian::upstream {
 
-// Tracks the URL path at which a target last failed, so that one broken path does not mark the whole server
-// unhealthy. While only one path fails, only its first failure counts against the server. After `failures`
-// consecutive failures over at least `span_ms`, requests for that path avoid the target for `open_ms`. Paths
-// are nonzero hashes. Thread-safe and lock-free, so concurrent failures may be undercounted.
+// Remembers the URL path at which an upstream server last failed, so that one broken path does not mark the
+// whole server unhealthy.
+//
+// - While only one path fails, only its first failure counts against the server.
+// - If that path fails `failures` times in a row over at least `span_ms`, requests for it avoid the server
+//   for `open_ms`.
+//
+// Paths are passed as nonzero hashes. Thread-safe and lock-free, so concurrent failures may be undercounted.
 class FailingUrlPathTracker {
  public:
   FailingUrlPathTracker(unsigned failures, std::int64_t span_ms, std::int64_t open_ms)
@@ -40,7 +44,7 @@ class FailingUrlPathTracker {
   }
 
  private:
-  // Period after failures at two different URL paths during which every failure counts against the target.
+  // Once two different URL paths have failed, every failure counts against the server for this long.
   static constexpr std::int64_t kMixedMs = 10'000;
   const unsigned limit_;
   const std::int64_t span_ms_;

@@ -27,17 +27,20 @@ class GroupReachability {
     fault_.compare_exchange_strong(expected, NetworkPathFault::kNone, std::memory_order_relaxed);
   }
 
-  // Returns true if a request should go directly to the origin instead of through a relay. After kNoResponse,
-  // only an occasional trial request can detect recovery. A non-retryable request is lost if its trial fails,
-  // so it serves as a trial only after a long time without other trials.
+  // Returns true if a request should go directly to the origin instead of through a relay edge.
+  //
+  // After the fault kNoResponse, only a real request can show that the origin has recovered. So one request
+  // is sent directly every kRetryMs. A request that cannot be retried is lost if that attempt fails. Such a
+  // request is chosen only if no attempt was made for kUnsafeTrialMs.
   bool should_bypass_relays(bool is_repeatable, std::int64_t now_ms) {
     const NetworkPathFault known = fault();
     if (known != NetworkPathFault::kNoResponse) return known == NetworkPathFault::kNone;
     return claim_once_per_interval(tried_ms_, is_repeatable ? kRetryMs : kUnsafeTrialMs, now_ms);
   }
 
-  // Returns true if the caller may start a connect probe, and must later call release_probe(). Only one
-  // worker probes at a time, and only rarely while no fault is known.
+  // Returns true if the caller may start a connect probe. In that case the caller must call release_probe()
+  // afterwards. Only one worker probes at a time. Unless the fault is kNoConnection, probes are at least
+  // kCheckMs apart.
   bool try_claim_probe(std::int64_t now_ms) {
     if (is_probed_.load(std::memory_order_relaxed)) return false;
     if (fault() != NetworkPathFault::kNoConnection && !claim_once_per_interval(checked_ms_, kCheckMs, now_ms))
@@ -51,8 +54,8 @@ class GroupReachability {
   bool may_use_relays(std::int64_t now_ms) const {
     return now_ms - relays_failed_ms_.load(std::memory_order_relaxed) >= kRelayPauseMs;
   }
-  // Suspends the use of relays, unless a relayed request succeeded recently, which suggests that the failure
-  // is specific to this request.
+  // Suspends the use of relays for kRelayPauseMs. Does nothing if a relayed request succeeded recently,
+  // because the failure is then probably specific to this request.
   void record_relay_failure(std::int64_t now_ms) {
     if (now_ms - relayed_ms_.load(std::memory_order_relaxed) >= kRelayPauseMs)
       relays_failed_ms_.store(now_ms, std::memory_order_relaxed);

@@ -38,9 +38,12 @@ class H2ConnectionOwner {
 // A client-side HTTP/2 connection to an origin (RFC 9113). It always reads and keeps the connection window
 // open; only stream windows apply backpressure. Used on one event loop; outlives its streams.
 //
-// A silently dead connection would lose every further request, so a silent connection with open streams
-// probes the origin, sooner if a stream is cancelled. The probe is an empty SETTINGS frame, which must be
-// acknowledged like a PING, because gRPC servers close connections that send too many PINGs.
+// A connection can die without a FIN or RST, and would then lose every further request. So if nothing arrives
+// for a while and streams are open, the connection sends a liveness probe. It does so sooner if a stream is
+// cancelled.
+//
+// The probe is an empty SETTINGS frame, which the origin must acknowledge. PING is avoided, because gRPC
+// servers close connections that send too many PINGs.
 class H2Connection final : private StreamHandler, private http::h2::SessionListener {
  public:
   static constexpr std::size_t kFirstWindowBytes = 128 * 1024;
@@ -51,8 +54,8 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
     const UpstreamGroupOptions& options;
     SharedTargetState& target;
   };
-  // Starts HTTP/2 on `stream`. `ready_within_ms` is the time left of the connect timeout for the SETTINGS
-  // exchange.
+  // Starts HTTP/2 on `stream`. The SETTINGS exchange must finish within `ready_within_ms`, which is the
+  // remainder of the connect timeout.
   H2Connection(const Context& setting, std::unique_ptr<Stream> stream, std::int64_t ready_within_ms,
                H2ConnectionOwner& owner);
   H2Connection(const H2Connection&) = delete;
@@ -125,8 +128,10 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   bool is_ready_ = false;
   bool is_unwritable_ = false;
   bool is_overloaded_ = false;  // the origin sent ENHANCE_YOUR_CALM
-  bool has_emptied_ = false;    // the last stream detached and on_idle() is still due
-  Timer timer_;                 // handshake, idle, read or probe timeout
+
+  // True if the last stream has detached and the owner's on_idle() has not been called yet.
+  bool has_emptied_ = false;
+  Timer timer_;  // handshake, idle, read or probe timeout
   DeferredCall deferred_flush_;
 };
 

@@ -17,12 +17,13 @@ namespace meridian::upstream {
 
 class H2Connection;
 
-// One exchange on an HTTP/2 connection. Counts against the connection's stream limit until the response
-// completes or fails; destroying it earlier sends RST_STREAM.
+// One request and its response on an HTTP/2 connection. Counts against the connection's stream limit until
+// the response completes or fails. Destroying it earlier sends RST_STREAM.
 //
-// The connection only records events here. Callbacks run later in the same event loop iteration, outside
-// nghttp2, so they may destroy anything. While paused, the stream's window is not replenished; other streams
-// continue.
+// While nghttp2 parses frames, this object only buffers the received headers, data and errors. The callbacks
+// run later in the same event loop iteration, outside nghttp2, so they may destroy anything.
+//
+// While paused, the stream's flow-control window is not replenished. Other streams continue.
 class H2Stream final : public ExchangeTransport {
  public:
   explicit H2Stream(H2Connection& connection);

@@ -94,7 +94,7 @@ void HealthCheck::evaluate_grpc_result() {
 }
 
 void HealthCheck::on_error(const Error& error) {
-  // Strip the URL prefix from the error message.
+  // Error messages may start with the server's URL and ": ". Strip that prefix.
   const std::string& url = health_->health_check_group()->options().targets.front().url;
   std::string why = error.context;
   if (why.starts_with(url + ": ")) why.erase(0, url.size() + 2);

@@ -11,8 +11,8 @@
 
 namespace meridian::upstream {
 
-// Runs health checks for every server in a ServerHealthRegistry while a group uses it. Used on one event
-// loop.
+// Runs health checks for the servers in a ServerHealthRegistry. A server is checked for as long as at least
+// one upstream group refers to it. Used on one event loop.
 class HealthProber {
  public:
   // All references must outlive the prober.

@@ -98,7 +98,8 @@ void OutgoingRequest::set_traceparent(const http::TraceParent& parent) {
 }
 
 void OutgoingRequest::set_target_url(const OriginUrl& url) {
-  // Replace Host before the base path, so that the earlier offset stays valid.
+  // Replace the Host value first. Replacing the base path, which comes earlier in `head_`, shifts the offset
+  // of Host.
   if (own_host_ && head_.compare(host_at_, host_size_, url.authority) != 0) {
     head_.replace(host_at_, host_size_, url.authority);
     host_size_ = url.authority.size();

@@ -38,13 +38,15 @@ class OutgoingRequest {
 
   enum class Progress : std::uint8_t { kAllSent, kBlocked, kWaitsForBody, kFailed };
   Progress flush(Stream& stream);
-  // unsent_head() returns the unsent part of the request head for a batched write, or "" if body bytes are
-  // queued. record_write_result() records how much of it was written.
+  // unsent_head() returns the unsent part of the request head, for a caller that writes it in a batch. It
+  // returns "" if there is also a queued body, which only flush() can send.
+  // After the write, pass its result to record_write_result().
   std::string_view unsent_head() const;
   void record_write_result(const IoResult& result);
   Progress progress() const;
 
-  // --- Interface for HTTP/2. Returned data counts as sent, and is valid until the next call.
+  // --- Interface for HTTP/2. The bytes that consume_head() and consume_body() return count as sent, and stay
+  // valid until the next call.
   struct Head {
     std::string_view method, path;
     std::string_view block;  // header lines, including Host and framing headers

@@ -17,7 +17,8 @@ class PinnedConnectionPool {
  public:
   enum class KeepPolicy : std::uint8_t {
     kAlways,
-    // Keep connections only while responses are 401, for a client connection that may carry several users.
+    // The pool is used only during the login: the first response other than 401 ends its use. For a client
+    // connection that may carry the requests of several users.
     kDuringLogin,
   };
   explicit PinnedConnectionPool(KeepPolicy keep) : keep_(keep) {}
@@ -34,7 +35,8 @@ class PinnedConnectionPool {
   void on_response_complete(std::size_t target, std::unique_ptr<Http1OriginConnection> connection);
   // Returns true if authentication has finished and the connections must not be reused.
   bool is_retired() const { return is_retired_; }
-  // Records a response's status code. With kDuringLogin, any status other than 401 retires the pool.
+  // Records a response's status code. With kDuringLogin, a status other than 401 means that the login has
+  // ended, so the connections are not reused (see is_retired()).
   void record_status(int status) {
     is_retired_ = is_retired_ || (keep_ == KeepPolicy::kDuringLogin && status != 401);
   }

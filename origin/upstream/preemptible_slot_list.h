@@ -69,8 +69,8 @@ class PreemptibleSlotList {
   std::list<std::shared_ptr<Entry>> offers_ GUARDED_BY(mutex_);
 };
 
-// Returns the delay until a queued request next tries to preempt a slot: five times per queue timeout, and at
-// least once a second.
+// Returns how long a queued request waits before it tries again to preempt a slot: a fifth of the queue
+// timeout, but at most one second and at most `left_ms`.
 inline std::int64_t preemption_poll_interval_ms(std::int64_t left_ms, std::int64_t timeout_ms) {
   return std::min({left_ms, timeout_ms / 5 + 1, std::int64_t{1000}});
 }

@@ -21,7 +21,8 @@ struct ReadBuffer {
 // full and still referenced. Used on one event loop.
 class ReadBufferPool {
  public:
-  // Sized so that a stalled client, which pins two blocks, uses 128 KiB in total.
+  // A stalled client keeps two blocks alive (112 KiB). This size leaves room for its other state within 128
+  // KiB.
   static constexpr std::size_t kBlockBytes = 56 * 1024;
   // Minimum free space in a read buffer. Less would cause too many small reads.
   static constexpr std::size_t kMinFreeBytes = 16 * 1024;
@@ -30,8 +31,8 @@ class ReadBufferPool {
   void recycle(ReadBuffer buffer) {
     if (buffer.free_bytes() >= spare_.free_bytes()) spare_ = std::move(buffer);
   }
-  // Returns the same buffer if it has enough free space, otherwise a new buffer. An unreferenced block is
-  // reused from its start.
+  // Returns a buffer with at least kMinFreeBytes free. If nothing else references the memory block of
+  // `buffer`, that block is emptied and reused. A new block is allocated if too little space is free.
   static ReadBuffer ensure_free_space(ReadBuffer buffer) {
     if (buffer.block && buffer.block->unique()) buffer.used = 0;
     if (buffer.free_bytes() < kMinFreeBytes) buffer = ReadBuffer{Block::allocate(kBlockBytes), 0};

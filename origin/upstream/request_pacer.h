@@ -7,8 +7,9 @@
 
 namespace meridian::upstream {
 
-// Paces requests to a server to this edge's share of its rate limit. Each request reserves the next free send
-// time and waits for it (the generic cell rate algorithm, ITU-T I.371). Thread-safe and lock-free.
+// Limits the rate of requests to one upstream server. The rate is this edge's share of that server's limit.
+// Each request reserves the next free send time and waits for it (the generic cell rate algorithm, ITU-T
+// I.371). Thread-safe and lock-free.
 class RequestPacer {
  public:
   // Burst tolerance: requests may be sent this much before their reserved time.

@@ -202,7 +202,7 @@ void RunningFetch::run_exchange() {
                              .call = call_});
   if (paused_) active_transport()->pause();
   start_slow_client_check();
-  // Notify the sender, because queued body data may have been written just now.
+  // begin() may have drained the body queue, so let the handler send more of the body.
   on_request_progress();
 }
 
@@ -311,7 +311,7 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   reporter_.record_error(failure.error.code);
   // Add the origin's URL only to origin failures, because clients can see the other errors.
   Error error = is_of_target ? add_target_url(std::move(failure.error)) : std::move(failure.error);
-  // Ignore failures of forced HTTP/1.1: clients could mark HTTP/2-only origins unhealthy.
+  // Ignore failures of requests that force HTTP/1.1, or clients could mark HTTP/2-only origins unhealthy.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   if (head_delivered_ || !is_of_target) return finish_with_error(std::move(error));
@@ -332,7 +332,7 @@ bool RunningFetch::may_retry() {
          core_->shared().retry_budget().try_consume(core_->loop().now_ms());
 }
 
-// Returns true if a 5xx is dropped to try another target. The last retry goes to a backup.
+// Returns true if it retries elsewhere after a 502, 503 or 504. The last retry uses a backup server.
 bool RunningFetch::try_failover() {
   SharedGroup& shared = core_->shared();
   const std::int64_t now_ms = core_->loop().now_ms();
@@ -362,7 +362,7 @@ void RunningFetch::retry_or_fail(Error error, bool safe, NetworkPathFault fault)
 }
 
 void RunningFetch::abandon_unreachable_target() {
-  // Resend only safe methods: the first copy may still arrive later, after newer writes.
+  // Resend only safe methods: a stalled PUT could still arrive later and overwrite newer data.
   if (active_transport() != nullptr &&
       (!http::is_safe_method(method_) || !outgoing_.is_replayable() || pinned_))
     return;
@@ -441,7 +441,7 @@ Error RunningFetch::add_target_url(Error error) {
   return error;
 }
 
-// Starts to measure the throughput of an uploading (not gRPC) or non-reading client.
+// Starts measuring the client's speed while it uploads (except in gRPC) or is not reading.
 void RunningFetch::start_slow_client_check() {
   const bool may_wait = paused_ || (!call_ && !outgoing_.is_finished());
   if (active_transport() == nullptr || !may_wait || timer_.armed() || core_->options().slow_client_bytes == 0)

@@ -18,29 +18,31 @@
 
 namespace meridian::upstream {
 
-// One request to an upstream group: chooses a target, waits for a concurrency slot, gets a connection, runs
-// the exchange, and retries where safe. Owned by its caller; used on one event loop.
+// One request to an upstream group. Chooses a target server, waits for a concurrency slot, gets a connection,
+// runs the exchange, and retries where safe. Owned by its caller; used on one event loop. A request is
+// "replayable" while all its sent bytes are still buffered.
 //
-// The request is resent immediately, counting as neither a retry nor a failure, if:
-// - a reused connection closed before any response byte (the keep-alive race), and the request is idempotent
-//   and replayable, or was not sent;
-// - an HTTP/2 GOAWAY shows that the origin did not process it (any method, a few times).
+// Immediate resends, which count as neither a retry nor a failure:
+// - A reused connection closed before any response byte (the keep-alive race). The request must be unsent, or
+//   idempotent and replayable.
+// - An HTTP/2 GOAWAY shows that the origin did not process the request. Any method, a few times.
 //
-// The request is retried after a backoff, within `retries` and the retry budget, at another target if
-// possible, if:
-// - the connect failed (any method);
-// - the connection closed before any response byte, and the request is idempotent and replayable;
-// - with RetryOn::kAny, anything else failed before the response head, under the same conditions;
-// - the origin refused the HTTP/2 stream, and the request is replayable (any method).
+// Retries after a backoff, at another target if possible, within `retries` and the retry budget:
+// - The connect failed. Any method.
+// - The origin refused the HTTP/2 stream. Any method, if replayable.
+// - The connection closed before any response byte. Only if idempotent and replayable.
+// - With RetryOn::kAny, any other failure before the response head. Only if idempotent and replayable.
 //
-// Moving from an unreachable target to another does not use the retry budget. In a group with backups, a safe
-// request that gets 502, 503 or 504 from a primary goes to another target, and finally to a backup.
+// Failover:
+// - In a group with several targets, a stalled request triggers a probe of its target. If the target is
+//   unreachable, a safe or unsent request moves to another target.
+// - Leaving an unreachable target does not use the retry budget.
+// - In a group with backups, a safe request that gets 502, 503 or 504 from a primary goes to another target,
+//   and finally to a backup.
 //
-// In a group with several targets, a stalled request triggers a probe of its target. If the target is
-// unreachable, a safe or unsent request moves to another target.
-//
-// Slow clients do not block slots: a small body is buffered before a slot is acquired, and waiting requests
-// may preempt the slot of a client that is slow in the middle of a body.
+// Slow clients do not block slots:
+// - A small body is buffered before a slot is acquired.
+// - Waiting requests may preempt the slot of a client that is slow in the middle of a body.
 class RunningFetch final : public Fetch,
                            private ExchangeCallbacks,
                            private SlotWaiter,

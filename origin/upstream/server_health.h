@@ -40,7 +40,8 @@ class ServerHealth {
   // so that a newly started edge avoids a server that is already down. Returns true if the server went down
   // or recovered. Call on the probing event loop.
   bool record_check_result(std::string why, std::int64_t now_ms) EXCLUDES(mutex_);
-  // Returns true if the last check contradicts the state, or a request has failed since the last call.
+  // Returns true if the next health check should run early. That is the case if the last check disagreed with
+  // the server's up/down state, or if a request has failed since the last call.
   bool needs_early_check() {
     return early_check_requested_.exchange(false, std::memory_order_relaxed) || contrary_results_ > 0;
   }
@@ -51,7 +52,9 @@ class ServerHealth {
   std::atomic<State> state_{State::kUnknown};
   std::atomic<std::int64_t> recovered_at_ms_{kNever};
   std::atomic<bool> early_check_requested_{false};
-  unsigned contrary_results_ = 0;  // consecutive checks that contradict the state; probing event loop only
+  // Consecutive checks that failed while the server is up, or passed while it is down; used only on the event
+  // loop that runs the checks.
+  unsigned contrary_results_ = 0;
 
   // Guards the status fields below, which operators see. Held while they are written or copied.
   mutable Mutex mutex_;

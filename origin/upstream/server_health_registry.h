@@ -33,7 +33,7 @@ class ServerHealthRegistry {
   std::atomic<std::size_t> edge_count_{1};
   // Guards the map. Held while a server is looked up or added.
   Mutex mutex_;
-  // The health state of each server, keyed by its serialized health check options.
+  // The health state of each checked server. The key combines the server's URL with the options of its check.
   std::unordered_map<std::string, std::weak_ptr<ServerHealth>> servers_ GUARDED_BY(mutex_);
 };
 

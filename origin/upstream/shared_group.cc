@@ -150,9 +150,12 @@ void SharedGroup::record_outcome(std::size_t index, CircuitBreaker::Admission ad
   eject_if_failing(target, is_server_error, now_ms);
 }
 
-// Ejects the target if its error rate is too high. Ejects at most half of the primaries, or of the backups,
-// so that a shared fault cannot disable the whole group; a single target is never ejected. The cap does not
-// apply to primaries that return 5xx while a backup can take over, because their circuit breakers never open.
+// Ejects the target (stops sending it requests for a while) if its error rate is too high. A group's only
+// target is never ejected.
+//
+// At most half of the primaries and half of the backups are ejected, so that a shared fault cannot disable
+// the whole group. Exception: a primary that returns 5xx is ejected whenever a backup can take over. A 5xx
+// never opens a circuit breaker, so nothing else would move the traffic.
 void SharedGroup::eject_if_failing(SharedTargetState& target, bool is_server_error, std::int64_t now_ms) {
   if (targets_.size() == 1) return;
   const RateWindow::WindowCounts sums = target.failure_window().window_counts(now_ms);

@@ -56,8 +56,8 @@ class SharedTargetState {
     ejected_until_ms_.store(ms, std::memory_order_release);
     recovered_at_ms_.store(ms, std::memory_order_relaxed);
   }
-  // Records a response from the target. If the circuit breaker admitted the request as a trial or last
-  // resort, the target has recovered and slow start begins.
+  // Records a response from the target. If the request was sent although the circuit breaker was not closed
+  // (kTrial or kLastResort), the response shows that the target has recovered, and slow start begins.
   void record_success(CircuitBreaker::Admission admission, std::int64_t now_ms) {
     breaker_.record_success(admission);
     if (admission != CircuitBreaker::Admission::kNormal)
@@ -118,7 +118,7 @@ class SharedTargetState {
 enum class AttemptOutcome : std::uint8_t {
   kGood,         // a complete response with a status below 500
   kServerError,  // a complete response with a 5xx status
-  kUnavailable,  // 502, 503 or 504 from a primary target of a group with backups
+  kUnavailable,  // 502, 503 or 504 from a non-backup target, in a group that also has backup targets
   kUnreachable,  // the connection could not be established
   kFailed,       // a timeout or a broken response
   kUnknown,      // ended for a reason unrelated to the target, such as a client disconnect
@@ -158,9 +158,9 @@ class SharedGroup {
   // Returns true if probes find every server down. Target selection then ignores the probe results.
   bool are_all_targets_down() const;
 
-  // Returns true if the caller must compute the URL path hash (OutgoingRequest::path_hash()) for target
-  // selection or record_outcome(). The hash is needed if there are several targets and a failure may be
-  // specific to one URL path.
+  // Returns true if target selection or record_outcome() needs the hash of the URL path
+  // (OutgoingRequest::path_hash()). A group with several targets uses the hash to tell a failing URL from a
+  // failing target. So it is needed for a failure, and for all requests once any path has failed.
   bool needs_path_hash(AttemptOutcome outcome) const {
     return size() > 1 && (outcome == AttemptOutcome::kFailed || outcome == AttemptOutcome::kUnavailable ||
                           has_failing_path_.load(std::memory_order_relaxed) ||

@@ -18,8 +18,8 @@ class SlowClientDetector {
 
   void begin_measurement() { bytes_ = 0; }
   void count_bytes(std::size_t bytes) { bytes_ += bytes; }
-  // Ends the period and marks the slot as preemptible if the client was slow. `waits` is true if the exchange
-  // is blocked on the client.
+  // Ends the measurement that begin_measurement() started. If the client was slow, marks the request's
+  // concurrency slot as preemptible. `waits` is true if the exchange is blocked on the client.
   void end_measurement(bool waits, WorkerGroupState& core, SharedTargetState& target,
                        PreemptibleRequest& holder) {
     if (!waits || bytes_ >= core.options().slow_client_bytes * kPeriodMs / 1000)

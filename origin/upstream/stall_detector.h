@@ -21,7 +21,8 @@ class StallDetector {
   // Records a new connection, which proves that the target is reachable and needs no probe.
   void record_connected() { has_connected_ = true; }
   void record_response();
-  // Probes the target now, if another target could replace it.
+  // Probes the target now. Does nothing unless the group has another healthy target to which requests could
+  // move.
   void probe();
 
  private:

@@ -7,9 +7,10 @@
 
 namespace meridian::upstream {
 
-// Distinguishes packet loss from a slow target by opening a TCP connection, and repeats until the target is
-// reachable. Skips TLS, because the kernel answers a SYN even while the server is busy. Used on one event
-// loop; destroying it cancels.
+// Tests whether packets reach a silent target by opening a new TCP connection. The kernel answers a SYN even
+// while the server is busy, so a failed connect means packet loss and not a slow server. For the same reason
+// the probe skips TLS. Repeats until the target is reachable. Used on one event loop; destroying the prober
+// stops it.
 class TargetProber {
  public:
   // All arguments must outlive the prober.

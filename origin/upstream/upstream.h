@@ -29,8 +29,8 @@ struct UpstreamTargetOptions {
   unsigned weight = 1;
   // True for a backup, which is used only when the other targets are unavailable or return 502, 503 or 504.
   bool backup = false;
-  // The origin's budget: maximum requests per second and maximum connections from all edges together; see
-  // set_origin_budget_share(). 0 means no limit.
+  // The origin's budget: limits on requests per second and on connections. Both limits apply to the sum over
+  // all edges; see set_origin_budget_share(). 0 means no limit.
   unsigned requests_per_s = 0;
   unsigned connections = 0;
   http::HeadLimits limits = {};
@@ -105,9 +105,11 @@ struct UpstreamGroupOptions {
   // Enables HTTP/2: negotiated by ALPN over TLS, and by prior knowledge without TLS. Requests with `upgrade`
   // always use HTTP/1.1. A custom `tls_context` must offer "h2" itself.
   bool http2 = false;
-  unsigned streams = 100;                                // maximum concurrent HTTP/2 streams per connection
-  std::uint64_t window_bytes = std::uint64_t{2} << 20U;  // maximum HTTP/2 receive window per stream
-  std::int64_t grpc_idle_timeout_ms = 3'600'000;         // idle timeout of a gRPC call; 0 means no timeout
+  unsigned streams = 100;  // maximum concurrent HTTP/2 streams per connection
+
+  // Upper limit of an HTTP/2 stream's receive window; the actual window also depends on the RTT.
+  std::uint64_t window_bytes = std::uint64_t{2} << 20U;
+  std::int64_t grpc_idle_timeout_ms = 3'600'000;  // idle timeout of a gRPC call; 0 means no timeout
 
   // Options for active health checks. They take effect only if the group is created with a
   // ServerHealthRegistry.
@@ -154,7 +156,8 @@ struct Request {
   std::string_view tier = "origin";  // the tier name reported to `watcher`; must have static lifetime
   bool accepts_trailers = false;     // send "te: trailers" over HTTP/2
   std::optional<GrpcCall> call = {};
-  // Identifies the client connection. 0 if that connection carries only one request at a time.
+  // Identifies the client connection, so that one connection cannot occupy all connections to the origin (see
+  // ClientFetchQuota). 0 if it carries only one request at a time and so needs no such limit.
   std::uint64_t client_connection = 0;
   // Connections pinned to this client, used instead of the group's pools. nullptr uses the shared pools.
   std::shared_ptr<PinnedConnectionPool> pinned = {};
@@ -190,10 +193,11 @@ struct FetchInfo {
   bool trial = false;    // the request was a half-open circuit breaker's trial
   bool is_sent = false;  // the request was handed to a connection
 
-  // The kind of network failure, valid once on_error() is called. kNone unless no target responded and the
-  // request may be retried.
+  // Valid once on_error() is called. The kind of network failure if no target responded and the request is
+  // safe to retry; otherwise kNone.
   NetworkPathFault fault = NetworkPathFault::kNone;
-  // True if `fault` is set and the retries ran out before all targets were tried.
+  // True if the fetch ended with a network failure (`fault`), and its retries ran out before all targets were
+  // tried.
   bool has_untried_target = false;
   std::int64_t began_us = 0;  // start of the last attempt, on the event loop's clock
   PhaseDurations phases;      // phase durations of the last attempt
@@ -211,15 +215,16 @@ class FetchHandler {
   virtual void on_body(SharedBytes bytes) = 0;
   virtual void on_done(const http::FieldList& trailers) = 0;
   // Called when the fetch fails. After on_head(), the response is truncated or malformed and must not be
-  // stored. By code and source:
-  // - kUnavailable: all breakers are open and `last_resort` is off
-  // - kRefused, kEdge: no slot (queue full, queue timeout, or slow client preempted)
-  // - kRefused, kOrigin: connection refused
-  // - kTimeout: a timeout (kClient: gRPC deadline; kEdge: idle gRPC call)
-  // - kUnresolved, kTls: DNS or TLS failure
-  // - kClosed: the origin closed the connection
-  // - kInvalid, kOrigin: HTTP protocol violation
-  // - kInvalid, kClient: the request body did not match its declared length
+  // stored. The values of `error.code` mean:
+  // - kUnavailable: all circuit breakers are open, and `last_resort` is off.
+  // - kRefused with source kEdge: the request got no concurrency slot (queue full or queue timeout), or lost
+  //   it because its client was slow.
+  // - kRefused with source kOrigin: the origin refused the connection.
+  // - kTimeout: a timeout. Source kClient means a gRPC deadline, and source kEdge an idle gRPC call.
+  // - kUnresolved or kTls: DNS or TLS failed.
+  // - kClosed: the origin closed the connection.
+  // - kInvalid with source kOrigin: the origin violated the HTTP protocol.
+  // - kInvalid with source kClient: the request body did not match its declared length.
   virtual void on_error(const Error& error) = 0;
   virtual void on_request_writable() = 0;
   // Called after a 101 response to a request with `upgrade`. `early` holds the bytes received after the head.

@@ -49,9 +49,9 @@ void WorkerGroupState::add_candidates(Rank rank, Health health, const std::vecto
   }
 }
 
-// Returns true if a target in slow start is eligible for this selection. All targets use the same draw, so
-// that several recovering together do not exceed their share. With consistent hashing, the draw depends only
-// on the key.
+// Returns true if a target in slow start may get this request: a random number (`draw_`) must be below its
+// traffic share. All targets use the same number, so that several recovering together do not exceed that
+// share. With consistent hashing, the number depends only on the request's key.
 bool WorkerGroupState::is_admitted_by_slow_start(const SharedTargetState& target) {
   const double share = target.slow_start_traffic_share(loop_.now_ms());
   if (share >= 1) return true;
@@ -105,8 +105,8 @@ std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput
     collect_best_candidates(tried, input.path);
   }
   if (candidates_.empty() && input.last_unreachable && options().last_resort) {
-    // Try a target with an open circuit breaker: it may have recovered, whereas the previous target is known
-    // to be unreachable.
+    // The request's last attempt went to an unreachable target. Rather than repeat it, try a target with an
+    // open circuit breaker, which may have recovered.
     collect_last_resort_targets(tried);
     if (!candidates_.empty())
       return TargetChoice{candidates_[pick_candidate(input.hash)].index,
@@ -127,8 +127,8 @@ std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput
   collect_last_resort_targets(tried);
   if (candidates_.empty()) collect_last_resort_targets({});
   if (candidates_.empty()) {
-    // Include targets that fail health checks, because the last healthy server went down during this
-    // selection.
+    // No candidate is left, so the last healthy server must have gone down during this call. Also consider
+    // the targets that fail health checks.
     skips_down_targets_ = false;
     collect_last_resort_targets({});
   }
@@ -161,8 +161,9 @@ void WorkerGroupState::probe_target(std::size_t target) {
   prober->start();
 }
 
-// Closes idle connections to unreachable targets, which may not survive the outage. Takes over probing if the
-// probing worker has dropped the group.
+// Closes the idle connections to unreachable targets, because those connections may not survive the outage.
+// Also starts probing such a target if no worker does, as when the worker that probed it has closed its
+// group.
 void WorkerGroupState::handle_unreachable_targets() {
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     if (!shared_->target(i).reachability().is_unreachable()) continue;

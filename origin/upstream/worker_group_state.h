@@ -44,10 +44,13 @@ class WorkerGroupState {
     std::uint64_t path = 0;         // hash of the URL path; see SharedGroup::needs_path_hash()
     bool last_unreachable = false;  // the previously tried target is unreachable
   };
-  // Selects a target, avoiding those in `tried` if possible. Prefers healthy primaries, then healthy backups,
-  // then any target that its breaker allows, and as a last resort any target. Recently recovered targets get
-  // only part of the traffic (SharedTargetState::slow_start_traffic_share()). Targets that fail health checks
-  // are skipped, unless all do. Returns nullopt only in a group without `last_resort`.
+  // Selects a target, avoiding those in `tried` if possible. The order of preference is:
+  // 1. healthy primaries; one in slow start gets only part of the traffic
+  //    (SharedTargetState::slow_start_traffic_share())
+  // 2. healthy backups
+  // 3. any target whose circuit breaker admits requests
+  // 4. any target, if `last_resort` is set; otherwise returns nullopt
+  // In every step, targets that fail health checks are skipped, unless all targets fail them.
   std::optional<TargetChoice> choose_target(const SelectionInput& input,
                                             const std::vector<std::size_t>& tried);
 
@@ -82,7 +85,11 @@ class WorkerGroupState {
 
  private:
   enum class Rank : std::uint8_t { kPrimary, kBackup };
-  // The minimum health that a target needs to be selected. kFull means healthy and not skipped by slow start.
+  // The condition that a target must meet to be selected, strictest first:
+  // - kFull: like kHealthy, and slow start admits this request
+  // - kHealthy: not ejected, and its circuit breaker admits requests
+  // - kBreakerOnly: may be ejected
+  // - kAny: no condition
   enum class Health : std::uint8_t { kFull, kHealthy, kBreakerOnly, kAny };
   void add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
                       std::uint64_t path = 0);
@@ -109,7 +116,10 @@ class WorkerGroupState {
   std::vector<BalanceCandidate> candidates_;  // scratch space for choose_target()
   bool skips_down_targets_ = true;  // whether the current selection skips targets that fail health checks
   std::uint64_t hash_ = 0;          // request hash of the current selection
-  double draw_ = -1;                // slow-start random draw in [0, 1); negative until drawn
+
+  // Random number in [0, 1) that decides whether targets in slow start may get this request; negative until
+  // drawn.
+  double draw_ = -1;
   std::shared_ptr<PhaseHistograms> phase_histograms_;
   std::vector<std::string> spare_head_buffers_;
   const int max_idle_fd_ = descriptor_limit() / 8 * 7;

@@ -12,8 +12,9 @@ namespace {
 
 using control::steering::SteeringModel;
 
-// Number of single-region fallbacks before a chain falls back to all regions. With longer chains nearly every
-// country would need its own rule.
+// Number of nearby regions that a DNS failover chain tries one by one before it falls back to all regions.
+// Countries with the same chain can share a geolocation rule. With longer chains, nearly every country would
+// differ and need its own rule.
 constexpr std::size_t kNearestFallbacks = 2;
 // Minimum population, in thousands, for a country rule. Providers lack some tiny territories, and one unknown
 // location fails the whole change.
@@ -67,8 +68,8 @@ class ChainVotes {
     first_pools_[chain.front()] += votes;
     total_ += votes;
   }
-  // Returns the winning chain. Votes for the first pool decide, because the fallbacks matter only in an
-  // outage.
+  // Returns the winning failover chain (an ordered list of region pools). Chains are ranked by the votes for
+  // their first-choice pool, because the fallbacks matter only in an outage.
   const FailoverChain& winner() const {
     const auto rank = [&](const auto& each) {
       return std::pair(first_pools_.at(each.first.front()), each.second);
@@ -88,7 +89,8 @@ class ChainVotes {
 
 struct RankedRule {
   GeoRule rule;
-  // True if the rule's first-choice regions differ from those of the enclosing location.
+  // True if the rule's first-choice regions differ from those of the broader location: the continent for a
+  // country, or the US for a state.
   bool moves_clients = true;
   std::uint64_t people = UINT64_MAX;
 };
@@ -146,8 +148,8 @@ std::vector<GeoRule> build_geo_rules(const SteeringModel& world, const steering:
     if (!areas[i].country.is_unknown())
       countries[areas[i].country].add(chains.back(), areas[i].users_thousands);
   }
-  // Choose each continent's failover chain by giving each country one vote, which minimizes the number of
-  // rules.
+  // Give each continent the failover chain that most of its countries use, with one vote per country. Those
+  // countries then need no rule of their own, which minimizes the number of rules.
   std::map<std::string, ChainVotes> continents;
   for (const auto& [country, votes] : countries)
     continents[std::string(country.continent())].add(votes.winner(), 1);
@@ -164,7 +166,7 @@ std::vector<GeoRule> build_geo_rules(const SteeringModel& world, const steering:
     const bool is_wanted = is_pinned(world, country);
     if (votes.total() < kMinPeople && !is_wanted) continue;
     const FailoverChain& chain = votes.winner();
-    // Never drop the US rule: the state rules depend on it.
+    // Rank the US rule so that the quota never drops it: US states without their own rule rely on it.
     RankedRule rule{{std::string(country.continent()), country.text(), "", chain},
                     country == us,
                     country == us || is_wanted ? UINT64_MAX - 1 : votes.total()};

@@ -55,7 +55,8 @@ class DynamicRecord {
             "'\n      path: '" + site_.check_path + "'\n      port: " + std::to_string(plan_.settings.port) +
             "\n      protocol: " + (plan_.settings.uses_https ? "HTTPS" : "HTTP") +
             "\n  ttl: " + std::to_string(plan_.ttl_s) + "\n  type: " + type_ + "\n";
-    // Providers return these default values when all pools are unhealthy.
+    // The record's top-level values are its default answer. DNS providers return them when every pool (group
+    // of addresses) is unhealthy.
     const std::vector<WeightedAddress> last =
         weighted_pool_addresses(plan_, name.rules.back().chain.front(), {kind_});
     if (type_ == "CNAME") return text + "  value: " + quoted(last.front()) + "\n";
@@ -69,8 +70,8 @@ class DynamicRecord {
     return "'" + value.value + (type_ == "CNAME" ? ".'" : "'");
   }
 
-  // Adds the chain's pools and returns the first pool's name. Each `variant` gives that pool a different
-  // name.
+  // Adds an octoDNS pool (a group of addresses) for each step of the failover chain, and returns the first
+  // pool's name. A different `variant` number yields a copy of the first pool under another name.
   std::string add_chain(const FailoverChain& chain, int variant) {
     std::string name;
     for (std::size_t i = chain.size(); i-- > 0;) {
@@ -88,9 +89,10 @@ class DynamicRecord {
     return name;
   }
 
-  // Returns the YAML for the geolocation rules. octoDNS requires narrow locations before broad ones, and
-  // allows only one rule with `geos` per pool. So locations of equal breadth share a rule, and a chain reused
-  // at another breadth gets a copy of its pool.
+  // Returns the YAML for the geolocation rules. octoDNS imposes two constraints:
+  // - Narrow locations must come before broad ones, so the order is states, countries, continents.
+  // - Only one rule with `geos` may refer to each address pool. So locations of one level that have the same
+  //   failover chain share a rule. If another level uses that chain too, it gets a copy of the pool.
   std::string write_rules(const std::vector<GeoRule>& rules) {
     std::string text;
     std::set<std::string> used;

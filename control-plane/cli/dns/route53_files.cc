@@ -147,8 +147,8 @@ std::map<std::string, std::string> generate_route53_files(const Route53Records& 
     if (!record.health_check.empty()) old_checks.insert(record.health_check);
     if (!wanted.contains(identity_of(set))) (is_steered ? replaced[set.name] : stale).push_back(set);
   }
-  // Sort by name in descending order, so that each alias is deleted before its target, whose name begins with
-  // a lower digit.
+  // Delete each alias before its target. A record's name starts with its height in the alias tree, as in
+  // "2-..." pointing to "1-...", so sort by name in descending order.
   std::stable_sort(stale.begin(), stale.end(),
                    [](const RecordSet& a, const RecordSet& b) { return a.name > b.name; });
 

@@ -20,9 +20,14 @@ struct ExistingDnsRecord {
 [[nodiscard]] Result<std::vector<ExistingDnsRecord>> parse_existing_dns_records(std::string_view text,
                                                                                 const std::string& zone);
 
-// Returns the file contents, keyed by relative path. The batches create the intermediate records, then switch
-// each steered name in one transaction, and finally delete the intermediate records of earlier exports. From
-// `current`, only address and CNAME records of the steered names and the sites' subtrees are deleted.
+// Returns the file contents, keyed by relative path. The files include Route 53 change batches, which run in
+// three steps:
+// 1. Create the failover and weighted records under `_meridian`.
+// 2. Switch each geo-steered name to them, in one transaction per name.
+// 3. Delete the `_meridian` records of earlier exports.
+//
+// `current` lists the zone's existing records. Only its A, AAAA and CNAME records are ever deleted, and only
+// at steered names or under `records.subtrees`.
 std::map<std::string, std::string> generate_route53_files(const Route53Records& records,
                                                           const std::vector<ExistingDnsRecord>& current);
 

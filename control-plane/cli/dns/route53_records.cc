@@ -34,8 +34,9 @@ void write_alias(std::string_view zone, const std::string& target, bool inherits
   json.key("EvaluateTargetHealth").boolean(inherits_health).end_object();
 }
 
-// Builds the records of one site and one record type. Inner names contain a hash of their content, so a new
-// export builds its tree beside the old one, and clients switch when the geolocation records change.
+// Builds the Route 53 records of one site and one record type: geolocation aliases that point to failover and
+// weighted records. The names of those target records contain a hash of their content. A new export therefore
+// creates its targets beside the old ones, and clients switch when the geolocation aliases change.
 class RecordTree {
  public:
   struct TreeInputs {
@@ -71,8 +72,8 @@ class RecordTree {
   std::size_t largest_pool() const { return largest_pool_; }
 
  private:
-  // Names an intermediate record. The label starts with its height in the tree, which orders the deletion of
-  // stale records.
+  // Returns the DNS name for a failover or weighted record. The name starts with `height`: 1 for a weighted
+  // record, and more for each failover alias above it. Stale records are deleted highest first.
   std::string inner_name(std::size_t height, const RegionPool& pool, const std::string& content) const {
     const std::string hint =
         std::to_string(height) + "-" + (pool.size() == 1 ? pool.front().region : "shared");
@@ -200,7 +201,8 @@ Result<Route53Records> build_route53_records(DnsExportPlan& plan, const Route53S
   for (const SiteDnsPlan& site : plan.sites) {
     const Result<RecordTypes> types = record_types(plan, settings, site);
     if (!types) return Failure(types.error());
-    // Name the subtree after a host, because two fleets in one zone may use the same site name.
+    // The site's failover and weighted records go under this domain. Derive its name from a host name,
+    // because two fleets in one zone may use the same site name.
     const std::string subtree =
         make_hashed_dns_label("", site.check_host) + "._meridian." + plan.settings.zone;
     records.subtrees.push_back(subtree);

@@ -33,9 +33,12 @@ struct RecordSet {
 struct Route53Records {
   // CreateHealthCheck requests by key. Records refer to a health check as "@KEY@".
   std::map<std::string, std::string> health_checks;
-  std::vector<RecordSet> inner;  // intermediate records; each alias comes after its target
+  // Failover and weighted records behind the geolocation aliases; targets come first.
+  std::vector<RecordSet> inner;
   std::map<std::string, std::vector<RecordSet>> locations;  // geolocation records, keyed by DNS name
-  std::vector<std::string> subtrees;                        // parent domains of the `inner` records
+
+  // One domain per site under `_meridian`, holding its failover and weighted records.
+  std::vector<std::string> subtrees;
 };
 // The placeholder for the ID of the hosted zone.
 inline constexpr std::string_view kZonePlaceholder = "@HOSTED_ZONE_ID@";

@@ -35,7 +35,8 @@ struct CheckContext {
   std::optional<config::DnsConfig> dns = {};
   // The running process that uses this configuration file, if any.
   std::optional<RunningProgram> running_program = {};
-  // Resource limits of `program`, or of the doctor's own process if no program runs.
+  // Resource limits of `running_program`. If that is nullopt, the limits of the `meridian doctor` process
+  // itself.
   ProcessLimits limits = {};
   KernelInfo kernel = {};
   std::vector<ConfiguredServer> servers = {};

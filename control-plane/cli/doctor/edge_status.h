@@ -20,8 +20,8 @@ void report_pending_restart(const wire::Json& status, Findings& to);
 // Reports problems that only the edge can see: in its cache tiers, geolocation databases, route announcements
 // and journal.
 void report_edge_problems(const wire::Json& status, Findings& to);
-// Reports the certificate, name resolution and origin problems in an edge's status. Running the doctor on the
-// edge's machine finds these too.
+// Reports the certificate, name resolution and origin problems in an edge's status. The command `meridian
+// doctor` also finds these directly when run on the edge's machine.
 void report_machine_problems(const wire::Json& status, Findings& to);
 
 }  // namespace meridian::doctor

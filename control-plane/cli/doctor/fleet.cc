@@ -62,8 +62,8 @@ void store_edge_status(ProbeResponse answer, FleetEdgeStatus& to) {
     to.status_error = "the edge's admin listener returns no status";
 }
 
-// Fetches each edge's /readyz. Trusts only the CAs in `authorities`, so that an impostor cannot produce
-// findings.
+// Fetches each edge's /readyz. Trusts only the CAs in `cluster_cas`, so that a server posing as an edge
+// cannot inject false problems into the report.
 Result<void> probe_edges(const std::map<std::string, std::string>& urls, const std::string& cluster_cas,
                          std::vector<FleetEdgeStatus>& edges) {
   TlsClientOptions options;

@@ -149,9 +149,9 @@ void check_clocks(const FleetStatus& fleet, Findings& to) {
   report_clock_skew(clocks, to);
 }
 
-// Reports certificates that expire soon, from the control nodes' metrics. The threshold is that of the alert
-// MeridianClusterCertificateEnds. For the CA, it is the longest default lifetime of the certificates that the
-// CA signs.
+// Reports certificates that expire soon, from the control nodes' metrics. The threshold is 3 days, as in the
+// alert MeridianClusterCertificateEnds. The CA certificate's threshold is 30 days, the longest default
+// lifetime of the certificates that it signs.
 void check_certificates(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, double> left_s;
   for (const ControlNodeStatus& node : fleet.nodes) {

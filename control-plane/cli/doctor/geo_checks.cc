@@ -11,7 +11,7 @@ void report_geo_files(const config::GeoFileInspection& files, const CheckContext
     if (subject.dns)
       to.add_error(error, "A name server that starts now is not ready, and cannot locate these clients.",
                    fetch);
-    else if (!subject.status)  // check_edge_status() reports the files of a running edge
+    else if (!subject.status)  // for a running edge, check_edge_status() already reports geo database errors
       to.add_warning(error, "An edge that starts now cannot locate these clients.", fetch);
   }
   for (const std::string& warning : files.outdated) {

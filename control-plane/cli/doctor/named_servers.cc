@@ -107,14 +107,16 @@ class OriginCollector {
   std::map<std::string, std::shared_ptr<TlsClientContext>> contexts_;
 };
 
-// Returns the TLS options with which an edge verifies control nodes: the cluster CA once it has joined.
+// Returns the TLS options with which an edge verifies control nodes. An edge that has joined the cluster
+// trusts the cluster CA.
 TlsClientOptions control_tls(const config::EdgeConfig& config) {
   TlsClientOptions options;
   options.ca_file = config.control->ca_file;
   if (!config::is_cluster_member(config)) return options;
   options.ca_pem = read_cluster_ca_pem(config);
-  // Before joining, only the join token identifies the CA. Skipping verification is safe: the probe sends no
-  // secret, and its response grants nothing.
+  // An edge that has not joined yet has no CA certificate, only the join token that identifies the CA. Skip
+  // verification then. That is safe: the probe sends no secret, and its response is used only for
+  // diagnostics.
   options.verify = !options.ca_pem.empty() || !options.ca_file.empty();
   return options;
 }

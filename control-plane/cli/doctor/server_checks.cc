@@ -11,7 +11,7 @@ namespace {
 struct ServerMessages {
   std::string_view kind;
   std::string_view all_gone;   // consequence if no server of this kind responds
-  std::string_view some_gone;  // consequence if other servers of this kind still respond
+  std::string_view some_gone;  // describes the impact of a failed server if others of its kind still respond
   std::string_view next;
 };
 
@@ -24,11 +24,13 @@ std::string server_error(const ConfiguredServer& server) {
   return "the server answers " + std::to_string(server.response.status) + (said.empty() ? "" : ": " + said);
 }
 
-// Reports the unusable servers with one role: as a warning if a fallback server works, else as an error. An
-// origin is a fallback only for the sites that use it.
+// Reports each unusable server whose role is `server_role`. The finding is a warning if another server with
+// that role works, and an error otherwise. For an origin, it is a warning only if every site that uses the
+// origin has another working origin.
 void report_unusable(const CheckContext& subject, ServerRole server_role, const ServerMessages& words,
                      Findings& to) {
-  std::set<std::string> served = {};  // sites with a working origin; contains "" if a non-origin server works
+  // Sites with a working origin; other roles have no sites, so "" means that one of their servers works.
+  std::set<std::string> served = {};
   for (const ConfiguredServer& server : subject.servers) {
     if (server.role != server_role || !server_error(server).empty()) continue;
     served.insert(server.sites.begin(), server.sites.end());

@@ -18,7 +18,8 @@ struct Group {
   std::vector<bool> has;
 };
 
-// Groups the clients by the most specific budget section that sets this limit.
+// Groups the clients by the part of the budget that sets the field `limit` for them: bystanders first, then
+// the client's kind, then the top level.
 template <class Value>
 std::vector<Group> group_clients_by_limit(const FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
                                           std::optional<Value> DrillLimits::*limit) {
@@ -75,7 +76,8 @@ BudgetCheck check_error_rate(const DrillAnalyzer& analyzer, const Group& group, 
                       found + " of " + format_count_with_noun(figures.failure_rate_denominator(), "request") +
                           " failed, allowed: " + percent(allowed)};
   finding.is_exceeded = share > allowed;
-  // Rule of three: with no failures, proof needs at least 3 / `allowed` requests. See
+  // Statistical rule of three: no failures in n requests bound the error rate only to 3 / n, at 95%
+  // confidence. So showing a rate within `allowed` takes at least 3 / `allowed` requests. See
   // format_ratio_as_percent().
   finding.is_unproven = figures.failed_requests() == 0 && 3 > allowed * static_cast<double>(figures.sent);
   return finding;

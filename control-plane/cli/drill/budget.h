@@ -17,9 +17,14 @@ struct BudgetCheck {
   bool is_unproven = false;
 };
 
-// Compares a drill's impact on clients with its budget. The most specific limit applies to each client: the
-// limit for bystanders (clients outside the faulty region), then for the client's kind, then for all clients.
-// While the drill runs, error rates are computed over at least the number of requests sent in `min_us`.
+// Compares a failure drill's impact on clients with the limits in `budget`. Each client is subject to the
+// first of these limits that is set:
+// 1. The limit for bystanders (clients outside the faulty region), if it is one.
+// 2. The limit for its ClientKind.
+// 3. The limit for all clients.
+//
+// `min_us` is for checks while the drill runs. Error rates are divided by at least the number of requests
+// sent in that time, so that one early failure does not exceed the budget.
 std::vector<BudgetCheck> check_budget(const config::FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
                                       std::int64_t min_us = 0);
 

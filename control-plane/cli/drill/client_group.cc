@@ -37,7 +37,8 @@ RequestOutcome outcome_for_error(ErrorCode code) {
 // A connection, the clients that share it, and the requests that wait for it.
 class ClientGroup::Connection final : private Resolver {
  public:
-  // `members` are indexes into ClientGroup::members_. `turn` selects the first address to connect to.
+  // `members` are the simulated clients that share this connection, as indexes into ClientGroup::members_.
+  // `turn` is the round-robin index of the DNS address to try first.
   Connection(ClientGroup& caller, ConnectionGroup& siblings, std::size_t site,
              std::vector<std::size_t> members, std::uint64_t turn)
       : caller_(caller),
@@ -53,8 +54,8 @@ class ClientGroup::Connection final : private Resolver {
   }
   bool is_idle() const { return running_ == nullptr && waiting_.empty(); }
 
-  // Takes over the clients of `other` if both connections are idle, healthy and use the same addresses.
-  // Returns false otherwise.
+  // Merges `other` into this connection by taking over the simulated clients that share it. Returns false,
+  // and does nothing, unless both connections are idle, healthy and use the same addresses.
   bool absorb(const Connection& other) {
     const bool are_ready = is_idle() && other.is_idle() && sample_.succeeded() && other.sample_.succeeded();
     if (!are_ready || route_.addresses != other.route_.addresses) return false;
@@ -68,8 +69,9 @@ class ClientGroup::Connection final : private Resolver {
     std::int64_t planned_us;
   };
 
-  // Resolves each new connection from the DNS history. Clients whose cached answer differs from the first
-  // client's split off to a new connection.
+  // Resolves the host from the recorded DNS answers, without a real query. The simulated clients that share
+  // this connection may have different answers cached. Those that differ from the first client are moved to a
+  // new Connection.
   std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
                                      Resolver::Done done) override {
     const std::int64_t now_us = caller_.now_us();

@@ -59,8 +59,8 @@ class ClientGroup {
     SimulatedClient client;
     std::vector<std::size_t> cursors;  // this client's read position in each site's DNS answer history
   };
-  // The connections that carry one sequence of requests. Each client of the group uses exactly one of these
-  // connections.
+  // The connections for one site and slot of `groups_`. Each request for that slot is sent on all of them.
+  // Every simulated client is assigned to exactly one, and clients with the same DNS answer can share it.
   using ConnectionGroup = std::list<Connection>;
 
   std::int64_t now_us() const;
@@ -72,8 +72,9 @@ class ClientGroup {
   const std::vector<const DnsAnswerHistory*> histories_;
   const SampleCallback done_;
   std::vector<Member> members_;
-  // Connection groups, keyed by site index and slot number. Keep-alive clients rotate through enough slots to
-  // allow one second per response. Other clients use a new slot for each request.
+  // Connection groups, keyed by site index and slot number. Keep-alive clients send requests round-robin over
+  // as many slots as they send requests per second. A response can thus take one second without delaying the
+  // next request. Other clients use a new slot for each request.
   std::map<std::pair<std::size_t, std::uint64_t>, ConnectionGroup> groups_;
   DeferredCall clean_;
 };

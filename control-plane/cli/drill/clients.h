@@ -12,9 +12,13 @@ namespace meridian::drill {
 // SimulatedClient::cache_phase.
 inline constexpr std::array kCachePhases = {0.0, 0.25, 0.5, 0.75, 1.0};
 
-// Returns the simulated clients of a drill, ordered by location, kind and resolver. Each location has
-// new-connection clients for every resolver, and the other client kinds for one resolver. Each client is
-// repeated per address family and, if the name servers are known, per entry of kCachePhases.
+// Returns the simulated clients of a drill, ordered by location, ClientKind and DNS resolver. Each location
+// has:
+// - kNewConnection clients for each of its resolvers.
+// - kKeepAlive and kStaleDns clients for one resolver.
+//
+// Each client is repeated per address family. If the name servers are known, clients other than kStaleDns are
+// also repeated per entry of kCachePhases.
 std::vector<SimulatedClient> make_drill_clients(const DrillTopology& topology);
 
 }  // namespace meridian::drill

@@ -30,7 +30,8 @@ class CauseFinder {
     }
     if (std::optional<FailureCause> shortage = find_capacity_flaw(setup_, name_);
         shortage && loses_region()) {
-      shortage->is_flaw = false;  // `drill all` reports capacity in a separate row
+      // Do not fail this drill for it: `drill all` reports capacity in a separate row.
+      shortage->is_flaw = false;
       found.push_back(*shortage);
     }
     if (evidence_.has_recovered && evidence_.stale_last_failure_us > evidence_.last_failure_us + kSecondUs)
@@ -141,8 +142,8 @@ class CauseFinder {
         "A lower `steering.ttl` moves clients sooner. `serve_from.next` gives browsers a second address."};
   }
 
-  // Returns the cause of errors that lasted as long as the fault: the first failover step that did not
-  // happen.
+  // Returns the cause of errors that lasted as long as the fault. Checks the failover steps in order (health
+  // probes, verdict, DNS change) and reports the first that did not happen.
   FailureCause no_failover() const {
     if (!setup_.has_health && affects_local_clients(evidence_.fault) && !evidence_.fails_elsewhere) {
       return {"no health checks", "The configuration has no `health` block, so nobody probed " + name_ + ".",

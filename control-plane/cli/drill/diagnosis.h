@@ -9,7 +9,8 @@
 #include "lib/wire/json.h"
 #include "lib/wire/verdict.h"
 
-// Explains why a drill's fault affected users, and which setting would prevent that. Does no I/O.
+// Diagnoses a failure drill: explains why the injected fault caused errors for users, and which setting would
+// prevent them. Does no I/O.
 namespace meridian::drill {
 
 struct LabDeployment;
@@ -53,8 +54,8 @@ struct FailureCause {
   std::string setting;  // configuration key to change, such as "origins"; "" if none helps
   std::string fix;      // recommended fix, in full sentences
 
-  // True if the configuration cannot survive this fault, even if cached responses hid the failure from the
-  // drill's clients.
+  // True if the cause is a flaw in the configuration, such as having all origins in one region. A flaw counts
+  // even if the drill saw no errors, because cache hits can hide it.
   bool is_flaw = false;
   bool operator==(const FailureCause&) const = default;
 };
@@ -66,9 +67,10 @@ struct Diagnosis {
 
 Diagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence);
 
-// find_capacity_flaw() reports whether the other regions lack the capacity to replace `region`.
-// find_observer_flaw() reports a fleet with only two health observers. Lab traffic reveals neither flaw. Both
-// return nullopt if there is no flaw.
+// Two checks of the configuration, for flaws that a drill's simulated traffic cannot reveal. Each returns
+// nullopt if there is no flaw.
+// - find_capacity_flaw(): the other regions lack the capacity to replace `region`.
+// - find_observer_flaw(): the fleet has only two health observers.
 std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const std::string& region);
 std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup);
 

@@ -19,8 +19,8 @@ class DnsAnswerHistory {
  public:
   using Addresses = std::vector<SocketAddress>;
 
-  // `warm_us` is the end of the warm-up. Clients do not cache answers that were replaced before then, because
-  // the fleet may still have been starting.
+  // `warm_us` is the end of the drill's warm-up. During the warm-up the fleet may still be starting, so
+  // simulated clients see each new DNS answer at once instead of caching the old one.
   explicit DnsAnswerHistory(std::int64_t warm_us) : warm_us_(warm_us) {}
 
   // Records an answer; times must not decrease. Empty `addresses` mean a failed lookup, which resolvers do
@@ -49,13 +49,16 @@ class DnsAnswerHistory {
 // The addresses that one connection tries, in order.
 struct ConnectTargets {
   std::vector<SocketAddress> addresses;
-  // Region of the DNS answer; the drilled region if any address belongs to it.
+  // The drilled region (the one with the fault) if any address of the DNS answer is in it; otherwise the
+  // region of the first address.
   std::uint16_t region = kNoRegion;
   bool is_single_region = true;
 };
-// Selects the addresses that one connection tries: first the round-robin address at index `turn`, then the
-// addresses of other regions (`serve_from.next`). There is no fallback within a region, so that a dead edge
-// fails its share of the connections. `port` is used for edges that have no port in the topology.
+// Selects the addresses of a DNS answer that one connection tries. The first is chosen round-robin, at index
+// `turn`. The fallbacks are the addresses in other regions (`serve_from.next`).
+//
+// Other addresses in the first region are left out, so that a dead edge shows up as failed connections
+// instead of being hidden by a retry. `port` is used for edges that have no port in the topology.
 ConnectTargets select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
                                       const DrillTopology& world, std::size_t drilled_region,
                                       std::uint16_t port);

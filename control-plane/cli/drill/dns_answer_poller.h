@@ -15,13 +15,14 @@ namespace meridian::drill {
 // server while another still answers. Used only on its event loop's thread.
 class DnsAnswerPoller {
  public:
-  // Poll interval. It is not a divisor of one second, so that the rotation of DNS servers does not
-  // synchronize with the clients' requests.
+  // Each poll queries the next DNS server in turn. The interval does not divide one second evenly. Otherwise
+  // the clients' periodic requests could always coincide with the same server's answer.
   static constexpr std::int64_t kPollIntervalMs = 130;
 
   using Channels = std::vector<std::unique_ptr<DnsChannel>>;
-  // `began_ns` is the history's time zero on the monotonic clock. The channels must outlive the poller, and
-  // must not call back after its destruction. `anycast` addresses are added to every answer of their family.
+  // `channels` are the connections to the DNS servers. They must outlive the poller, and must not call back
+  // after its destruction. Answer times are recorded relative to `began_ns`, on the monotonic clock.
+  // `anycast` addresses are added to every answer of their address family.
   DnsAnswerPoller(EventLoop& loop, const Channels& channels, std::string name, DnsType type,
                   std::int64_t began_ns, std::int64_t warm_us, std::vector<SocketAddress> anycast = {});
 

@@ -30,7 +30,8 @@ void DrainLease::request_drain_lease(Done done) {
   const std::int64_t for_ms = std::min(until_ms_ - loop_.now_ms(), kTermMs);
   const auto work = [region = region_, for_ms, held = held_](const ApiRequestFn& call_api) {
     Result<std::uint64_t> seq = start_or_extend_drain(call_api, region, for_ms);
-    // A rejected request (kInvalid) has changed nothing.
+    // Keep the previous sequence number if the request was rejected (kInvalid), because the drain is
+    // unchanged.
     if (seq || seq.error().code != ErrorCode::kInvalid) *held = seq.value_or(kAnySeq);
     return seq;
   };

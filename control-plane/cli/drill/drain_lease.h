@@ -41,8 +41,9 @@ class DrainLease {
   const std::string region_;
   ControlPlaneClient& fleet_;
   const std::function<void(const std::string&)> on_refusal_;
-  // Copy of `seq_` that is used on the ControlPlaneClient's thread. It lets end() remove a drain whose start
-  // request was still in flight.
+  // Sequence number of the drain's latest log entry, like `seq_`, but used on the ControlPlaneClient's
+  // thread. Requests run there in order, so the request from end() sees the number even if the start request
+  // was still in flight when end() was called.
   const std::shared_ptr<std::uint64_t> held_ = std::make_shared<std::uint64_t>(0);
   std::uint64_t seq_ = 0;
   std::int64_t until_ms_ = 0;   // planned end of the drain, on the loop's clock

@@ -164,7 +164,8 @@ std::int64_t DrillAnalyzer::longest_blackout_us(std::size_t client) const {
   for (const RequestSample& sample : by_client_[client]) {
     if (record_.sample_phase(sample) == DrillPhase::kBefore) continue;
     if (!sample.succeeded() && !since_us) since_us = std::max(sample.planned_us, record_.fault_us);
-    // A blackout still in progress at the end counts until the next request would have been sent.
+    // A blackout (a run of failed requests) ends at the next success. If none follows, it ends one request
+    // interval after the last failure.
     const std::int64_t until_us = sample.planned_us + (sample.succeeded() ? 0 : record_.interval_us);
     if (since_us) longest_us = std::max(longest_us, until_us - *since_us);
     if (sample.succeeded()) since_us.reset();
@@ -251,7 +252,7 @@ std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_be
     ++steps[at].answers;
     steps[at].hits += sample.is_hit ? 1 : 0;
   }
-  std::size_t cold = 0;  // number of steps up to the last one with a reduced hit ratio
+  std::size_t cold = 0;  // seconds from the fault to the end of the last second with a reduced hit ratio
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const double share = static_cast<double>(steps[i].hits) / static_cast<double>(steps[i].answers);
     if (steps[i].answers >= kMinAnswers && share < share_before - kAsGoodAs) cold = i + 1;

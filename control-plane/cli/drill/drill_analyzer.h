@@ -22,9 +22,12 @@ struct LatencyPercentiles {
   std::optional<std::int64_t> p99_us;
 };
 
-// How many users had failed requests after the fault began, and for how long. A location's share of users is
-// split evenly among its clients. A client's outage lasts from the first to the last failure of a series.
-// Successes in between, as when only one of several edges is dead, do not end the outage.
+// How many users had failed requests after the fault began, and for how long.
+//
+// Each simulated client stands for an equal part of its location's users.
+//
+// A client's outage lasts from the first to the last failure of a series. Successes in between do not end the
+// outage; they occur, for example, when only one of several edges is dead.
 struct UserImpact {
   // Fraction of all users affected, from 0 to 1. Each client is weighted by the fraction of its requests that
   // failed during its outages.
@@ -47,8 +50,9 @@ struct ImpactStats {
   std::int64_t blackout_us = 0;
   std::size_t longest = 0;  // index of the client with the longest blackout
   std::array<LatencyPercentiles, kPhases> latency;
-  // `moved` counts the clients that moved to a region that had not served them before the fault.
-  // `moved_without_need` counts those among them that the faulty region had not served.
+  // `moved` counts the clients that switched to a region that had not served them before the fault.
+  // `moved_without_need` counts the moved clients that had not been using the faulty region, and so could
+  // have stayed.
   std::size_t moved = 0;
   std::size_t moved_without_need = 0;
 
@@ -65,7 +69,7 @@ struct ClientRegionChange {
   std::size_t client = 0;
   std::uint16_t from = 0, to = 0;  // previous and new region, as indexes into DrillTopology::regions
   std::int64_t at_us = 0;          // time of the first response from the new region
-  bool was_needed = false;         // true if the client's previous region had the fault
+  bool was_needed = false;  // true if the client had to move, because its previous region had the fault
 };
 
 // Cache hit ratio and origin load in each phase of a drill.

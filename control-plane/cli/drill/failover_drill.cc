@@ -191,7 +191,8 @@ void FailoverDrill::end_fault() {
   options_.fault_injector->end([this](const Result<void>& ended) {
     is_healing_ = false;
     if (ended) {
-      // Do not log a "free of the fault" event after a drain, because its clients return only gradually.
+      // Log that the region is free of the fault, unless the fault was a drain. After a drain, clients return
+      // to the region only gradually, so there is no single moment of recovery.
       if (options_.fault != Fault::kDrain) add_timeline_event("heal", region_ + " is free of the fault");
     } else {
       notes_.push_back("Ending the fault failed: " + ended.error().context);
@@ -238,8 +239,9 @@ void FailoverDrill::on_progress_tick() {
   if (has_fault && options_.guarded_budget && now_us() >= next_check_us_) enforce_budget();
 }
 
-// Stops the drill if it exceeds its budget. Rate-limited, because the check slows down as samples accumulate
-// and the same loop must renew the drain.
+// Stops the drill if its impact on clients exceeds the limits in `guarded_budget`. The check gets slower as
+// samples accumulate, so it is rate-limited. Otherwise it could keep this event loop from renewing the
+// DrainLease that keeps the region drained.
 void FailoverDrill::enforce_budget() {
   // Pause between budget checks, as a multiple of the time that one check takes.
   constexpr std::int64_t kPause = 20;

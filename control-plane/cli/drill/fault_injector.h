@@ -20,7 +20,8 @@ class FaultInjector {
 
   using Done = std::function<void(Result<void>)>;
   struct Handlers {
-    std::function<void(const std::string& why)> on_refusal;  // called if the fault cannot be continued
+    // Called if renewing the drain is refused, or restarting the name servers fails.
+    std::function<void(const std::string& why)> on_refusal;
 
     // Called with a timeline text whenever the fault changes after its start, such as when a flapping region
     // becomes reachable.

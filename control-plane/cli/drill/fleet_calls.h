@@ -35,8 +35,10 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
 // A region's status as reported by the control plane: health, drain and traffic.
 struct DrillRegionStatus {
   std::string name;
-  std::string state;             // health state: "up", "ill", "dead" or "unknown"
-  std::string unreachable_from;  // a region that cannot reach this one while others can; "" if none
+  std::string state;  // health state: "up", "ill", "dead" or "unknown"
+
+  // Name of a region whose probes cannot reach region `name`; "" if there is none.
+  std::string unreachable_from;
 
   // Sequence number of the log entry that drains the region; 0 if it is not draining.
   std::uint64_t drain_seq = 0;
@@ -54,8 +56,10 @@ std::string why_drain_is_unsafe(const std::vector<DrillRegionStatus>& statuses, 
 // Starts or extends a region's drain, to last `for_ms` from now. Returns the log entry's number.
 [[nodiscard]] Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api,
                                                           const std::string& region, std::int64_t for_ms);
-// kAnySeq stands for an unknown log sequence number. end_drain() ends a drain made by
-// start_or_extend_drain(), whose latest log entry is `seq`. It leaves a later drain by someone else in place.
+// end_drain() ends the drain that start_or_extend_drain() recorded in log entry `seq`. It leaves a later
+// drain by someone else in place.
+//
+// Pass kAnySeq as `seq` if the entry's number is unknown; any drain of the region is then ended.
 inline constexpr std::uint64_t kAnySeq = UINT64_MAX;
 [[nodiscard]] Result<void> end_drain(const ApiRequestFn& call_api, const std::string& region,
                                      std::uint64_t seq);

@@ -28,8 +28,8 @@ std::vector<double> planned_loads(const planning::SteeringMap& map, const planni
 }
 
 double excess_without(std::size_t dead, const planning::SteeringMap& map, planning::SteeringSnapshot now) {
-  // Tolerate 1 % of overload: steering assigns each geographic area's traffic in whole parts, so rounding may
-  // overfill a region.
+  // Tolerate 1 % of overload. Steering assigns a geographic area's traffic in units of one percent, so
+  // rounding may overfill a region.
   constexpr double kRounding = 1.01;
   now.regions[dead].health = wire::RegionHealthState::kDead;
   const planning::SteeringMap after =
@@ -103,8 +103,8 @@ LabDeployment::Region region_setup(const wire::Json& world, const wire::Json& js
   const bool has_surviving_name_server = std::any_of(servers.begin(), servers.end(), [&](const auto& each) {
     return json_field_text(&each, "region") != region.name;
   });
-  // The drill implements drain, flap and dns-restart itself, so the lab does not list them; see
-  // FaultInjector.
+  // The lab's fault list omits drain, flap and dns-restart, because FaultInjector implements them. For these
+  // three, check their prerequisites instead.
   for (const Fault fault : kFaults) {
     const bool is_possible = fault == Fault::kDrain        ? !json_field_text(&world, "login").empty()
                              : fault == Fault::kFlap       ? is_listed(Fault::kPartition)
@@ -174,12 +174,14 @@ std::int64_t recovery_limit_ms(const LabDeployment& setup, Fault fault, std::int
   // Time for a health verdict to reach every name server and edge.
   constexpr std::int64_t kPropagationMs = 2000;
   const std::int64_t limit_ms = setup.detection_ms + kPropagationMs + setup.ttl_ms + timeout_ms;
-  // An "ill" (degraded) region loses its clients gradually, one step per TTL.
+  // Time to move all clients off a degraded region. DNS steering moves only kMaxPartsPerStep percent of them
+  // per TTL.
   const std::int64_t steps_ms = setup.ttl_ms * (planning::SteeringMap::kParts / planning::kMaxPartsPerStep);
   switch (fault) {
     case Fault::kBrownout:
       return limit_ms + steps_ms;
-    case Fault::kFlap:  // the first outage may end before it is detected, and the verdict may be only "ill"
+    // Allow one more down/up cycle for detection; the region may also count only as degraded.
+    case Fault::kFlap:
       return limit_ms + 2 * FaultInjector::kFlapMs + steps_ms;
     case Fault::kOriginCut:
     case Fault::kErrors:

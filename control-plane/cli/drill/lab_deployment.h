@@ -22,8 +22,8 @@ struct LabDeployment {
     bool has_name_server = false;
     std::vector<SocketAddress> anycast = {};  // addresses that the region's first edge announces by BGP
 
-    // `load` is the region's planned load. `excess` is the load by which the other regions would exceed their
-    // capacity if this region were dead. Both are in requests/s.
+    // `load` is the traffic that steering plans for this region. `excess` is the traffic that the other
+    // regions would have no capacity for if this region died. Both are in requests/s.
     double load = 0;
     double excess = 0;
   };

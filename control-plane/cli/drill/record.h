@@ -47,9 +47,8 @@ struct SimulatedClient {
   ClientKind kind = ClientKind::kNewConnection;
   std::string resolver;  // kind of DNS resolver that the client uses
   bool is_ipv6 = false;
-  // How long this client keeps an outdated DNS answer, as a fraction of the TTL. 0 means that the cached
-  // answer expires just when the name servers change it. 1, the worst case, means that it was cached just
-  // before the change.
+  // The fraction of the TTL for which this client keeps using its cached DNS answer after the name servers
+  // change it. 0 means that it sees the change at once. 1, the worst case, means a full TTL later.
   double cache_phase = 0;
   std::int64_t min_ttl_ms = 0;  // the resolver caches answers at least this long, regardless of their TTL
 
@@ -69,7 +68,9 @@ struct RequestSample {
   std::uint32_t latency_us = 0;
   std::int64_t planned_us = 0;
   std::uint16_t served_by = kNoRegion;  // region that served the response
-  std::uint16_t sent_to = kNoRegion;    // region of the address from DNS, if the client resolved the name
+
+  // Region that DNS directed this request to; kNoRegion if there was no lookup.
+  std::uint16_t sent_to = kNoRegion;
   RequestOutcome outcome = RequestOutcome::kGood;
   bool is_hit = false;  // true for a cache hit
 

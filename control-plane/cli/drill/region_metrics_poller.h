@@ -20,8 +20,9 @@ namespace meridian::drill {
 std::uint64_t sum_prometheus_samples(std::string_view metrics, std::string_view name,
                                      std::initializer_list<std::string_view> labels);
 
-// Polls the metrics of one region's origins and edges. Reports the origins' load, the first failed probe of
-// the faulty region, and the first BGP takeover of its addresses. Used only on its event loop's thread.
+// Polls the metrics of one region's origins and edges, and reports the origins' load. Also reports how the
+// edges react to the faulty region, into which the drill injects its fault: their first failed health probe
+// of it, and their first BGP takeover of its addresses. Used only on its event loop's thread.
 class RegionMetricsPoller final : public NetnsThread::HostedObject {
  public:
   static constexpr std::int64_t kPollIntervalMs = 500;
@@ -29,9 +30,9 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
   struct Handlers {
     std::function<void(OriginRequestCount)> count;  // receives an origin's request count; `at_us` is not set
 
-    // Callbacks that receive an edge's name, each at most once and only after start_failure_reporting().
-    // `failure` reports the first edge whose health probes of the faulty region fail. `announcement` reports
-    // the first edge that announces additional addresses by BGP.
+    // `failure` receives the name of the first edge whose health probes of the region under test fail.
+    // `announcement` receives the name of the first edge that announces additional addresses by BGP. Each is
+    // called at most once, and only after start_failure_reporting().
     std::function<void(const std::string&edge)> failure, announcement;
   };
   // Polls the region with index `region`; `watched` is the index of the faulty region. `world` must outlive

@@ -236,7 +236,8 @@ ReportData make_drill_report(const DrillTopology& world, const DrillRecord& reco
         "within one `ttl`. A longer --for shows more.");
   }
   if (inputs.budget) report.budget_checks = check_budget(*inputs.budget, analyzer);
-  // The limit that stopped the drill counts as exceeded, whatever the final statistics are.
+  // If an exceeded budget limit stopped the drill early, report that result, even if the final statistics are
+  // within the limit.
   for (BudgetCheck& finding : report.budget_checks) {
     if (inputs.exceeded_limit && inputs.exceeded_limit->limit_key == finding.limit_key)
       finding = *inputs.exceeded_limit;

@@ -33,7 +33,8 @@ struct ImpactRow {
   bool has_visible_impact() const;
 };
 
-// A time span in which a group of similar clients had the same serving region and failure rate.
+// A time span in which the serving region and failure rate stayed constant for one cohort: the clients with
+// the same location, kind and resolver.
 struct ServingInterval {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
@@ -47,9 +48,9 @@ struct ReportData {
   bool is_lab = true;
   std::int64_t began_ms = 0;  // start of the drill, in Unix milliseconds
   ImpactStats all;
-  // The impact on users whose resolvers and apps honour the DNS TTL; failover cannot help the others. For a
-  // location without such clients, all clients that ever resolve the name again are counted. `all.harm`
-  // covers every client.
+  // The impact on users whose resolvers and apps honour the DNS TTL. Clients that ignore the TTL are left
+  // out, because DNS failover cannot help them. If no client at a location honours the TTL, all its clients
+  // except kStaleDns ones are counted. `all.harm` covers every client.
   UserImpact harm;
   std::size_t affected = 0;     // number of clients that the faulty region served before the fault
   std::vector<ImpactRow> rows;  // impact per client location and kind, ordered by location

@@ -59,7 +59,7 @@ class TimeAxis {
     const std::int64_t left = position(from_us);
     return "left:" + css_percent(left) + ";width:" + css_percent(position(to_us) - left + overlap);
   }
-  // Returns a chart with these rows, the fault above them and the axis below.
+  // Wraps the rows in a chart. A bar above the rows marks the fault's duration, and the time axis goes below.
   std::string around(const std::string& rows_html) const {
     return "<div class=\"chart\"><div></div><div class=\"fault\"><span style=\"" +
            extent(record_.fault_us, record_.heal_us) + "\">fault</span></div>\n" + rows_html +

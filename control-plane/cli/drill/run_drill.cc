@@ -23,9 +23,10 @@ Result<DrillTopology> load_world(const std::string& folder) {
   return parse_topology(*text, file);
 }
 
-// Returns the request paths for one client location, for objects that the lab's origins generate. Half of the
-// objects are specific to this location, so that a region that takes over its clients has cache misses. One
-// in five is uncacheable or must be revalidated, so that caches cannot hide an origin outage.
+// Returns the paths that the clients at one location request. The lab's origins generate these objects.
+//
+// - Half are unique to this location, so that a region that takes over its clients has cache misses.
+// - One in five is uncacheable or must be revalidated, so that caches cannot hide an origin outage.
 std::vector<std::string> generated_object_paths(std::size_t place) {
   constexpr std::size_t kObjects = 40;
   std::vector<std::string> targets;

@@ -28,7 +28,7 @@ struct DrillScenario {
   // Impact limits; exceeding them stops a real fleet's drill early.
   std::optional<config::FailureDrillBudget> budget;
   std::optional<LabDeployment> setup = {};  // what runs in each region of the lab; nullopt for a real fleet
-  bool needs_clients = false;  // require the region to serve a client; see FailoverDrill::Options
+  bool needs_clients = false;  // if true, skip the fault when `region` serves none of the simulated clients
 
   bool is_lab() const { return !lab.empty(); }
 };

@@ -43,7 +43,8 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
 
   const TrafficSettings& load_;
   const Handlers handlers_;
-  // DNS channels by resolver; the key nullptr means the lab's own name servers.
+  // DNS client connections for each resolver. Those under the key nullptr query the name servers of the lab
+  // (the simulated fleet) directly.
   std::map<const ClientResolver*, DnsAnswerPoller::Channels> channels_;
   std::map<std::tuple<const ClientResolver*, bool, std::string>, DnsAnswerPoller>
       pollers_;  // DNS pollers, keyed by resolver, IPv6 flag and host name

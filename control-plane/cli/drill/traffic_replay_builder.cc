@@ -81,14 +81,15 @@ RequestTarget TrafficReplayBuilder::make_request_target(const Key& key, const Ob
   if (object.bytes > kMaxBodyBytes)
     target.fields = "Range: bytes=0-" + std::to_string(kMaxBodyBytes - 1) + "\r\n";
   target.expected_statuses = object.client_errors;
-  // The access log has no credentials, so protected pages reject replayed requests.
+  // Accept 401 and 403 as expected: the access log has no credentials, so protected pages reject replayed
+  // requests.
   target.expected_statuses.insert(target.expected_statuses.end(), {401, 403});
   return target;
 }
 
-// Picks kTargetsPerPlace requests in proportion to `weights`. Steps through the cumulative distribution by
-// the golden ratio, so that any stretch of the result approximates the whole distribution and the timing of
-// the fault causes no bias.
+// Picks kTargetsPerPlace requests in proportion to `weights`, using a golden-ratio (low-discrepancy)
+// sequence. Any consecutive run of the result then has about the same mix of requests. The drill's results
+// therefore do not depend on when the fault starts.
 std::vector<RequestTarget> TrafficReplayBuilder::sample_request_targets(const std::vector<Choice>& choices,
                                                                         const std::vector<double>& weights) {
   std::vector<double> cumulative(weights.size());

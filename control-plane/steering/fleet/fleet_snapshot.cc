@@ -7,8 +7,8 @@
 namespace meridian::control::steering {
 namespace {
 
-// The steering map must have capacity for one site class per region constraint, including the class of
-// unconstrained sites.
+// Each distinct `serve_from` restriction in the configuration needs its own class in the steering map, as do
+// unrestricted sites. Check that the map has enough classes.
 static_assert(config::kMaxRegionConstraints <= meridian::steering::kMaxClasses);
 
 std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {
@@ -36,8 +36,8 @@ Region make_steering_region(const config::FleetRegionConfig& from) {
   return region;
 }
 
-// Returns the total requests/s of all clients. If neither load nor capacities are configured, only
-// proportions are meaningful.
+// Returns the total requests/s of all clients. If neither load nor capacities are configured, returns an
+// arbitrary total; only each area's share of it is then meaningful.
 double total_client_load(const config::FleetConfig& fleet) {
   constexpr double kUsualUse = 0.6;
   constexpr double kOfNoCapacity = 100;

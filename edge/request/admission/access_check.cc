@@ -20,8 +20,8 @@ bool is_preflight(const RequestState& request_state) {
          !request_state.exchange->has_request_body();
 }
 
-// Returns true if the access rule exempts some clients, which then get content for which others must
-// authenticate.
+// Returns true if some clients can skip the access rule, for example by their network or a cookie. They get
+// the protected content without authenticating.
 bool exempts_some_clients(const config::RuleConfig& rule) {
   return !rule.when.networks.empty() || !rule.unless.networks.empty() ||
          config::needs_client_location(rule.when) || config::needs_client_location(rule.unless) ||

@@ -98,7 +98,8 @@ std::optional<Step> ConnectionCheck::check_client_certificate() {
                                 : "the site does not accept this client certificate");
   }
   if (!further) return rules_.refuse_ambiguous_path();
-  // Strip client certificate headers: on such a site, not even a trusted proxy may set them.
+  // This site checks client certificates itself, so strip incoming Client-Cert headers, even those from a
+  // trusted proxy.
   for (const std::string_view name :
        {kClientCert, kClientCertSubject, std::string_view("Client-Cert-Chain")}) {
     if (request_state_.head().fields.find(name) != nullptr) request_state_.remove_field(name);
@@ -126,8 +127,9 @@ std::optional<http::BadMessageReason> ConnectionCheck::verify_client_certificate
   if (verdict == Verdict::kNotRequested) {
     std::string host;
     http::extract_host(caller_.authority(), host);
-    // Require a new connection if this connection's SNI names another host, or if a reload has made the
-    // certificate mandatory. Without SNI, a new connection would not request a certificate either.
+    // The handshake did not request a certificate for this site. Require a new connection if the SNI names
+    // another host, or if a reload has made the certificate mandatory. A client without SNI gains nothing by
+    // reconnecting: the handshake cannot identify the site, so it again requests no certificate.
     const bool is_own = host == tls->server_name;
     const bool needs_new = tls->client_certificate == nullptr && !is_optional;
     if (!tls->server_name.empty() && (!is_own || needs_new))

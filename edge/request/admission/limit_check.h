@@ -16,8 +16,9 @@
 
 namespace meridian::edge {
 
-// Checks a request against its site's rate limits and against overload shedding. A method that returns false
-// has prepared the error for Step::kRefuse. Rate limits are counted only on the client's edge.
+// Checks a request against its site's rate limits and against overload shedding. When a method returns false,
+// it has stored the error response that Step::kRefuse sends. Only the edge that the client connected to
+// counts rate limits; peer requests are not counted.
 class LimitCheck {
  public:
   LimitCheck(LoopContext& context, const RequestState& request_state, RequestOutcome& outcome,
@@ -43,7 +44,7 @@ class LimitCheck {
   // Checks the limits that apply before an origin fetch. If `has_stale` is true, a failed check only records
   // the reason in the outcome, and the caller serves the stale response.
   bool admit_origin_fetch(bool has_stale);
-  // Refunds the quota taken from the rate limits on cache misses, because the request caused no origin fetch
+  // Gives back the quota that admit_origin_fetch() consumed. Call when the request caused no origin fetch
   // after all.
   void refund_origin_fetch_quota();
 

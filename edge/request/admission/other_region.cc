@@ -5,8 +5,9 @@
 namespace meridian::edge {
 namespace {
 
-// Returns true if the region serves any share of the area. Within a shared area, DNS assigns regions by the
-// resolver's network, not the client's.
+// Returns true if the region serves any share of the area's traffic. Any share counts, because DNS splits an
+// area among regions by the resolver's network, so the client's address does not tell which region it was
+// given.
 bool serves_area(const steering::SteeringMap& map, steering::SteeringMap::ClassId of, geo::AreaId area,
                  std::string_view region) {
   const auto shares = map.region_shares(of, area);

@@ -16,9 +16,13 @@ struct SteeredClient {
   geo::AreaId area = 0;  // the geographic area that contains `place`
 };
 
-// Returns the region to which a client of this site should be redirected, or "" if this edge should serve it.
-// That is the case if this region serves part of the client's area, the other region accepts no clients, or
-// the client's location is unknown. The result points into `now` or the client's place.
+// Returns the region to which a client of this site should be redirected. The result points into `now` or the
+// client's place.
+//
+// Returns "" if this edge should serve the client, namely if:
+// - this region serves part of the client's area,
+// - the other region accepts no clients, or
+// - the client's location is unknown.
 std::string_view redirect_target_region(const RegionSteeringState& now, const config::EdgeConfig& edge,
                                         const config::SiteConfig& site, const SteeredClient& client);
 

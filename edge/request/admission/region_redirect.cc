@@ -10,8 +10,8 @@
 namespace meridian::edge {
 namespace {
 
-// Returns true if CORS does not apply. Browsers give scripts, fonts and the like another host's response only
-// if it has CORS headers.
+// Returns true if the request is not subject to CORS. Under CORS, as for fonts or fetch() calls, the browser
+// rejects a response from another host unless it has CORS headers.
 bool is_exempt_from_cors(const http::FieldList& fields) {
   const http::Field* const mode = fields.find("Sec-Fetch-Mode");
   return !fields.has(http::FieldId::kOrigin) &&

@@ -9,7 +9,8 @@ namespace meridian::edge {
 
 Step RuleSelector::apply_matching_rules() {
   std::string_view target = request_state_.head().path;
-  // Ignore the query: it may hold a long signature that will not be part of the cache key.
+  // Rules match on the path only, so cut off the query before normalizing the URL. It may hold a long
+  // signature that will not be part of the cache key.
   if (request_state_.site->access) target = target.substr(0, target.find('?'));
   std::string_view path = target;  // remains "*" for an OPTIONS request with that target
   const bool has_path = target.starts_with('/');
@@ -44,15 +45,16 @@ Step RuleSelector::apply_matching_rules() {
     if (!made) return rejection_.reject(503, made.error());
     outcome = *made;
   }
-  // Rebuild the key later if a rule changes which query parameters it includes.
+  // The cache key must be rebuilt later if a matching rule changes which query parameters go into the key.
   request_state_.is_key_made = makes_key && !match_.changes_query;
   request_state_.site_index = outcome;
   request_state_.site = request_state_.site_state().site.get();
   return Step::kAccess;
 }
 
-// Selects the rate limits of all rules that match an equivalent path, because many origins treat "/LOGIN" or
-// "/login/" as "/login". The other settings of those rules do not apply.
+// Applies the rate limits of rules that match another spelling of the path. Many origins treat "/LOGIN" or
+// "/login/" as "/login", so a client could otherwise evade the limit on "/login". The other settings of those
+// rules do not apply.
 std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) {
   const RuleSet& rules = *request_state_.site->rules;
   const std::string_view target = request_state_.head().path;
@@ -66,8 +68,8 @@ std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) 
   }
   bool differs = rules.find_rate_limits(readings_.all(), *this, match_, limiting_, found_);
   if (!is_clear) {
-    // Also apply the limits of the unresolved path, because some origins treat "/login/../x" as "/login" with
-    // path info.
+    // Also apply the rate limits for the path as sent, with its ".." segments. Some origins route
+    // "/login/../x" to "/login" and pass the rest as CGI path info.
     readings_.compute_for_path(path);
     differs = rules.add_rate_limits(readings_.all(), *this, limiting_, found_) || differs;
   }

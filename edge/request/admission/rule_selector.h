@@ -26,8 +26,9 @@ class RuleSelector final : private RuleMatchInput {
   bool matches_rule_conditions(const config::RuleConfig& rule) const {
     return rule_conditions_match(rule, *this);
   }
-  // Returns the client certificate requirements of all rules that match any path that an origin may treat as
-  // equivalent. Returns nullopt if the requirements depend on the path and the path is ambiguous.
+  // Returns the client certificate requirements for the request's path. Includes the rules for paths that an
+  // origin may treat as the same, such as "/admin" for "/ADMIN". Returns nullopt if the requirements depend
+  // on the path and the path is ambiguous.
   std::optional<RuleSet::ClientCertRequirement> certificate_requirement();
   // Rejects a path that origins interpret in different ways, when an access rule or limit depends on the
   // path.

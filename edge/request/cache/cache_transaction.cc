@@ -119,8 +119,8 @@ Step CacheTransaction::look_up_partial_response() {
       reuse.can_serve() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
   outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
-  // Refresh the stale partial response with the client's range, because there is no whole response to
-  // revalidate.
+  // The cached 206 is stale but may be served. Refresh it in the background by refetching the range that this
+  // client requested, because no whole response is cached that could be revalidated.
   if (reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
     collapser_.refresh_in_background();
   stored_ = {part.object, part.purge_result, reuse, lookup_.tier_holding_body(*part.object)};
@@ -212,8 +212,8 @@ Step CacheTransaction::stream_from_fill() {
                                          fetched.is_cacheable);
   const ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
   if (request_state_.site->is_compression_enabled) return encoding_.set_fill_source(head);
-  // If this request started the fetch and no body byte has arrived yet, suspend it; the first byte will wake
-  // it.
+  // The request that started the fetch (the leader) skips Step::kBody while no body byte has arrived, because
+  // there is nothing to write yet; the first byte wakes it. Other requests always run that step.
   const bool has_no_bytes =
       fill_.is_leader() && fill.current_status().body == BodyState::kStreaming && fill.body().size() == 0;
   fill_step_ = Step::kBody;

@@ -73,10 +73,10 @@ class CacheTransaction final : private FillReader {
   StoredResponse stored_;
   bool was_purged_ = false;  // true if a lookup has removed a hard-purged response
 
-  // Subscription to the fill that the request currently reads: first the response's, later possibly a slice's
-  // or that of the body's remainder.
+  // Subscription to the in-progress fetch (fill) that this request reads from. At first that is the fetch of
+  // the response. Later it may be the fetch of a slice, or of the rest of the body.
   FillSubscription fill_;
-  Step fill_step_ = Step::kWait;  // the step at which progress of `fill_` resumes the request
+  Step fill_step_ = Step::kWait;  // the step to resume when `fill_` has new data
 
   CacheLookup lookup_;
   RequestCollapser collapser_;

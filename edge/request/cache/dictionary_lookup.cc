@@ -14,8 +14,9 @@
 namespace meridian::edge {
 namespace {
 
-// Returns true if the client may access the dictionary's URL, because a delta leaks information about its
-// dictionary. A signature for one URL does not authorize another.
+// Returns true if the client may access `target`, the URL of a compression dictionary. This is checked
+// because a response compressed with a dictionary leaks information about it. A dictionary that requires a
+// signed URL is always denied: the request's signature covers only its own URL.
 bool has_access_to(std::string_view target, const RequestState& request_state) {
   const SiteAccessPolicy* const access = request_state.site->access.get();
   if (access == nullptr) return true;
@@ -63,8 +64,8 @@ bool DictionaryLookup::search(std::string_view target, std::function<void()> don
   return false;
 }
 
-// Looks up the dictionary in RAM. Omits Accept-Encoding and Available-Dictionary, because local copies of
-// other edges' responses vary by both headers.
+// Looks up the dictionary in RAM. Local copies of other edges' responses vary by Accept-Encoding and
+// Available-Dictionary. Both headers are removed for the lookup, so that it finds the uncompressed copy.
 void DictionaryLookup::search_ram() {
   http::FieldList fields = request_state_.head().fields;
   fields.remove(http::FieldId::kAcceptEncoding);

@@ -14,9 +14,12 @@
 
 namespace meridian::edge {
 
-// Finds the cached response that a client offers as the compression dictionary for a delta: in RAM, in a cold
-// tier, or on the edge of this region that owns it. Never contacts the origin. The response may be stale, but
-// not hard-purged. The caller must compare its digest. Destroying this object cancels the search.
+// Finds the cached response that a client offers as the compression dictionary for a delta. Looks in RAM,
+// then in SSD or memcached, then asks the peer edge in this region that owns the cache key. Never contacts
+// the origin.
+//
+// The response may be stale, but not hard-purged. The caller must compare its digest. Destroying this object
+// cancels the search.
 class DictionaryLookup final : private ColdLookupRequester {
  public:
   DictionaryLookup(LoopContext& context, const RequestState& request_state)

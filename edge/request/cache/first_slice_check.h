@@ -13,8 +13,8 @@
 
 namespace meridian::edge {
 
-// Checks a partly cached response before its head is sent. Either the first requested slice must be cached,
-// or fetching it must confirm that the origin still has the same representation.
+// Checks a partly cached response before its head is sent. If the first requested slice is not cached,
+// fetches it first. That fetch confirms that the origin still has the same representation.
 class FirstSliceCheck {
  public:
   FirstSliceCheck(LoopContext& context, const RequestState& request_state, const RequestSender& caller,

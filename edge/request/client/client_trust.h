@@ -13,7 +13,8 @@ namespace meridian::edge {
 struct TrustedNetworks {
   // The site's and the listener's trusted networks; nullptr if not set.
   std::array<const std::vector<Cidr>*, 2> lists = {};
-  std::string_view address_header = {};  // `client_address_header`; empty for X-Forwarded-For
+  // Header that holds the client's address (`client_address_header`). Empty means X-Forwarded-For.
+  std::string_view address_header = {};
 
   bool contains_address(const SocketAddress& address) const {
     return (lists[0] != nullptr || lists[1] != nullptr) && is_listed(address);
@@ -26,8 +27,8 @@ struct TrustedNetworks {
 struct ProxiedClient {
   SocketAddress address = {};  // invalid if the address is unknown
 
-  // Name of the header from which the client's address was read, or that left it unknown. Empty if the proxy
-  // sent the request on its own behalf.
+  // Name of the header that supplied the client's address. If `address` is unknown, this is the header at
+  // fault. Empty if the proxy sent the request on its own behalf.
   std::string_view header = {};
 };
 
@@ -37,7 +38,8 @@ struct ProxiedClient {
 ProxiedClient client_behind_proxy(const http::FieldList& request, const SocketAddress& proxy,
                                   const TrustedNetworks& trusted);
 
-// Logs why the address of `client` is unknown, once per process for each of the two reasons. Thread-safe.
+// Logs why the address of `client` is unknown: its header is malformed, or the proxy sent another address
+// header instead. Each reason is logged once per process. Thread-safe.
 void log_unknown_client(const ProxiedClient& client, const SocketAddress& proxy,
                         const TrustedNetworks& trusted);
 

@@ -41,7 +41,8 @@ SocketAddress RequestSender::client_behind_peer_edge() const {
       is_resolved ? peer_request_header_->proxied_client : peer_request_header_->client, 0);
   if (!named) return {};
   if (is_resolved) return *named;
-  // Resolve the proxy's address headers here, because edges of older releases forward them unresolved.
+  // If that address is a trusted proxy, read the client's address from X-Forwarded-For or the like. Edges of
+  // older releases forward those headers without evaluating them.
   const TrustedNetworks trusted = trusted_networks();
   return trusted.contains_address(*named)
              ? client_behind_proxy(request_state_.head().fields, *named, trusted).address

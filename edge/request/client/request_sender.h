@@ -32,8 +32,9 @@ class RequestSender {
   }
   void set_peer_request_header(wire::PeerRequestHeader edge);
 
-  // Returns the client's address: that of its connection, or the one that trusted proxies in front of this
-  // CDN report. The result is invalid if the address is unknown, and then matches no network.
+  // Returns the client's address. Behind a trusted proxy, that is the address that the proxy reports;
+  // otherwise it is the connection's. If the address is unknown, returns an invalid SocketAddress, which
+  // matches no network.
   SocketAddress client_socket_address() const;
   // Returns the client's address as text, for logs only. Falls back to the proxy's address if the client's is
   // unknown.
@@ -42,8 +43,8 @@ class RequestSender {
   const geo::Place& client_location() const {
     return context_.client_locations().find(client_socket_address());
   }
-  // Returns the address that connected to this CDN: to this edge, or to the requesting edge. It may be the
-  // client's proxy.
+  // Returns the address of whoever connected to this CDN, which may be the client's proxy. For a peer
+  // request, that is the address that connected to the requesting edge.
   std::string directly_connected_ip() const;
   // Returns true if the sender is another edge or a trusted proxy, which may report its client's address.
   bool is_trusted() const;

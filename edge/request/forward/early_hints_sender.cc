@@ -67,8 +67,8 @@ std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_page_visit() 
   EarlyHintsLearner::PageVisit visit;
   if (!set_page_id(visit)) return std::nullopt;
   visit.visitor = visitor_hash(caller_.client_socket_address());
-  // A request that bypasses the cache sends all its cookies to the origin, including those that the cache
-  // ignores.
+  // If the request bypasses the cache, any cookie may personalize the response: the origin then gets all
+  // cookies, including those that the cache ignores.
   const http::FieldList& fields = request_state_.head().fields;
   const bool is_known = request_state_.bypasses_cache() ? http::may_be_personalized(fields, {})
                                                         : request_state_.may_be_user_specific();
@@ -122,7 +122,8 @@ void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interi
     };
     http::write_end_to_end_fields(interim.fields, is_hidden, to);
   }
-  // Only the client's edge decides whether a 103 is forwarded; peer requests always get it.
+  // Filter 103 Early Hints only for real clients. A peer edge always gets them, and decides itself whether
+  // its client does.
   if (interim.status == kEarlyHintsStatus && caller_.peer_request_header() == nullptr) {
     const config::SiteConfig& site = request_state_.site->config;
     if (!is_eligible_client(site.early_hints.pass)) return;

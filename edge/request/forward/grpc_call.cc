@@ -13,8 +13,8 @@ constexpr std::int64_t kLongestDeadlineMs = std::int64_t{365} * 86'400'000;
 
 std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& request_state) {
   if (!request_state.site->config.grpc || !http::is_grpc_call(request_state.head())) return std::nullopt;
-  // Set the client's body timeout to twice the origin stream's idle timeout. The origin stream sees both
-  // directions, so it should end an idle call first.
+  // Set the client's body timeout to twice the origin stream's idle timeout, so that the latter expires
+  // first. Only the origin stream sees traffic in both directions, so only it can tell that the call is idle.
   const std::int64_t idle_ms = request_state.site->config.upstream.grpc_idle_timeout_ms;
   request_state.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
   upstream::GrpcCall call;

@@ -15,9 +15,11 @@
 // status that is recorded goes into the access log and the metrics.
 namespace meridian::edge {
 
-// Allows long pauses in the client's request body, and returns the call's settings for the fetch. Returns
-// nullopt if the request is not a gRPC call or the site does not serve gRPC: the request then goes to the
-// origin like any other.
+// Prepares a gRPC call, and returns its settings for the fetch. Also extends the timeout for the client's
+// request body, because a call may pause for long.
+//
+// Returns nullopt if the request is not a gRPC call or the site does not serve gRPC. The request then goes to
+// the origin like any other.
 std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& request_state);
 
 void record_grpc_status(http::GrpcCode code, RequestOutcome& outcome, stats::ThreadCounters& counters);

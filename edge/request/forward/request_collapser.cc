@@ -9,8 +9,8 @@ namespace meridian::edge {
 
 std::string RequestCollapser::full_body_collapse_key() const {
   std::string key(lookup_.key());
-  // Append the selector of the site's rules, unless the key is a Vary variant's key, which already contains
-  // it.
+  // Append `selector`, which identifies the matching site rules that affect the response. A Vary variant's
+  // key already contains it.
   const std::optional<std::string>& selector = request_state_.site->selector;
   if (selector && lookup_.variant_key() == request_state_.key.key_with_raw_target)
     key.append("\n\nselector ").append(*selector);
@@ -29,8 +29,9 @@ std::string RequestCollapser::make_collapse_key() const {
   return key;
 }
 
-// Uses the cacheability predictor. Without a prediction, a request with credentials or cookies is assumed to
-// be unshareable. So is a request for JSON or an event stream, which is often a long poll.
+// Returns true if a cached response exists, or if recent responses for similar URLs were shareable. Without
+// such history, a request with credentials or cookies is assumed to be unshareable. So is a request for JSON
+// or an event stream, which is often a long poll.
 bool RequestCollapser::expects_shareable_response() const {
   if (stored_) return true;
   const CacheabilityPredictor::ClientType requester = request_state_.predictor_client_type();
@@ -62,7 +63,8 @@ void RequestCollapser::record_wait_timeout() {
       CacheabilityPredictor::Prediction::kUnshared);
 }
 
-// A request that expects a shared response replaces a pending fill that is probably private.
+// If this request expects a shareable response, it does not wait for a pending fetch whose response is
+// probably private. It registers a new fill in place of that one.
 std::shared_ptr<Fill> RequestCollapser::join_or_create_fill(const std::string& key, bool expects_shared,
                                                             bool& joined) {
   return context_.fills().join_or_create_fill(
@@ -89,13 +91,14 @@ std::shared_ptr<Fill> RequestCollapser::join_or_create_remainder_fill(std::strin
       });
 }
 
-// The fill records the last applied purge before the origin is contacted.
+// Records the current purge sequence number before contacting the origin, so that purges during the fetch
+// apply to its response.
 std::shared_ptr<Fill> RequestCollapser::create_fill(std::string key) {
   return std::make_shared<Fill>(std::move(key), context_.fill_dispatcher(), context_.purges().applied_seq());
 }
 
-// Returns true if a purge after the fill's start matches its response, or may match because the tags are not
-// known yet. Such a fill serves only the requests that predate the purge.
+// Returns true if a purge arrived after this fetch began and matches its response. While the response's tags
+// are unknown, any tag purge is assumed to match. Only requests that predate the purge may use such a fetch.
 bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   const PurgeIndex& purges = context_.purges();
   const std::uint64_t began = fill.start_purge_seq();
@@ -128,8 +131,9 @@ std::shared_ptr<Fill> RequestCollapser::find_full_body_fill() {
   return may ? fill : nullptr;
 }
 
-// A single range of a body of known length is worth waiting for if it starts at most `range_ahead` after the
-// received bytes. A response other than 200 serves any range.
+// A single range counts as near if it starts at most `range_ahead` bytes beyond those received so far. This
+// requires a known body length. If the status is not 200, Range does not apply, so the response suits any
+// range request.
 bool RequestCollapser::will_reach_range_soon(const Fill& fill) const {
   const FillHead& fill_head = fill.head();
   if (fill_head.status != 200) return true;
@@ -162,8 +166,9 @@ FetchPlan RequestCollapser::make_fetch_plan() const {
   return plan;
 }
 
-// A range request for a sliced body is revalidated with its Range header, so that only that range of a new
-// version is fetched. Conditional requests are excluded, because they need the whole new version.
+// A range request for a partly cached body is revalidated with its Range header. If the body has changed,
+// only that range is then fetched. Conditional requests are excluded: the edge evaluates their conditions
+// itself, and may then have to send the whole new body.
 bool RequestCollapser::should_revalidate_with_range() const {
   return stored_ && stored_.is_partial && request_state_.is_range_request() &&
          !request_state_.head().fields.present_ids().intersects(http::kConditionalFields);

@@ -34,9 +34,9 @@ class RequestCollapser {
   // Returns the running fill with this key, or a new one. For a new one `joined` is false, and the caller
   // must start its fetch.
   std::shared_ptr<Fill> join_or_create_fill(const std::string& key, bool expects_shared, bool& joined);
-  // Like join_or_create_fill(), but for refetching the rest of a body for readers that were dropped as too
-  // slow. `name` identifies the body and the fetch's first byte. This reader starts at byte `from` of the
-  // fill.
+  // Like join_or_create_fill(), but for refetching the rest of a body after its readers were dropped as too
+  // slow. Readers share the refetch if they pass the same `name`, which consists of its start offset and the
+  // body's validator. This reader skips the first `from` bytes of the refetch.
   std::shared_ptr<Fill> join_or_create_remainder_fill(std::string_view name, std::uint64_t from,
                                                       bool& joined);
   // Returns a new fill that no other request can find.
@@ -45,15 +45,17 @@ class RequestCollapser {
   std::shared_ptr<Fill> find_shared_fill();
   // Returns a running fill of the whole response that will soon reach this request's range, or nullptr.
   std::shared_ptr<Fill> find_full_body_fill();
-  // Returns true if the fill's response is known or expected to be shareable.
+  // Returns true if this request may wait for `fill`, another request's fetch. That requires that its
+  // response head has arrived, or is expected to be shareable.
   bool may_wait_for_fill(const Fill& fill) const { return !is_pending(fill) || expects_shareable_response(); }
-  // Records that this request's wait has timed out, so that similar requests do not wait.
+  // Records that waiting for another request's fetch timed out. Later requests for similar URLs (same
+  // directory and file extension) then do not wait.
   void record_wait_timeout();
-  // Returns true if the fill will reach this request's range soon enough that a separate fetch is not
-  // worthwhile.
+  // Returns true if `fill`, a running fetch of the whole body, will reach this request's byte range so soon
+  // that a separate fetch is not worthwhile.
   bool will_reach_range_soon(const Fill& fill) const;
 
-  // Returns a fetch plan with the fields that follow from this request's cache key.
+  // Returns a FetchPlan in which only the cache key, its hash and the variant key are filled in.
   FetchPlan make_fetch_plan() const;
   // Returns true if a revalidation should include the client's Range header.
   bool should_revalidate_with_range() const;

@@ -20,14 +20,15 @@ bool has_private_head(const Fill& fill) {
          fill.head().status != 0 && !fill.head().is_cacheable;
 }
 
-// Returns true if the origin's socket lies in the last half of the reserved file descriptors, which must stay
-// free for other requests. An HTTP/2 WebSocket needs no new client connection, so no listener enforces the
-// reserve for it.
+// Returns true if the origin socket's descriptor number is so high that less than half of the descriptor
+// reserve remains. The rest must stay free for other requests. Listeners normally enforce the reserve when
+// they accept a connection, but an HTTP/2 WebSocket arrives on an existing one.
 bool uses_reserved_descriptor(const Stream& origin, double reserve_share) {
   return origin.fd() >= (descriptor_limit() - kDescriptorsForOperators) * (1 - reserve_share / 2);
 }
 
-// Returns true if the response is only assumed to be public, and this request identifies its user.
+// Returns true if the response is only for anonymous clients, but this request has credentials or cookies.
+// That applies to a response without cache directives, which the site's policy merely assumes to be public.
 bool is_for_anonymous_only(const RequestState& request_state, const Fill& fill, Fill::Result result) {
   if (result == Fill::Result::kRevalidated)
     return !request_state.may_use_cached_response(fill.object()->meta());
@@ -42,8 +43,8 @@ bool selects_variant(const RequestState& request_state, const FillHead& head) {
   return variant == head.variant;
 }
 
-// Returns true if the stale response may be served while the origin is merely slow. A response that must be
-// revalidated on every use, because of the request's directives or a zero lifetime, is not served that way.
+// Returns true if the stale response may be served when the origin is slow but has not failed. Returns false
+// if the client demanded revalidation, or if a zero lifetime requires it on every use.
 bool may_use_stale_when_slow(const RequestState& request_state, const StoredResponse& stored) {
   if (!stored.allows_stale_if_error() || stored.is_partial || request_state.cache_config().stale_wait_ms == 0)
     return false;
@@ -97,8 +98,8 @@ bool RequestForwarder::may_collapse() const {
   if (head.method == http::Method::kHead || head.fields.has(http::FieldId::kAuthorization)) return false;
   if (request_state_.has_no_store()) return false;
   if (!stored_) return true;
-  // A revalidation that the client demands, or that every request needs (RFC 9111 section 5.2.2.4), cannot
-  // use a fetch that began earlier.
+  // Do not join an earlier fetch if the client demands revalidation, or if the cached response needs it on
+  // every use (no-cache or a zero lifetime; RFC 9111 section 5.2.2.4).
   const ObjectMeta& meta = stored_.object->meta();
   return stored_.reuse.reason != http::MissReason::kRequest && (meta.flags & http::kStoredNoCache) == 0 &&
          meta.lifetime_s != 0;
@@ -173,7 +174,8 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
   const bool has_body = request.has_body;
   plan.client_validates = !stored_ && is_hit_for_miss_ && request.skips_peers;
   request.call = begin_grpc_call(request_state_);
-  // A gRPC call invalidates nothing, so it is cancelled at the origin as soon as its client leaves.
+  // An unsafe fetch continues after its client leaves, because its response may invalidate cached ones. A
+  // gRPC call invalidates nothing, so exempt it: it is then cancelled at once.
   plan.unsafe = !http::is_safe_method(method) && !request.call;
   plan.tunnel = request_state_.bypass == http::MissReason::kUpgrade && request_state_.site->config.upgrade;
   CHECK(fill_.join_as_leader(fill));
@@ -215,8 +217,9 @@ Step RequestForwarder::await_response_head() {
   return fill.object() ? Step::kRevalidated : Step::kStream;
 }
 
-// The response cannot be shared, so all followers fetch for themselves at once. They repeat the lookup first
-// if the fetch may have created or replaced a sliced object that they can use.
+// Called when this request waited for another request's fetch but cannot use its response. All such requests
+// now fetch for themselves, in parallel. If that fetch may have created or replaced a cache entry stored in
+// slices, they repeat the cache lookup first.
 Step RequestForwarder::refetch_unshared() {
   const Fill& fill = fill_.fill();
   if (has_private_head(fill)) collapser_.bypass_peer_edges();
@@ -327,8 +330,8 @@ void RequestForwarder::send_request_body(std::string_view bytes, bool last, cons
 }
 
 std::string RequestForwarder::trailers_for_error(const Error& error) {
-  // Report the error in trailers only for a gRPC call without Content-Length, because a response of declared
-  // length cannot end early.
+  // Only gRPC calls report errors in trailers. Even they cannot if the response has a Content-Length, because
+  // the body would have to end early for the trailers to follow.
   if (!fill_.is_subscribed() || !http::is_grpc_call(request_state_.head()) || fill_.fill().head().length)
     return {};
   outcome_.error = error.context;

@@ -51,7 +51,8 @@ class RequestForwarder final : private FetchRequester {
   // Part of Step::kStream. Returns nullopt if the fill's response can be sent to the client, and otherwise
   // the next step.
   std::optional<Step> accept_response_head();
-  // Part of Step::kRevalidated. Returns the revalidated object and leaves the fill.
+  // Returns the cached object that the fetch has revalidated, and unsubscribes from that fetch. Called in
+  // Step::kRevalidated.
   Ref<const Object> take_revalidated_object();
 
   void send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers);

@@ -13,7 +13,8 @@ namespace meridian::edge {
 bool SliceFetcher::can_fetch_missing_slices(const Object& object) const {
   if (request_state_.cache_config().slice_bytes == 0 || object.meta().status != 200) return false;
   if ((object.meta().flags & http::kStoredHasValidator) == 0) return false;
-  // An object cached before the SSD tier was opened is fetched again, so that it is written to disk.
+  // Do not add slices to an object that was cached before the SSD tier opened. Returning false refetches it
+  // as a new object, which can be written to disk.
   if (context_.store().should_move_to_ssd(object)) return false;
   return !strong_validator(StoredFields(object, context_.name()).get(), context_.now_s()).empty();
 }
@@ -23,7 +24,8 @@ SliceGrid SliceFetcher::slice_grid(const Object& object) const {
           Store::get_ssd_object(object).chunk_bytes};
 }
 
-// A request for the whole body stores no slices in RAM, because RAM could not hold them all.
+// Without SSD, slices are stored only for range requests. A request for the whole body would store every
+// slice, and RAM could not hold them all.
 bool SliceFetcher::can_store_slices(const Object& object) const {
   return Store::get_detached_body(object).on_ssd() || request_state_.head().fields.has(http::FieldId::kRange);
 }
@@ -55,8 +57,8 @@ void SliceFetcher::subscribe_to_fetch(const Ref<const Object>& object, const Byt
   if (joined ? peer_service_.can_wait_without_deadlock(*fill) && fill_.join_as_follower(fill)
              : fill_.join_as_leader(fill))
     return;
-  // Start an unshared fetch, because the running fetch has already discarded bytes, or waiting for it could
-  // deadlock two edges.
+  // The running fetch cannot be joined, so start an unshared one. Either it has already discarded bytes that
+  // this request needs, or it might itself be waiting for the requesting edge, which would deadlock.
   unshared_offset_ = subscribed_.begin;
   CHECK(fill_.join_as_leader(join_or_start_slice_fetch(object, subscribed_, joined)));
 }

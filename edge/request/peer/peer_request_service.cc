@@ -88,11 +88,12 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   const std::int64_t now_s = context_.now_s();
   wire::PeerResponseHeader fill;
   fill.fill_seq = meta.fill_seq;
-  // Subtract the log era from the sequence number, because a client that verifies a purge knows its number
-  // without the era.
+  // Internal purge sequence numbers are offset by the era, a base number of the control plane's log. Remove
+  // that offset, because the client knows its purge's number without it.
   if (shows_fill_seq_ && context_.control() != nullptr)
     fill.fill_seq -= std::min(fill.fill_seq, context_.control()->status().era);
-  // A soft-purged response has no lifetime left, so it is never passed on as fresh.
+  // stored_freshness() ends the lifetime at the time of a soft purge, so the requesting edge also sees such a
+  // response as stale.
   const http::StoredFreshness times = stored_freshness(meta, purge_check, now_s);
   fill.age_s = static_cast<std::uint32_t>(std::min(times.current_age_s(now_s), kMax));
   fill.lifetime_s = times.lifetime_s;
@@ -109,14 +110,14 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   http::append_field(header_lines_, wire::PeerResponseHeader::kField, wire::serialize(fill));
 }
 
-// An upstream failure is final for the requesting edge too; a failure on this edge is a refusal, so that
-// another edge is tried.
+// Tells the requesting edge how to treat this error. A failure on this edge is marked as a refusal, which
+// makes it try another edge. An upstream failure is reported as an ordinary response, which is not retried.
 void PeerRequestService::append_refusal_header(std::string& block) {
   if (caller_.peer_request_header() == nullptr) return;
   const bool is_ours = rejection_.error().source == ErrorSource::kEdge && may_be_retried_;
   const bool is_shed = is_ours && !rejection_.reason().empty();
-  // Do not report a retryable refusal if the request may have reached the origin. This includes relayed
-  // requests, which may have no cache key.
+  // A failed request without a cache key is normally reported as a refusal, so that it is retried elsewhere.
+  // Do not do that if it may have reached the origin, as a relayed request may have.
   const bool was_forwarded =
       !may_be_retried_ || (caller_.is_relayed() && rejection_.error().source == ErrorSource::kOrigin);
   if (!peer_refusal_ && !is_shed && !was_forwarded && request_state_.key.text.empty())
@@ -136,7 +137,7 @@ void PeerRequestService::append_refusal_header(std::string& block) {
   http::append_field(block, wire::PeerResponseHeader::kField, value);
 }
 
-// Call this before resetting RequestState and RequestSender: it reads both.
+// Reads RequestState and RequestSender, so it must be called before they are reset.
 void PeerRequestService::reset() {
   may_be_retried_ = true;
   if (caller_.peer_request_header() != nullptr) {

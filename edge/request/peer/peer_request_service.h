@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// Serves requests from other edges: admits them, and adds the response metadata that only edges get
-// (docs/internals/peer-protocol.md).
+// Serves requests from other edges: authenticates the sender, limits their concurrency, and adds the response
+// metadata that only edges get (docs/internals/peer-protocol.md).
 class PeerRequestService {
  public:
   PeerRequestService(LoopContext& context, const RequestState& request_state, const RequestOutcome& outcome,
@@ -39,10 +39,12 @@ class PeerRequestService {
   bool admit_peer_request();
   // Refuses the request with 503, so that the requesting edge tries another edge.
   Step refuse_peer_request(wire::PeerRefusalReason refusal);
-  // Returns false if this edge is used as a relay and knows that it cannot reach the origin either.
+  // Returns true unless the request is relayed and this edge knows that it cannot reach the origin. A request
+  // is relayed when the edge that sent it cannot reach the origin itself.
   bool may_fetch_from_origin() const { return !caller_.is_relayed() || may_reach_origin(); }
-  // Returns false if waiting could deadlock: the fill's upstream edge might be waiting for the requesting
-  // edge. See RequestCollapsingHints.
+  // Returns true if this request may wait for `fill`, another request's fetch. For a peer request that can
+  // deadlock: the fetch may have gone to an edge that is waiting for the requesting edge. See
+  // RequestCollapsingHints.
   bool can_wait_without_deadlock(const Fill& fill) const {
     return caller_.peer_request_header() == nullptr ||
            static_cast<std::uint8_t>(caller_.peer_request_header()->role) < fill.hints().upstream_role();
@@ -63,8 +65,8 @@ class PeerRequestService {
   // build_metadata_headers().
   void append_refusal_header(std::string& block);
   void reset();
-  // Prevents a failure from being reported as a retryable refusal, because the origin may have received a
-  // non-idempotent request.
+  // Ensures that the requesting edge does not retry a failure on another edge. Call when the origin may
+  // already have received a non-idempotent request.
   void forbid_retry() { may_be_retried_ = false; }
 
  private:
@@ -79,7 +81,9 @@ class PeerRequestService {
   RequestSender& caller_;
   std::optional<wire::PeerRefusalReason> peer_refusal_;
   bool shows_fill_seq_ =
-      false;  // true for a client that verifies its purge; see wire::serialize_purge_verifier()
+      // True if the client proved that it issued a recent purge, and so may see whether the response is newer
+      // than that purge; see wire::serialize_purge_verifier().
+      false;
   bool may_be_retried_ = true;
   std::string header_lines_;
   std::unique_ptr<Timer> heartbeat_timer_;  // sends heartbeats; created on the first peer request

@@ -16,8 +16,9 @@
 namespace meridian::edge {
 namespace {
 
-// Returns the client's idempotency key scoped by client and site, because the control plane scopes keys only
-// by edge. Generates a random key if the client sent none.
+// Returns a hash of the client's Idempotency-Key, the client and the site. The control plane separates keys
+// only by edge, so two clients that send the same key would otherwise collide. Generates a random key if the
+// client sent none.
 std::string scoped_idempotency_key(const std::string& key, const std::string& client,
                                    const std::string& site) {
   if (key.empty())

@@ -23,8 +23,8 @@ constexpr std::string_view kTagExpressions[] = {
 // Headers, with their values, that request a purge of the whole site.
 constexpr std::pair<std::string_view, std::string_view> kWholeSite[] = {{"Varnish-Ban-All", "1"},
                                                                         {"Clear-Cache", "true"}};
-// Headers whose value is a regular expression over paths, hosts or content types. The last header in each
-// list has a generic name, so it is used only in BAN requests.
+// Headers whose value is a regular expression over paths, hosts or content types. X-Url, X-Host and
+// X-Content-Type (last in each array) may have other uses, so they count only in BAN requests.
 constexpr std::string_view kPathExpressions[] = {"X-Ban-Url", "X-Ban-Regex", "X-Purge-Url", "X-Purge-Regex",
                                                  "X-Url"};
 constexpr std::string_view kHostExpressions[] = {"X-Ban-Host", "X-Purge-Host", "X-Host"};
@@ -33,8 +33,8 @@ constexpr std::string_view kTypeExpressions[] = {"X-Ban-Content-Type", "X-Purge-
 // Headers that may accompany a purge and are ignored.
 constexpr std::string_view kIgnoredHeaders[] = {"X-Ban-Method", "X-Ban-Token", "X-Ban-Key",
                                                 "Varnish-Ban-TYPO3-Sitename"};
-// Header name prefixes and names that select by properties which the edge does not store. Such requests are
-// rejected.
+// Prefixes and names of purge headers that select objects by data that the edge does not store. Requests with
+// such headers are rejected.
 constexpr std::string_view kUnknownFamilies[] = {"X-Ban-", "Varnish-Ban-", "X-Varnish-Ban-"};
 constexpr std::string_view kUnknownSelectors[] = {"X-Pool", "X-Location-Id", "X-Purge-Tags"};
 
@@ -222,7 +222,8 @@ class PurgeRequestParser {
     const std::optional<PurgeNameSelection> names = parse_host_expression(hosts.value_or(".*"));
     if (!names)
       return set_error("the expression for hosts selects something other than whole names; send host names");
-    // A BAN without a host header purges all hosts, because it is often sent to the edge's own name.
+    // A BAN without a host expression purges all of the site's hosts. Its Host header often names the edge
+    // itself, not the host to purge.
     whole_site_ = (hosts || is_ban_) && names->all && is_everything(*paths);
     if (whole_site_) return true;
     if (!hosts) return add_paths(request_.authority, *paths);
@@ -240,8 +241,8 @@ class PurgeRequestParser {
     return add_hosts(names, paths);
   }
 
-  // Also adds each host with this request's port, because clients may include the port while the purge omits
-  // it.
+  // If the purge request's Host has a port, purges each name both with and without that port. Cached URLs may
+  // include the port although `names` omits it.
   bool add_hosts(const std::vector<std::string>& names, const std::vector<PurgePathSelection>& paths) {
     const std::size_t colon = request_.authority.rfind(':');
     const bool has_port =

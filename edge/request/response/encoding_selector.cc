@@ -27,8 +27,8 @@ bool is_compressed_variant_etag(std::string_view etag) {
   return coding::parse_variant_etag(etag).value_or(coding::VariantEtag()).coding != Coding::kPlain;
 }
 
-// Returns true if the client resumes a compressed download with If-Match. The origin would receive its own
-// ETag and return a range of the uncompressed body.
+// Returns true if a range request has a compressed variant's ETag in If-Match. The origin would get the
+// uncompressed body's ETag and send a range of that.
 bool resumes_variant_by_if_match(const RequestState& request_state) {
   const http::FieldList& fields = request_state.head().fields;
   if (!request_state.is_range_request() || !fields.has(http::FieldId::kIfMatch)) return false;
@@ -67,8 +67,8 @@ bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
   });
 }
 
-// The readers of a fill that is being stored share one streaming variant, if its length is known and fits the
-// memory budget. Returns nullptr if all encoders are in use.
+// Returns a compressor for a body being fetched, or nullptr if all encoders are busy. Readers of a cacheable
+// body share one if its known length fits the memory budget.
 std::shared_ptr<StreamingCompressor> get_streaming_variant(LoopContext& context,
                                                            const config::EdgeConfig& config, const Fill& fill,
                                                            Coding coding) {
@@ -150,7 +150,7 @@ Step EncodingSelector::begin() {
   variant_id_ = {};
   accepted_ = {};
   head_.parse(source_.block);
-  // Edges of other regions and new key owners get the uncompressed body, and compress it themselves.
+  // Among peers, compress only for role kPeer. The other roles get the plain body and compress it.
   const bool takes_part = request_state_.site->is_compression_enabled &&
                           (caller_.peer_request_header() == nullptr ||
                            caller_.peer_request_header()->role == wire::PeerRequestRole::kPeer);
@@ -182,7 +182,7 @@ void EncodingSelector::inspect_headers() {
   // unchanged.
   changes_.varies = status == 304 ? fields.has(http::FieldId::kVary)
                                   : status != 204 && status != 205 && is_large && head_.is_compressible();
-  // Ignore the range if If-Range has a date, which does not show the coding of the client's partial copy.
+  // Ignore Range if If-Range is a date: unlike an ETag, it does not tell which coding the client has.
   source_.ignores_range = request.has(http::FieldId::kIfRange) && !if_range_etag(request) &&
                           accepted_.accepts_compression() &&
                           source_.length.value_or(0) <= compression_config().max_body_bytes &&
@@ -210,7 +210,7 @@ bool EncodingSelector::matches_if_none_match() {
       coding::find_matching_variant_etag(request.combined_value(http::FieldId::kIfNoneMatch, text_), etag,
                                          accepted_, accepted_.preferred_by_size());
   if (tag.empty()) return false;
-  // If neither ETag names a compressed variant, keep the response's ETag, weak or strong.
+  // Echo the client's ETag only if it or the response's ETag names a compressed variant.
   if (is_compressed_variant_etag(tag) || is_compressed_variant_etag(etag)) {
     changes_.known_tag = tag;
     changes_.varies = true;
@@ -225,8 +225,8 @@ Coding EncodingSelector::choose_coding() {
   const bool is_personal = (!object_ && !fill_->head().is_cacheable) || head_.varies_by_credentials() ||
                            head_.fields().has(http::FieldId::kSetCookie) ||
                            is_keyed_by_credentials(request_state_.cache_config());
-  // Send a personal response to a peer uncompressed: the peer would serve a compressed copy even to
-  // cross-site requests. It compresses the response itself.
+  // Leave personal responses for the peer to compress: it would serve our compressed copy even to cross-site
+  // requests.
   if (is_personal && caller_.peer_request_header() != nullptr) return Coding::kPlain;
   if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority())) {
     record_skip_reason(stats::Uncompressed::kCrossSite);
@@ -385,7 +385,7 @@ Step EncodingSelector::send_variant(Ref<const Object> variant) {
   source_.block = head_.serialize(changes_);
   source_.length = variant->body_size();
   const bool is_coded = info->coding != Coding::kPlain;
-  // Ignore multiple ranges, because Content-Encoding would apply to the multipart body as a whole.
+  // Ignore multiple ranges: the client would try to decompress the multipart framing too.
   if (is_coded &&
       request_state_.head().fields.value(http::FieldId::kRange).find(',') != std::string_view::npos)
     source_.ignores_range = true;
@@ -419,7 +419,7 @@ void EncodingSelector::count_variant_hit(const BodyEncodingInfo& info) {
     return;
   EncodingJob job{object_, variant_id_, coding::CompressionEffort::kBest};
   if (variant_id_.coding == Coding::kDelta) job.dictionary_source = dictionary_->dictionary_response();
-  // If the queue is full, the job is submitted again after another `hot_after` hits.
+  // If the queue is full, drop the job; `hot_after` more cache hits will resubmit it.
   if (VariantEncoder* const maker = context_.variant_encoder())
     static_cast<void>(maker->submit(std::move(job), request_state_.edge_config(), context_.loop(), {}));
 }
@@ -441,7 +441,7 @@ Step EncodingSelector::on_wait_timeout() {
     record_skip_reason(stats::Limit::kCompressionWait);
     return phase == Phase::kDictionary ? fall_back_from_delta() : send_available_variant();
   }
-  // Count the timeout as a reached limit, except for a streamed page, for which it is normal.
+  // Count this in the limit metrics, unless the body is our own fetch of unknown length.
   if (source_.length || !subscription_.is_leader())
     context_.counters().add(stats::kLimits, stats::Limit::kCompressionWait);
   return stream_compressed();

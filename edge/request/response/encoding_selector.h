@@ -18,8 +18,8 @@
 
 namespace meridian::edge {
 
-// Call this before the cache lookup. Removes Accept-Encoding from a request that needs the uncompressed body,
-// so that hot copies and other edges return that body too.
+// Call this before the cache lookup. Removes Accept-Encoding from a request that needs the uncompressed body.
+// Otherwise a peer edge, or the local copy of a peer's response, might supply a compressed body.
 void prepare_for_compression(RequestState& request_state);
 
 // Selects the content coding of a response, waits for that encoded variant, and starts its delivery; see
@@ -45,7 +45,7 @@ class EncodingSelector {
   enum class Phase : std::uint8_t {
     kIdle,
     kStart,
-    kBody,        // waiting for a fill that is being stored to complete
+    kBody,        // waiting for the whole body of a cacheable response to arrive
     kDictionary,  // waiting for the lookup of a delta's dictionary
     kVariant,     // waiting for the encoder threads to create the variant
     kSelected,

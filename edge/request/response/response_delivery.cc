@@ -58,8 +58,8 @@ Step ResponseDelivery::write_body() {
   const BodyWriter::Progress progress = writer_.write();
   if (progress == BodyWriter::Progress::kAborted) on_aborted();
   if (progress != BodyWriter::Progress::kComplete) return Step::kWait;
-  // Send trailers only with a whole body. Copy them, because the request leaves its fill before it finishes
-  // the exchange.
+  // Send trailers only with a whole body. Copy them, because they belong to the fetch, which the request
+  // releases before it finishes the exchange.
   if (const std::string_view trailers = encoder_ ? encoder_->trailers() : source_.trailers();
       !trailers.empty() && writer_.range_cursor().is_whole_body())
     trailers_ = trailers;

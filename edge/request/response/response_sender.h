@@ -51,8 +51,8 @@ class ResponseSender {
   // Builds the response head of a cached object. The result is valid until the next call, and only while the
   // object lives.
   Head head_from_cached_object(const Object& object, const PurgeCheckResult& purge_check);
-  // Send the response head, and select the requested byte ranges in `plan`. send_cached_range_head() does so
-  // for a cached partial response.
+  // Both functions send the response head, and set `plan` to the byte ranges of the body that must follow.
+  // send_cached_range_head() is for a cached partial response.
   Step send_response_head(const Head& head, BodyRangeCursor& plan);
   Step send_cached_range_head(const CachedRangeMatch& part, std::int64_t age_s, BodyRangeCursor& plan);
   // Sends a 304 for a response with the header lines in `block`.

@@ -91,8 +91,9 @@ void Tunnel::forward_data(Direction& direction) {
   }
 }
 
-// Delivers the remaining data of `last`, whose source has failed, and then ends the tunnel. Waits until the
-// bytes are acknowledged, because a reset would discard those that the kernel has not sent yet.
+// Ends the tunnel after one of its two connections has failed. First delivers the data already received from
+// that connection; `last` is that direction. Waits until the bytes are acknowledged, because a reset would
+// discard those that the kernel has not sent yet.
 void Tunnel::drain_after_failure(Direction& last, Direction& dead) {
   dead.write_failed = true;
   dead.waiting = SharedBytes();
@@ -101,8 +102,9 @@ void Tunnel::drain_after_failure(Direction& last, Direction& dead) {
   if (has_read_all && last.waiting.size == 0 && unconfirmed == 0) return last.eof ? end() : abort();
   last.from->set_interest(!has_read_all && last.waiting.size == 0, false);
   update_poll_events(*last.to, last, dead);
-  // Restart the idle timer whenever more bytes have been acknowledged. With TLS this difference may wrap, but
-  // only its changes matter.
+  // Restart the idle timer whenever more bytes have been acknowledged. With TLS, `unconfirmed` includes
+  // record overhead, so the subtraction may wrap. That is harmless, because only changes of the result
+  // matter.
   const std::uint64_t delivered = last.bytes - unconfirmed;
   if (std::exchange(delivered_bytes_, delivered) != delivered)
     idle_.arm(std::min(options_.idle_timeout_ms, kTunnelDrainTimeoutMs));

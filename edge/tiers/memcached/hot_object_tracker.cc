@@ -12,7 +12,8 @@ HotObjectTracker::HotObjectTracker(std::uint64_t max_object_bytes, unsigned afte
 bool HotObjectTracker::on_store(std::uint64_t hash, std::uint64_t content_bytes) {
   Cell& cell = cell_for_hash(hash);
   const Slot place = unpack(cell.load(std::memory_order_relaxed));
-  // Restart the hit count of the newly stored object, but leave another object's count in this slot alone.
+  // A new version starts with no hits, so clear the table slot if it tracks this key. If it tracks a
+  // colliding key, leave it alone.
   if (place.fingerprint == make_fingerprint(hash)) cell.store(pack({}), std::memory_order_relaxed);
   return after_hits_ == 0 && content_bytes <= max_object_bytes_;
 }

@@ -8,11 +8,14 @@
 namespace meridian::memcached {
 
 // Decides which objects to write to the region's memcached: small objects with enough local hits since they
-// were stored. Called on every RAM hit, so it costs only two loads and a store in a direct-mapped table of
-// 16-bit fingerprints with counters. A colliding object first decays the slot's counter and then replaces it
-// (as in HeavyKeeper: Gong et al., USENIX ATC 2018), so one-hit objects do not displace hot ones. Races and
-// fingerprint collisions are tolerated: an object is then written once too often, or one hit later. Shared by
-// all workers.
+// were stored. Shared by all workers.
+//
+// Every RAM hit is counted, so counting costs only two loads and a store. The table is direct-mapped; a slot
+// holds a 16-bit fingerprint and a counter. A hit on a colliding object decrements the counter, and takes
+// over the slot only at zero (as in HeavyKeeper: Gong et al., USENIX ATC 2018). So one-hit objects do not
+// displace hot ones.
+//
+// Races and fingerprint collisions are tolerated: an object is then written once too often, or one hit later.
 class HotObjectTracker {
  public:
   // With `after_hits` 0, every small object is written as soon as it is stored.
@@ -33,7 +36,8 @@ class HotObjectTracker {
  private:
   struct Slot {
     std::uint16_t fingerprint = 0;
-    std::uint8_t hit_count = 0;  // hit count, decayed by collisions; 0 means the slot is free
+    // Hits of the slot's object, minus hits of other objects that map to the slot. 0 means the slot is free.
+    std::uint8_t hit_count = 0;
     bool is_written = false;
   };
   static constexpr std::uint8_t kMaxHitCount = 255;

@@ -24,8 +24,8 @@ MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, Se
       fail_soon_(loop, [this] { fail_pending_requests(); }) {}
 
 MemcachedConnection::~MemcachedConnection() {
-  // Destroyed from a callback in fail_pending_requests(): detach the remaining lookups, which may be
-  // destroyed next.
+  // `failing_` is set if a callback in fail_pending_requests() is destroying this connection. Detach the
+  // lookups that have not been notified yet, so that their destructors do not use this connection.
   if (failing_ != nullptr) {
     for (PendingRequest& request : *failing_) {
       if (request.lookup != nullptr) request.lookup->detach_from_request();

@@ -37,7 +37,8 @@ void MemcachedTier::on_stats_timer() {
 
 void MemcachedTier::get(std::string_view key, Done done) {
   const std::uint64_t id = next_get_++;
-  // Share the callback, because on an immediate miss find() does not call it and it is called here.
+  // Both the lambda and this function need `done`. If find() returns nullptr, the lambda never runs, and this
+  // function reports the miss.
   auto shared = std::make_shared<Done>(std::move(done));
   auto lookup = find(key, [this, id, shared](Ref<const Object> object) {
     const auto over = gets_.extract(id);

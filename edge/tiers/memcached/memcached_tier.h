@@ -10,10 +10,11 @@
 
 namespace meridian {
 
-// One worker's client for the region's memcached servers, with a connection to each. A get completes within
-// its time budget, whatever the servers do. Writes and removals are fire-and-forget. A returned object is
-// complete, belongs to the key, and is exactly what an edge of the region stored. A removal may fail, so the
-// caller must check the object's fill_seq against the purges.
+// One worker's client for the region's memcached servers, with a connection to each.
+// - A get completes within its time budget, whatever the servers do.
+// - A returned object is complete, belongs to the key, and is exactly what an edge of the region stored.
+// - Writes and removals are fire-and-forget. A removal may fail, so the caller must check each returned
+//   object against the purges since it was fetched (ObjectMeta::fill_seq).
 //
 // Use on the worker's event loop. The loop, the resolver and the server pool must outlive the tier. A lookup
 // that is pending when the tier is destroyed never completes.

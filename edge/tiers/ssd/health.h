@@ -18,7 +18,7 @@ struct Counters {
   Count shed_reads{0}, slow_reads{0}, read_errors{0};
   Count queued_reads{0}, stalled_reads{0};  // reads that had to queue, and reads that queued too long
   Count bad_records{0};                     // records with a wrong checksum, key or offset
-  Count dead_records{0};                    // records that had been invalidated
+  Count dead_records{0};                    // number of records found to be purged or invalidated
   Count write_errors{0}, sync_errors{0};
   Count put_bytes{0};      // bodies, heads and keys accepted for storage
   Count written_bytes{0};  // total bytes written to disk

@@ -11,16 +11,17 @@
 
 namespace meridian::ssd {
 
-// In-memory index from key hash to record location: 10 bytes per record, about 13 with free slots. It is
-// sharded into many small tables, each with its own lock, held for one operation. Each table is sorted by tag
-// (ordered linear probing: Amble and Knuth, 1974), so a miss ends quickly even in a full table, and growing
-// by an eighth takes one sequential pass.
-//
-// A record is identified by a 32-bit tag from its hash and by the table that other bits select. Two records
-// that agree in all these bits (one pair in about 10^6 at 10 million objects) share an entry, and the later
-// one wins. Readers check the full key in the record.
-//
+// In-memory index from key hash to record location: 10 bytes per record, about 13 with free slots.
 // Thread-safe.
+//
+// It is sharded into many small tables, each with its own lock, held for one operation. Some bits of a
+// record's hash select the table. Another 32 bits, the tag, identify the record within it.
+//
+// Each table is sorted by tag (ordered linear probing: Amble and Knuth, 1974). So a miss ends quickly even in
+// a full table, and growing by an eighth takes one sequential pass.
+//
+// Two records with the same table and tag share an entry, and the later one wins (one pair in about 10^6 at
+// 10 million objects). Readers therefore check the full key in the record.
 class RecordIndex {
  public:
   // Creates an index with 2^table_bits tables.

@@ -9,8 +9,11 @@
 
 namespace meridian::ssd {
 
-// One shard of the index, with its own lock. A cell holds a 4-byte tag and a 6-byte RecordLocation, which is
-// never 0 in a used cell. Cells are sorted by tag, with no empty cell between an entry and its home slot.
+// One shard of the index: a linear-probing hash table with its own lock.
+//
+// A cell holds a tag (4 bytes of the key's hash) and a 6-byte RecordLocation, which is 0 only in an empty
+// cell. Cells are sorted by tag. Probing starts at home_slot(tag), and no empty cell lies between that slot
+// and the entry.
 class alignas(64) RecordIndex::Table {
  public:
   Mutex& mutex() const { return mutex_; }
@@ -22,7 +25,7 @@ class alignas(64) RecordIndex::Table {
   void set(std::uint32_t tag, RecordLocation place);  // overwrites the entry for `tag`, which must exist
   void insert(std::uint32_t tag, RecordLocation place);
   void erase(std::uint32_t tag);
-  // Removes each cell for which `drop(place)` returns true.
+  // Calls `drop` with each entry's RecordLocation, and removes the entries for which it returns true.
   template <class Drop>
   void remove_matching(const Drop& drop) {
     if (count_ == 0) return;

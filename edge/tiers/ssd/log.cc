@@ -157,7 +157,8 @@ SegmentLog::AppendResult SegmentLog::put(const RecordSource& source, const Still
   const std::uint64_t hash = record_index_hash(source.header);
   shared_.index.put(hash, place);
   if (!still_valid || still_valid()) return put;
-  // The record was invalidated concurrently, perhaps before it was indexed. Remove it again.
+  // The record was invalidated during the append. The invalidating thread may have looked before the record
+  // was in the index and missed it, so remove it here.
   shared_.index.erase_if_at_offset(hash, place.offset());
   queue_tombstone(hash);
   append_tombstones();
@@ -208,7 +209,8 @@ void SegmentLog::append_tombstones() {
 }
 
 bool SegmentLog::append_tombstone(std::uint64_t hash) {
-  // Skip the tombstone if the key was stored again: after a restart it would remove the new object.
+  // Skip the tombstone if the key has been stored again. The tombstone would follow the new record in the
+  // log, so recovery would delete that record.
   if (shared_.index.find(hash)) return true;
   RecordSource source;
   source.header.kind = static_cast<std::uint8_t>(RecordKind::kTombstone);

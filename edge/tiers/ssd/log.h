@@ -46,11 +46,12 @@ struct TierContext {
 };
 
 // The append-only log of the SSD tier. Records are appended to in-memory batches, which a separate thread
-// writes in order. One lock ensures that records take effect in log order, both in the index and after a
-// restart. A record is readable as soon as it is appended.
+// writes in order. A record is readable as soon as it is appended. One lock ensures that records take effect
+// in log order, both in the index and after a restart.
 //
-// A record removed from the index is also removed from the log: by a tombstone, or with its segment, which is
-// erased on disk before its records leave the index. So a record that is not in the index needs no tombstone.
+// A record that leaves the index must not reappear after a restart. So either a tombstone is appended, or its
+// whole segment is erased on disk beforehand. Removing a key that is not in the index thus needs no
+// tombstone.
 //
 // Any thread may append. The lock is held while one record, or a limited number of tombstones, is copied.
 // Nothing blocks on the disk: if too many batches are pending, an append fails with kFull.
@@ -79,22 +80,27 @@ class SegmentLog {
   SegmentLog(const SegmentLog&) = delete;
   SegmentLog& operator=(const SegmentLog&) = delete;
 
-  // Optional callback that returns false if the record has been invalidated. Called under the log's lock
-  // before the append, and again once the record is visible, so that a concurrent invalidation is never
-  // missed. An invalidating thread must make it return false before removing the record. It must be short and
-  // take no lock that callers of the log hold.
+  // Optional callback that returns false if the record has been invalidated.
+  //
+  // The log calls it before the append and again once the record is visible, so that a concurrent
+  // invalidation is never missed. For that, an invalidating thread must first make the callback return false,
+  // and then remove the record.
+  //
+  // The callback runs under the log's lock, so it must be short and take no lock that callers of the log
+  // hold.
   using StillValid = std::function<bool()>;
   // Appends a record and makes it visible to readers.
   AppendResult put(const RecordSource& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
   // Rewrites a record at the head of the log, provided that the index still points to offset `from`.
   AppendResult reinsert(const RecordSource& source, std::uint64_t from) EXCLUDES(mutex_);
-  // Removes a record from the index at once. The removal is durable once a later flush() succeeds, or
-  // otherwise after `write_after_ms` plus the time to write the pending data.
+  // Removes a record from the index at once. The removal reaches the disk within `write_after_ms` plus the
+  // time to write the pending data. A successful flush() makes it durable sooner.
   void remove(std::uint64_t hash) EXCLUDES(mutex_);
   // Like remove(), but only if the index entry still points to `offset`.
   void remove_if_at_offset(std::uint64_t hash, std::uint64_t offset) EXCLUDES(mutex_);
   // Flushes the log and calls `done` on the log's thread. The argument is true if all earlier removals and
-  // appends are durable, except for records that are no longer indexed or were affected by a failed sync.
+  // appends are durable. That guarantee excludes records that have left the index, and records that an
+  // earlier failed sync may have lost.
   void flush(std::function<void(bool)> done) EXCLUDES(mutex_);
   // Registers a one-shot callback that runs on the log's writer thread when an append that failed with kFull
   // may be retried.
@@ -133,12 +139,15 @@ class SegmentLog {
   // Blocks until the cleaner has a task. Returns nullopt when cleaning stops.
   std::optional<CleanerTask> wait_for_cleaner_task() EXCLUDES(mutex_);
   // Queues the erasure of a segment, after all earlier appends. `moved` means that some of its records were
-  // rewritten and must be synced first. The cleaner later gets the segment back as a task, either erased or,
-  // on failure, to be evacuated again.
+  // rewritten and must be synced first.
+  //
+  // wait_for_cleaner_task() later returns this segment again: with `is_erased` set on success, or without it
+  // if the cleaner must start over.
   void erase_segment(std::uint32_t segment, bool moved) EXCLUDES(mutex_);
   void mark_segment_free(std::uint32_t segment) EXCLUDES(mutex_);
-  // Waits briefly for a pending batch to be written; the cleaner calls this after kFull. Returns false
-  // without waiting if there is no free segment, because only the cleaner can free a segment.
+  // Waits briefly for a pending batch to be written. The garbage collector (SegmentCleaner) calls this when
+  // an append fails with kFull. Returns false at once if there is no free segment: only the caller frees
+  // segments, so waiting would not help.
   bool wait_for_batch_write() EXCLUDES(mutex_);
   // Makes wait_for_cleaner_task() return.
   void stop_cleaning() EXCLUDES(mutex_);
@@ -156,8 +165,8 @@ class SegmentLog {
       kBatch,            // writes the batch of records in `memory`
       kEnd,              // writes the table of contents of a segment
       kEraseForCleaner,  // erases a segment for the cleaner
-      kBlank,            // erases a segment that recovery dropped; the cleaner is not notified
-      kSync,             // makes written data durable
+      kBlank,  // Like kEraseForCleaner, but for a segment that recovery dropped; the cleaner is not notified.
+      kSync,   // makes written data durable
     };
     Kind kind = Kind::kSync;
     SegmentHeader head = {};  // the segment that the job applies to
@@ -230,8 +239,9 @@ class SegmentLog {
   const std::shared_ptr<BufferPool> pool_;
 
   // Guards the records that wait to be written, and the order in which they take effect. Held while one
-  // record is copied. Taken before the lock of a table of the index; readers take it only for records that
-  // are not on the disk yet.
+  // record is copied. Readers take it only for records that are not on the disk yet.
+  //
+  // Lock order: before the locks in RecordIndex.
   mutable Mutex mutex_;
   CondVar work_;
   CondVar cleaner_wakeup_;
@@ -247,7 +257,7 @@ class SegmentLog {
 
   // Index hashes of removed records whose tombstones are not yet appended to a batch.
   std::vector<std::uint64_t> tombstones_ GUARDED_BY(mutex_);
-  // The time at which the oldest removal must be made durable; empty if all are durable.
+  // Deadline for writing and syncing the oldest pending tombstone; empty if none is pending.
   std::optional<TimePoint> removals_due_ GUARDED_BY(mutex_);
   std::vector<std::function<void()>> writable_callbacks_ GUARDED_BY(mutex_);
   bool lost_tombstones_ GUARDED_BY(mutex_) = false;

@@ -41,7 +41,8 @@ SegmentLog::Job* SegmentLog::next_job() {
       if (!jobs_.empty() && !writes_deferred_) return &jobs_.front();
       if (stopping_) {
         if (head_.generation == 0) return nullptr;
-        // A batch that failed during shutdown has opened a new segment for its tombstones; close that too.
+        // A batch write failed during shutdown, and appending tombstones for its records opened a new
+        // segment. Seal that segment too.
         close_segment();
         continue;
       }
@@ -129,8 +130,8 @@ bool SegmentLog::sync() {
   return false;
 }
 
-// Reports false to all waiting flushes. Call this after queue_tombstones(), so that later flushes wait until
-// the tombstones are durable.
+// Makes all waiting flushes report false. Call queue_tombstones() first. Otherwise a flush that starts
+// between the two calls could report success before those tombstones are durable.
 void SegmentLog::fail_pending_flushes() {
   MutexLock lock(mutex_);
   for (Job& job : jobs_) job.is_sound = false;
@@ -175,7 +176,8 @@ void SegmentLog::write_segment_trailer(const Job& job) {
   if (sync() && written) persist_sealed_generation(job.head.generation);
 }
 
-// Records the newest sealed generation on disk. The next sync makes it durable.
+// Writes the generation (sequence number) of the newest completed segment to disk, so that recovery can
+// detect its loss. The next sync makes it durable.
 void SegmentLog::persist_sealed_generation(std::uint64_t generation) {
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPageBytes);
   write_last_sealed_generation(generation, shared_.geometry.identity, page->data());
@@ -212,7 +214,8 @@ void SegmentLog::erase_segment(const Job& job) {
 
 void SegmentLog::run_sync_job(Job& job) {
   if (!job.has_all_removals && requeue_sync_after_tombstones(job)) return;
-  // Skip a timer-driven sync if another sync has already covered all removals.
+  // A sync without a callback is only there to make tombstones durable. Skip it if none were written since
+  // the last sync.
   if (!job.durable && unsynced_removals_.empty()) return;
   const bool is_synced = sync();
   bool lost = false;
@@ -223,8 +226,9 @@ void SegmentLog::run_sync_job(Job& job) {
   if (job.durable) job.durable(is_synced && job.is_sound && job.has_all_removals && !lost);
 }
 
-// Requeues a sync job behind the tombstones that did not fit before it. Returns false if they are making no
-// progress.
+// Handles a sync job for which some tombstones are still not appended, for lack of space. Appends more of
+// them and queues the sync again. Returns false if none could be appended and no pending write will free
+// space.
 bool SegmentLog::requeue_sync_after_tombstones(Job& job) {
   MutexLock lock(mutex_);
   append_tombstones();

@@ -30,7 +30,7 @@ struct RecordHeader {
   std::uint16_t key_bytes = 0;
   std::uint64_t generation = 0;     // generation of the containing segment
   std::uint64_t key_hash = 0;       // hash_of_key() of the cache key
-  std::uint64_t fill_id = 0;        // distinguishes this version of a key's object from all others
+  std::uint64_t fill_id = 0;        // identifies one version of the object; differs for each fetch
   std::uint64_t fill_seq = 0;       // copy of ObjectMeta::fill_seq
   std::uint64_t length = 0;         // size of the object's whole body
   std::uint32_t head_or_chunk = 0;  // response head size, or the chunk number for kChunk

@@ -36,8 +36,9 @@ class SegmentRecoverer {
                    RecordIndex& index, RecoveryResult& recovered)
       : file_(file), geometry_(geometry), keyring_(keyring), index_(index), recovered_(recovered) {}
 
-  // Recovers one segment. Its generation is set before its records are indexed, because other threads need it
-  // to order those records against their own.
+  // Recovers one segment. Stores the segment's generation (its sequence number in the log) before indexing
+  // its records. Another thread that finds a record with the same hash compares generations to decide which
+  // is newer.
   void recover_segment(std::uint32_t segment) {
     const Ref<AlignedBuffer> page = read_all(file_, geometry_.segment_offset(segment), kPageBytes);
     if (!page) return unreadable.push_back(segment);
@@ -60,9 +61,11 @@ class SegmentRecoverer {
 
   std::vector<Tombstone> tombstones;
   std::vector<UnsealedSegment> without_end;
-  std::vector<std::uint64_t> with_gaps;             // generations of segments with corrupt gaps
-  std::vector<std::uint64_t> given_up_generations;  // generations of erased segments, which are free
-  std::vector<std::uint32_t> unreadable;            // numbers of the segments that could not be read
+  // Generations (sequence numbers) of the segments that have corrupt bytes between valid records.
+  std::vector<std::uint64_t> with_gaps;
+  // Last generations (sequence numbers) of the segments that were erased for reuse.
+  std::vector<std::uint64_t> given_up_generations;
+  std::vector<std::uint32_t> unreadable;  // numbers of the segments that could not be read
 
  private:
   void scan(std::uint32_t segment, const SegmentHeader& head) {
@@ -79,8 +82,8 @@ class SegmentRecoverer {
     return std::atomic_ref(recovered_.generations[geometry_.segment_at_offset(offset)])
         .load(std::memory_order_relaxed);
   }
-  // Returns true if the trailer belongs to this header, or to a later generation of the segment whose header
-  // is lost.
+  // Returns true if the trailer describes the segment's current content. Either it matches the header, or it
+  // is newer than the header. The latter means that the segment was reused and the new header was lost.
   static bool is_end_of(const SegmentTrailer& end, const SegmentHeader& head) {
     return head.generation < end.foot.generation ||
            (head.generation == end.foot.generation && head.salt == end.foot.salt);
@@ -168,8 +171,9 @@ std::uint64_t read_newest_ended(const DiskFile& file, const FileLayout& geometry
   return newest;
 }
 
-// Returns the newest generation that corruption makes untrustworthy, or 0. Erased segments do not count as
-// gaps.
+// Segments are numbered in write order by their generation. Returns the generation up to which segments must
+// be dropped because of corruption, or 0 if there is none. A missing number indicates corruption, unless that
+// segment was erased on purpose.
 std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& generations,
                                           const std::vector<std::uint64_t>& with_gaps,
                                           std::vector<std::uint64_t> erased, std::uint64_t newest_ended) {
@@ -180,8 +184,8 @@ std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& gene
   std::sort(found.begin(), found.end());
   const std::uint64_t newest = found.back();
   if (newest < newest_ended) return newest_ended;
-  // Distrust generations that lag the newest by the segment count or more: their segments should have been
-  // reused.
+  // The log is a ring of n segments, so only the newest n generations can exist. Distrust any older segment,
+  // because it should have been overwritten.
   std::uint64_t untrusted_generation = newest > generations.size() ? newest - generations.size() : 0;
   for (std::size_t i = 1; i < found.size(); ++i) {
     if (found[i] != found[i - 1] + 1) untrusted_generation = std::max(untrusted_generation, found[i - 1]);

@@ -10,15 +10,19 @@
 
 namespace meridian::ssd {
 
-// Rebuilds the index from the file that an earlier process left. `threads` threads read the tables of
-// contents of sealed segments, and scan the few segments that have none. Segments may be read in any order:
-// of two records with the same hash the later one in the log wins, and a tombstone removes earlier ones. The
-// records themselves are verified when they are read.
+// Rebuilds the index from the file that an earlier process left.
 //
-// Generations must be consecutive, a segment is reused only after a full round of the log, and only the
-// newest segment may be unsealed. If corruption has broken this sequence, newer records may be lost.
-// Everything older than the loss is then dropped, so that no replaced or removed record reappears. Dropped or
-// unreadable segments must be erased before anything else is written.
+// `threads` threads read the tables of contents of sealed segments, and scan the few segments that have none.
+// The records themselves are verified later, when they are read. Segments may be read in any order: of two
+// records with the same hash, the later one in the log wins, and a tombstone removes earlier ones.
+//
+// An intact log meets three conditions:
+// - Its segments have consecutive generations (sequence numbers).
+// - A segment is reused only after a full round of the log.
+// - Only the newest segment may be unsealed.
+// If corruption has broken them, newer records may be lost. Everything older than the loss is then dropped,
+// so that no replaced or removed record reappears. Dropped or unreadable segments must be erased before
+// anything else is written.
 //
 // Each thread calls `is_stopped` for every segment. If it returns true, recovery stops soon, and its result
 // must not be used.

@@ -11,7 +11,8 @@ namespace {
 constexpr double kMaxShare = 0.5;
 // While less than this fraction of a segment has been rewritten, one hit is enough to keep a record.
 constexpr double kFirstShare = 0.25;
-// Maximum number of batch writes that one record waits for while the log is full.
+// Maximum number of retries when rewriting a record fails because the log's buffers are full. Each retry
+// first waits for a batch to be written.
 constexpr int kMaxWaits = 4;
 // Above this write budget usage nothing is rewritten; the rest is reserved for new objects.
 constexpr double kMaxBudgetUsage = 0.9;

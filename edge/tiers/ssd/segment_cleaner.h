@@ -28,10 +28,12 @@ class HitCountReinsertion final : public ReinsertionPolicy {
   bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) override;
 };
 
-// Garbage collector of the SSD log, on its own thread. Frees the oldest segments so that some are always
-// free: it rewrites the records that the policy keeps, has the log erase the segment on disk, and only then
-// removes the other records from the index. With this order, a record that has left the index never reappears
-// after a restart.
+// Garbage collector of the SSD log, on its own thread. Frees the oldest segments, so that some are always
+// free. For each segment it:
+// 1. Rewrites the records that the ReinsertionPolicy wants to keep.
+// 2. Asks the SegmentLog to erase the segment on disk.
+// 3. Removes the other records from the index.
+// With this order, a record that has left the index never reappears after a restart.
 class SegmentCleaner {
  public:
   struct Options {

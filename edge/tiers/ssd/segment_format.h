@@ -47,21 +47,23 @@ struct SegmentHeader {
 void write_segment_header(const SegmentHeader& head, std::uint64_t identity, char* page);
 std::optional<SegmentHeader> read_segment_header(std::string_view page, std::uint64_t identity);
 
-// Tombstone for a whole segment: replaces its first page when its records are dropped, and the last page is
-// zeroed. Keeps evicted records, most of which have no tombstone of their own, from reappearing after a
-// restart.
+// Tombstone for a whole segment. To erase a segment, the log writes this marker to its first page and zeroes
+// its last page. Most evicted records have no tombstone of their own, so this keeps them from reappearing
+// after a restart.
 struct ErasedSegmentMarker {
-  std::uint64_t generation = 0;  // this generation and all earlier ones of the segment are dropped
+  // Sequence number of the segment's erased content (SegmentHeader::generation). Older content is erased too.
+  std::uint64_t generation = 0;
   std::uint32_t segment = 0;
-  // True if the segment was dropped because of corruption; `generation` then does not describe its former
-  // content.
+  // True if recovery dropped the segment because of corruption. `generation` is then the newest in the whole
+  // file, not the one that this segment had.
   bool distrusted = false;
 };
 void write_erased_marker(const ErasedSegmentMarker& marker, std::uint64_t identity, char* page);
 std::optional<ErasedSegmentMarker> read_erased_marker(std::string_view page, std::uint64_t identity);
 
-// Serializes the generation of the newest sealed segment into `page`. The page is stored alternately as the
-// file's third and fourth page. Recovery uses it to detect that the newest segment was lost.
+// Serializes the generation of the newest sealed segment into `page`. Even generations are written to the
+// file's third page, and odd ones to its fourth. Recovery uses them to detect that the newest segment was
+// lost.
 void write_last_sealed_generation(std::uint64_t generation, std::uint64_t identity, char* page);
 std::optional<std::uint64_t> read_last_sealed_generation(std::string_view page, std::uint64_t identity);
 constexpr std::uint64_t sealed_generation_page_offset(std::uint64_t generation) {

@@ -27,8 +27,8 @@ std::optional<SegmentHeader> SegmentTable::open_free_segment() {
   const SegmentHeader head{next_generation_++, segment, random_u64()};
   set_written_bytes(segment, 0);
   table_[segment].min_seq.store(UINT64_MAX, std::memory_order_release);
-  // Store the salt before the generation. A reader that sees the new salt cannot see the old generation,
-  // which was reset to 0 earlier.
+  // Store the salt first, so that a reader that sees the new generation also sees the new salt. A reader
+  // cannot pair the new salt with the old generation, because mark_free() has already reset that to 0.
   table_[segment].salt.store(head.salt, std::memory_order_release);
   table_[segment].generation.store(head.generation, std::memory_order_release);
   return head;

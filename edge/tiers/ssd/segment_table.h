@@ -39,8 +39,8 @@ class SegmentTable {
   std::uint64_t generation(std::uint32_t segment) const {
     return table_[segment].generation.load(std::memory_order_acquire);
   }
-  // Returns the segment's salt. It matches an earlier generation() result only if generation() is unchanged
-  // afterwards.
+  // Returns the segment's salt. The segment may be reused at any time. For a consistent pair, read
+  // generation(), then the salt, and then check that generation() is unchanged.
   std::uint64_t salt(std::uint32_t segment) const {
     return table_[segment].salt.load(std::memory_order_acquire);
   }
@@ -48,8 +48,9 @@ class SegmentTable {
   bool is_written_to_disk(std::uint32_t segment, std::uint64_t offset_in_segment) const {
     return offset_in_segment < table_[segment].written.load(std::memory_order_acquire);
   }
-  // Returns the smallest fill_seq of all stored objects: 0 if segments from an earlier process remain,
-  // UINT64_MAX if there are no objects.
+  // Returns the purge sequence number at which the oldest stored object was fetched (ObjectMeta::fill_seq).
+  // Returns 0, meaning unknown, while segments from an earlier process remain. Returns UINT64_MAX if there
+  // are no objects.
   std::uint64_t min_fill_seq() const;
   void update_min_fill_seq(std::uint32_t segment, std::uint64_t seq) {
     std::atomic<std::uint64_t>& lowest = table_[segment].min_seq;

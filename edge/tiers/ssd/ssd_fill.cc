@@ -8,8 +8,9 @@ namespace meridian {
 
 using ssd::SegmentLog;
 
-// Notifies a fill from the log's thread that there is free space. That thread may still hold this object
-// after the fill and its loop are destroyed, so the fill closes it, and notification happens under its lock.
+// Tells an SsdFill that the log has free buffer space again. The log's writer thread may still hold this
+// notifier after the fill and its event loop are destroyed. So ~SsdFill() calls close(), and post_callback()
+// checks for that under `mutex_` before it uses the loop.
 class SsdFill::WritableNotifier final : public std::enable_shared_from_this<WritableNotifier> {
  public:
   // Registers the single pending callback. Called on the event loop's thread.
@@ -59,7 +60,8 @@ template <class Put>
 SegmentLog::AppendResult SsdFill::write_to_active_tier(const Put& put) {
   SsdTier& tier = tier_.active_write_tier();
   const SegmentLog::AppendResult done = put(tier);
-  // If a process handover closed the tier during the write, retry on the overflow tier.
+  // A binary upgrade may have stopped this tier's writes during the call. If so, retry on the temporary
+  // overflow tier, which now takes the writes.
   SsdTier& now = tier_.active_write_tier();
   return done == SegmentLog::AppendResult::kOff && &now != &tier ? put(now) : done;
 }

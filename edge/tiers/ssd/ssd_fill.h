@@ -9,11 +9,14 @@
 
 namespace meridian {
 
-// Streams a body into the SSD tier, buffering at most one chunk and a piece of the next. Each complete chunk
-// is appended to the log and is readable at once, so readers of the same fill can follow from the tier and
-// memory stays bounded however slow they are. Other requests find the object only after commit(). The head is
-// written last, so an abandoned or crashed fill leaves the key's previous object intact. Destroying an
-// uncommitted fill abandons it. Not thread-safe.
+// Streams one response body into the SSD tier's log, chunk by chunk. Not thread-safe.
+//
+// At most one chunk and a piece of the next are buffered. A chunk is readable as soon as it is appended, so
+// clients that share this fill read it back from the tier. Memory therefore stays bounded however slow they
+// are.
+//
+// Other requests find the object only after commit(), which writes the response head last. An abandoned or
+// crashed fill thus leaves the key's previous object intact. Destroying an uncommitted fill abandons it.
 class SsdFill {
  public:
   enum class WriteResult : std::uint8_t {
@@ -47,8 +50,10 @@ class SsdFill {
   // fill cancels the callback. Destroy the fill before the loop.
   void notify_when_writable(EventLoop& loop, std::function<void()> call);
 
-  // Returns the object through which this fill's chunks can be read, or nullptr before the first chunk is
-  // written. readable_bytes() returns the total size of the written chunks.
+  // ssd_object() returns the descriptor to pass to SsdReader::read_chunk(), or nullptr before the first chunk
+  // is written.
+  //
+  // readable_bytes() returns the total size of the chunks written so far.
   const std::shared_ptr<const SsdChunkedObject>& ssd_object() const { return large_; }
   std::uint64_t readable_bytes() const { return chunks_ * tier_.chunk_bytes(); }
 

@@ -22,7 +22,8 @@ bool SsdTier::update_head(const Object& fresh, const StillValid& still_valid) {
   return true;
 }
 
-// Rewrites only the head record: chunks are tied to the fill id, so they stay valid.
+// Rewrites only the head record. The body chunks stay valid: they are indexed by `fill_id`, the ID of this
+// body version, which does not change.
 bool SsdTier::update_head(const SsdChunkedObject& large, const ObjectMeta& meta, std::string_view head,
                           const StillValid& still_valid) {
   if (!is_within_size_limits(large.key, head, large.length) || !has_budget_for_rewrite()) return false;

@@ -5,9 +5,10 @@
 
 #include "edge/tiers/ssd/ssd_tier.h"
 
-// Handover of the SSD tier to a new process while the old one still serves responses from it. Only the holder
-// of the file lock writes. The other process verifies its reads as usual: a rewritten segment has a new
-// generation and salt, so its old records no longer validate.
+// Handover of the SSD tier to a new process during a binary upgrade. Only the process that holds the file
+// lock writes, but the old process keeps reading for its remaining responses. That is safe because record
+// checksums are seeded with the segment's generation number and random salt. Both change when a segment is
+// rewritten, so a read of an overwritten record fails verification.
 namespace meridian {
 namespace {
 
@@ -24,7 +25,8 @@ bool wait_for_result(const Ask& ask) {
 }  // namespace
 
 bool SsdTier::stop_writing_for_handover() {
-  // Refuse the handover while this tier is not yet writable: the previous process may still reclaim the file.
+  // Refuse while writes are deferred. This process is then still taking over the file from its own
+  // predecessor, which may take the file back.
   if (writes_deferred_.load(std::memory_order_acquire)) return false;
   open_overflow_tier();
   cleaner_.reset();

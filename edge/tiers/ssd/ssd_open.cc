@@ -18,7 +18,8 @@ constexpr std::uint64_t kMaxSegment = 256 << 20;
 constexpr std::uint64_t kUsualSegments = 4096;
 constexpr std::uint64_t kFewestSegments = 8;
 constexpr std::uint64_t kDefaultMinSegment = 16 << 20;
-// Batch space beyond one chunk, so that a batch fits any record plus a segment's header page.
+// Bytes added to the chunk size to size a write batch (the buffer for one disk write). A batch must fit the
+// largest record plus the header page of a log segment.
 constexpr std::uint64_t kBatchOverheadBytes = 112 << 10;
 constexpr std::uint64_t kMinBatch = 1 << 20;
 constexpr std::uint64_t kMaxBytesPerTable = 4 << 20;
@@ -111,8 +112,9 @@ Result<ssd::FileLayout> load_matching_layout(const ssd::DiskFile& file, const ss
               "the cache file has another size or other chunks than configured");
 }
 
-// Creates the index, seeded with the file's secret random id. The seed survives restarts, so the same keys
-// collide afterwards; otherwise removing a key could resurrect a key that it had displaced.
+// Creates the index, with its hash seeded by the file's secret random id. The seed must survive restarts.
+// Suppose key B displaces a colliding key A, and B is then removed. With a different seed, recovery would see
+// no collision and would bring back the outdated A.
 std::unique_ptr<ssd::RecordIndex> make_index(const ssd::FileLayout& geometry) {
   const std::uint64_t tables = geometry.file_bytes() / kMaxBytesPerTable;
   const auto bits = static_cast<unsigned>(std::bit_width(tables));

@@ -13,7 +13,8 @@ namespace {
 using ssd::increment_counter;
 using ssd::kPageBytes;
 
-// A body up to this size is copied out of the read buffer, so that the buffer can be freed.
+// A body up to this size is copied out of the read buffer, so that a tiny object does not pin a whole buffer.
+// Larger bodies reference the buffer without a copy.
 constexpr std::uint64_t kMaxCopiedBodyBytes = 2048;
 // Maximum lookup attempts for a record that the cleaner keeps moving.
 constexpr unsigned kMaxMoves = 4;
@@ -65,8 +66,8 @@ SsdReadHandle SsdReader::find(std::uint64_t hash, std::string_view key, OnFound 
   return start_read(hash, key, std::move(wanted));
 }
 
-// Returns a reader for the overflow tier if it has the chunk. That tier stores the chunks that arrive after a
-// process handover.
+// Returns a reader for the overflow tier if it has the chunk, else nullptr. The overflow tier is a temporary
+// file that takes this process's writes once a binary upgrade has handed the main file to the new process.
 SsdReader* SsdReader::overflow_reader_for(const SsdChunkedObject& object, std::uint64_t chunk) {
   SsdTier* const overflow = tier_.overflow_.load(std::memory_order_acquire);
   if (overflow == nullptr || !overflow->may_contain_chunk(object, chunk)) return nullptr;
@@ -155,7 +156,8 @@ bool SsdReader::locate_record(ReadState& read) {
     }
     read.place = *place;
     read.spot = tier_.shared_->record_address(place->offset());
-    // Generation 0 means that the segment was just freed. Retry: the index now has the new location, if any.
+    // Generation 0 marks a free segment: the cleaner freed it just after the index lookup. Look up again,
+    // because the record has been moved or evicted.
     if (read.spot.generation != 0) return true;
   }
   return false;
@@ -171,7 +173,8 @@ SsdReader::ReadStatus SsdReader::serve_from_write_buffer(std::uint32_t slot,
   std::memcpy(copy->data(), waiting.bytes, bytes);
   const std::uint64_t serial = reads_[slot]->serial;
   verify_and_deliver_record(slot, copy->data(), bytes, copy);
-  // If the segment was freed after the lookup, the read has been restarted and is still pending.
+  // If the record's segment was freed after the lookup, verification failed and handle_bad_record() restarted
+  // the read. The read may then still be pending.
   const ReadState& read = *reads_[slot];
   return read.serial == serial && read.has_callback() ? ReadStatus::kInFlight : ReadStatus::kCompleted;
 }
@@ -252,8 +255,9 @@ void SsdReader::on_read_complete(std::uint32_t slot, std::int64_t result) {
   }
   const std::uint64_t skip = read.place.offset() % kPageBytes;
   if (result < 0) {
-    // Drop an unreadable chunk from the index, so that later responses are not truncated at the same place as
-    // this one. A small object can be fetched from elsewhere, so its entry stays.
+    // Drop an unreadable chunk from the index. Otherwise later responses would start to send this body and be
+    // truncated at the same chunk. A failed object lookup is only a miss, served from another source, so its
+    // entry stays.
     if (read.on_chunk) discard_record(read);
     finish_as_miss(slot);
   } else {
@@ -295,9 +299,9 @@ void SsdReader::verify_and_deliver_record(std::uint32_t slot, char* bytes, std::
               {});
 }
 
-// Removes a record from the index and, unless it is a chunk, from the log: a record that is unreadable now
-// may be readable after a restart, when it may be outdated. A chunk needs no tombstone, as it is only found
-// through its object.
+// Removes a record from the in-memory index. For an object or head record, also writes a tombstone to the
+// log. Otherwise a restart could recover a record that is unreadable now, and serve it when it is outdated. A
+// chunk needs no tombstone, as it is only found through its object's head record.
 void SsdReader::discard_record(const ReadState& read) {
   if (read.on_chunk) {
     tier_.index_->erase_if_at_offset(read.index_hash, read.place.offset());

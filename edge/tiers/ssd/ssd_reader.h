@@ -99,7 +99,7 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
     unsigned moves = 0;  // number of retries caused by the cleaner moving the record
     std::string key;
     std::uint64_t index_hash = 0;
-    std::uint64_t fill_id = 0;  // expected fill id of a chunk
+    std::uint64_t fill_id = 0;  // for a chunk read, the ID of the body version that the chunk must belong to
     std::uint64_t size = 0;     // the size that the chunk must have
     ssd::RecordLocation place;
     ssd::RecordAddress spot;

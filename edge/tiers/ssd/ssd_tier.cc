@@ -172,7 +172,8 @@ std::unique_ptr<SsdFill> SsdTier::begin_fill(std::string_view key, const ObjectM
     ssd::increment_counter(counters_.shed_writes);
     return nullptr;
   }
-  // A body of unknown length is admitted as one chunk; its fill charges the budget for the rest.
+  // If the length is unknown, ask the admission policy for one chunk only. SsdFill deducts each further chunk
+  // from the write budget as it writes it.
   if (!admit_write(hash_of_key(key), key.size() + head.size() + length.value_or(chunk_bytes()), reused)) {
     ssd::increment_counter(counters_.refused_by_policy);
     return nullptr;

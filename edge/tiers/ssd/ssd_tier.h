@@ -67,9 +67,9 @@ struct SsdOptions {
   const Clock* clock = nullptr;                              // nullptr selects the system clock
   bool start_empty = false;                                  // discards the file's existing content
 
-  // If true, the tier is opened for a process handover and writes nothing until begin_writing(), so the
-  // previous process can still reclaim the file. open() then fails if the file's layout differs from the
-  // configured layout.
+  // Set by the new process of a binary upgrade. The tier then writes nothing until begin_writing(), so the
+  // old process can take the file back if the upgrade fails. open() cannot reformat the file either, so it
+  // fails if the file's size, segment size or chunk size differs from these options.
   bool defer_writes = false;
   bool temporary = false;               // the file is deleted when the process exits
   SsdOpenProgress* progress = nullptr;  // optional progress and cancellation flags; used only during open()
@@ -95,8 +95,9 @@ class SsdTier {
     StillValid still_valid = {};  // optional; returns false if the object was invalidated meanwhile
     bool reused = false;          // true if the object was requested again while it was in RAM
   };
-  // Stores an object; returns whether it was stored. When an object is refused, an older one of the same key
-  // is removed. If `still_valid` returns false, the new object cannot be found.
+  // Stores an object and returns true on success. If the tier refuses the object, it also removes any older
+  // object with the same key. If `still_valid` returns false, the object was invalidated meanwhile, and
+  // lookups will not return it.
   bool put(const Ref<const Object>& object, const PutOptions& offer);
   bool put(const Ref<const Object>& object) { return put(object, PutOptions()); }
   // Replaces a stored object's head with that of `fresh`. A body of up to one chunk is rewritten with the
@@ -107,8 +108,9 @@ class SsdTier {
                    const StillValid& still_valid);
   void remove(std::string_view key) { remove(hash_of_key(key)); }
   void remove(std::uint64_t hash) { log_->remove(hash); }
-  // Flushes the tier and calls `done` on one of its threads. The argument is true if all earlier removals and
-  // writes are durable, except for objects that are no longer indexed or were affected by a failed sync.
+  // Flushes the tier to disk, then calls `done` on a background thread of the tier. The argument is true if
+  // all earlier removals and writes are durable. That guarantee excludes objects that are no longer in the
+  // index, and objects affected by a failed sync.
   void flush(std::function<void(bool)> done);
   // For writes that bypass the admission policy: used_budget_fraction() returns the used fraction of the
   // write budget, and charge_write_budget() deducts from the budget.
@@ -135,8 +137,9 @@ class SsdTier {
   bool can_store(std::string_view key, std::string_view head, std::uint64_t length) const {
     return health_.state() == ssd::DiskHealth::State::kOk && is_within_size_limits(key, head, length);
   }
-  // Stores whole chunks, starting at offset `begin`, if the admission policy accepts them. `unit` is the hash
-  // that identifies this range to the policy. Returns true only if all chunks were stored.
+  // Stores `body` at byte offset `begin` of the object, if the admission policy accepts it. The range must
+  // start on a chunk boundary, and end on one or at the object's end. `unit` is the key hash under which the
+  // policy tracks this range. Returns true only if all chunks were stored.
   bool put_chunks_if_admitted(const SsdChunkedObject& object, std::uint64_t begin,
                               std::span<const SharedBytes> body, std::uint64_t unit, bool reused);
   // Like put_chunks_if_admitted(), but bypasses the admission policy.
@@ -146,10 +149,11 @@ class SsdTier {
   bool may_contain(std::uint64_t hash) const;
   bool may_contain_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const;
 
-  // Flushes everything and stops writing, to hand the tier over to another process. This process can still
-  // read, and incoming bodies go to a temporary file. Blocks on the disk. Returns false, and continues as
-  // before, if the flush fails or the tier is still held. The handover functions may be called on any thread,
-  // one at a time.
+  // Flushes everything and stops writing, so that another process can take over the tier. Blocks on the disk.
+  // Afterwards this process can still read, and incoming bodies go to a temporary file.
+  //
+  // Returns false, and continues as before, if the flush fails or if writes are still deferred
+  // (SsdOptions::defer_writes). The handover functions may be called on any thread, one at a time.
   bool stop_writing_for_handover();
   // Releases the file lock for another process. Call after stop_writing_for_handover().
   void release_file_lock() { file_->unlock(); }
@@ -191,7 +195,8 @@ class SsdTier {
   static constexpr std::uint64_t kMaxHeadRecord = 96 * 1024;
   void start_cleaner();
   void open_overflow_tier();
-  // Returns the tier that incoming bodies are written to: this one, or the overflow tier after a handover.
+  // Returns the tier that incoming bodies are written to. That is this tier, until a binary upgrade hands its
+  // file to the new process. From then on it is a temporary tier, `overflow_`.
   SsdTier& active_write_tier() {
     SsdTier* const overflow = health_.is_handed_over() ? overflow_.load(std::memory_order_acquire) : nullptr;
     return overflow != nullptr ? *overflow : *this;
@@ -238,8 +243,9 @@ class SsdTier {
   std::unique_ptr<ssd::ReadThreadPool>
       read_pool_;  // fallback read threads; started with the tier, so that a reader never waits for them
 
-  // Temporary tier for chunks that arrived after stop_writing_for_handover(). Never closed, because responses
-  // in progress may need them.
+  // An SsdTier in a temporary file. It stores the chunks that this process still receives after
+  // stop_writing_for_handover() has stopped writes to the main file. Never closed, because responses in
+  // progress may need the chunks.
   std::unique_ptr<SsdTier> owned_overflow_;
   std::atomic<SsdTier*> overflow_{nullptr};
 };

@@ -35,8 +35,8 @@ bool ClientSocket::write_frames() {
   return has_more && result == IoResult::Kind::kOk;
 }
 
-// Switches to small writes if the RTT is high. Called only for connections with much to send, to save system
-// calls.
+// Switches to small writes if the RTT is high. The socket buffer then drains slowly, and urgent frames would
+// wait behind the data in it. Called only for connections with much to send, to save system calls.
 void ClientSocket::adapt_write_size_to_rtt() {
   const std::int64_t now_ms = context_.loop.now_ms();
   if (has_high_rtt_ || now_ms < next_rtt_check_ms_) return;
@@ -54,8 +54,8 @@ bool ClientSocket::is_send_window_closed() const {
 void ClientSocket::update_progress_and_events(bool waits_for_window) {
   const std::int64_t now_ms = context_.loop.now_ms();
   const std::uint64_t body_bytes = context_.body_bytes - std::exchange(seen_body_bytes_, context_.body_bytes);
-  // While the window is closed, only body bytes count as progress, so that reading PING replies cannot keep
-  // the connection alive.
+  // While the connection's flow-control window is closed, only body bytes count as progress. Otherwise a
+  // client could avoid the write timeout by sending PINGs and reading the replies.
   progress_.record_transfer(waits_for_window ? body_bytes : written_bytes_, now_ms);
   written_bytes_ = 0;
   context_.stream->set_interest(may_read(), is_full_);
@@ -92,8 +92,8 @@ bool ClientSocket::continue_lingering_close() {
     ended_ms_ = now_ms;
     linger_ms_ = now_ms + kLingerMs;
   } else if (now_ms >= linger_ms_) {
-    // Keep lingering while data is unacknowledged: a client still reading the last response sends window
-    // updates.
+    // Keep the socket open while sent data is unacknowledged. A client that is still reading sends
+    // WINDOW_UPDATE frames. A closed socket would answer them with a TCP reset, cutting off the response.
     if (context_.stream->unacked_bytes() == 0 || now_ms - ended_ms_ >= context_.limits.write_timeout_ms)
       return false;
     linger_ms_ = now_ms + kLingerMs;

@@ -6,7 +6,8 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Maximum reads and rounds per event loop iteration, so that one client cannot starve the others.
+// Limits per event loop iteration, so that one client cannot starve the others: the number of socket reads,
+// and the number of rounds of running handlers and writing their frames.
 constexpr int kMaxReadsPerIteration = 8;
 constexpr int kMaxRoundsPerIteration = 16;
 // Reading pauses when more frames than this are queued, so that PING and SETTINGS replies are written before
@@ -18,8 +19,8 @@ constexpr std::int64_t kPingMs = 2000;
 // Time before the end of a drain at which a connection that carries a WebSocket gets GOAWAY, so that its
 // other requests can still finish.
 constexpr std::int64_t kLateGoawayMarginMs = 3000;
-// Minimum number of concurrent streams advertised under overload, which cuts the limit to a quarter. This
-// many are enough to load a page.
+// Under overload, the advertised limit on concurrent streams is cut to a quarter, but not below this number.
+// This many streams are enough to load a page.
 constexpr std::size_t kMinAdvertisedStreams = 16;
 constexpr std::int64_t kOverloadPollMs = 1000;
 
@@ -57,7 +58,7 @@ Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const Se
 }
 
 Connection::~Connection() {
-  // Send GOAWAY when the host evicts an idle connection, so that the client knows that an in-flight request
+  // Send GOAWAY when the server evicts an idle connection, so that the client knows that an in-flight request
   // is safe to retry.
   if (context_.stream != nullptr && idle() && !is_finished_) {
     context_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
@@ -113,7 +114,8 @@ ServerExchange& Connection::open_exchange(std::int32_t stream_id) {
   ServerExchange& exchange = *exchanges_.emplace_back(std::make_unique<ServerExchange>(context_, stream_id));
   exchange.index = exchanges_.size() - 1;
   schedule_deadline_check(context_.loop.now_ms() + context_.limits.header_timeout_ms);
-  // While draining, a new request triggers GOAWAY immediately, even if the connection has a WebSocket.
+  // While draining, a new request triggers GOAWAY immediately. This overrides the delay that
+  // announce_shutdown() grants so that Firefox keeps its WebSockets open.
   if (++requests_ == context_.limits.requests_per_connection || is_draining_) schedule_goaway(0);
   return exchange;
 }

@@ -15,11 +15,13 @@
 
 namespace meridian::http::h2 {
 
-// The server side of an HTTP/2 connection. Owned by its host and used on one event loop.
+// The server side of an HTTP/2 connection. Owned by its ConnectionHost and used on one event loop.
 //
-// All progress happens in run_state_machine(), which is entered only from the loop: on stream readiness, a
-// deadline, or `soon_`. In each round, the scheduled exchanges call their handlers, and then all their frames
-// are written together. The host may destroy the connection in any callback.
+// All work happens in run_state_machine(). Only the event loop calls it: on stream readiness, on a deadline,
+// or through the deferred callback `soon_`. It repeats two steps: the exchanges with pending work call their
+// handlers, and then all resulting frames are written together.
+//
+// The ConnectionHost may destroy the connection in any callback.
 class Connection final : public ServerConnection,
                          private StreamHandler,
                          private ConnectionContext::Owner,

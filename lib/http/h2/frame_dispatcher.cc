@@ -11,8 +11,9 @@ constexpr double kFramesForRequest = 8;
 // Tokens added to the control frame budget per body byte sent. Some clients send two WINDOW_UPDATE frames
 // after every read.
 constexpr double kFramesForByte = 1.0 / 256;
-// The control frame budget may accumulate up to this multiple of its size, because window updates can arrive
-// long after a response was written.
+// A token bucket limits the control frames that a client may send. Serving requests earns it extra tokens, up
+// to this multiple of `limits.control_frames`. The cap is high because window updates can arrive long after a
+// response was written.
 constexpr std::uint64_t kSavedBudgets = 100;
 
 }  // namespace
@@ -157,8 +158,8 @@ void FrameDispatcher::record_sent_reset(const nghttp2_rst_stream& frame) {
   if (frame.error_code == NGHTTP2_REFUSED_STREAM) context_.report_bad_message(BadMessageReason::kH2Streams);
   if (frame.error_code == NGHTTP2_FLOW_CONTROL_ERROR || frame.error_code == NGHTTP2_STREAM_CLOSED)
     context_.report_bad_message(BadMessageReason::kH2Protocol);
-  // Charge the reset budget only if the stream has no exchange; otherwise record_exchange_end() does it
-  // later.
+  // Count this reset against the client's limit on stream resets. Skip a stream that has an exchange:
+  // record_exchange_end() counts that one when the exchange ends.
   if (frame.error_code != NGHTTP2_NO_ERROR && find_exchange(frame.hd.stream_id) == nullptr)
     charge_reset_budget();
 }

@@ -31,7 +31,8 @@ bool RequestBodyBuffer::add_trailer(std::string_view name, std::string_view valu
   const std::size_t before = trailers_.size();
   append_field(trailers_, name, value);
   context_.header_memory.add(trailers_.size() - before);
-  // Always allow small trailers, because request headers may have used up the connection's budget.
+  // Always allow small trailers, even if request headers have used up the connection's limit on header
+  // memory.
   return trailers_.size() <= 1024 || !context_.header_memory.is_full();
 }
 
@@ -76,7 +77,8 @@ std::optional<BadMessageReason> RequestBodyBuffer::check_timeouts(bool has_lengt
   if (!is_wanted_ || has_ended_ || !pieces_.empty()) return std::nullopt;
   const std::int64_t now_ms = context_.loop.now_ms();
   const ServerLimits& limits = context_.limits;
-  // Restart the timeout while other bodies fill the connection window, because the client cannot send.
+  // Restart the request body timeout while unread data of other streams fills the connection's flow-control
+  // window, because the client cannot send then.
   if (context_.window.buffered_bytes() >= context_.window.size()) {
     rate_meter_ = {};
     deadline_ms_ = 0;

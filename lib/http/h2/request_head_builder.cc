@@ -158,8 +158,8 @@ std::optional<BadMessageReason> RequestHeadBuilder::make_head(std::string_view s
   head.version = Version::kHttp2;
   head.method_name = view(pseudo_[kMethod]);
   head.method = parse_method(head.method_name);
-  // Use the connection's scheme, as in HTTP/1.1, and ignore :scheme, in which load balancers forward their
-  // own client's scheme.
+  // Take the scheme from the connection, as in HTTP/1.1. Ignore :scheme, because a load balancer sets it to
+  // the scheme that its own client used.
   head.scheme = scheme;
   head.authority = view(pseudo_[kAuthority]);
   head.path = view(pseudo_[kPath]);

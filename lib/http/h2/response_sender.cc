@@ -132,8 +132,8 @@ void ResponseSender::submit_pending_frames() {
 }
 
 std::size_t ResponseSender::withdraw_unsent_body(std::size_t bytes) {
-  // Withdraw bytes only from a body of known length. Senders do not expect it otherwise, because HTTP/1.1
-  // cannot withdraw chunked data.
+  // Remove queued bytes only if the body's length is known. HTTP/1.1 cannot take back bytes of a chunked
+  // body, so callers are not prepared to resend part of a body of unknown length.
   bytes = length_ ? std::min(bytes, queue_.size()) : 0;
   queue_.drop_tail(bytes);
   added_bytes_ -= bytes;

@@ -46,9 +46,11 @@ class ResponseSender final : private BodySource {
   std::uint64_t frame_bytes() const { return frame_bytes_; }
   std::uint64_t body_bytes() const { return body_bytes_; }
 
-  // Returns how long the queue has been stalled if on_stalled() is due now, and nullopt otherwise.
+  // If it is time to call the handler's on_stalled(), returns how long the queued body has made no progress.
+  // Otherwise returns nullopt.
   std::optional<std::int64_t> due_stall_duration_ms();
-  // Returns the timeout that the client exceeded by keeping this stream's window closed, or nullopt.
+  // Checks whether the client has kept this stream's flow-control window closed for too long. Returns the
+  // kind of timeout that expired, or nullopt if none did.
   std::optional<ConnectionHost::TimeoutKind> check_write_timeout();
 
  private:

@@ -69,7 +69,8 @@ void ServerExchange::on_closed(bool is_clean) {
 
 void ServerExchange::reject_request(std::optional<BadMessageReason> bad) {
   if (!bad || !is_open() || std::exchange(is_refused_, true)) return;
-  // Reset with REFUSED_STREAM without reporting the error; the connection reports it when the reset is sent.
+  // Only reset the stream here. FrameDispatcher::record_sent_reset() reports the error once the
+  // REFUSED_STREAM frame is sent.
   if (bad == BadMessageReason::kH2Streams) return reset_stream(NGHTTP2_REFUSED_STREAM);
   refusal_ = bad;
   context_.owner.schedule_exchange(*this);

@@ -34,9 +34,9 @@ bool is_nghttp2_1_67_or_1_68() {
   return version >= 0x014300 && version < 0x014500;
 }
 
-// Disables the "glitch" limit of nghttp2 1.67 and 1.68, which close a connection after 1,000 DATA frames on
-// cancelled streams; a few cancelled transfers reach that. Uses dlsym() because older headers lack the
-// setter.
+// Disables the "glitch" rate limit of nghttp2 1.67 and 1.68. That limit closes a connection after 1,000 DATA
+// frames on cancelled streams, and a few cancelled transfers can produce so many. Uses dlsym() because older
+// headers lack the setter.
 void lift_glitch_limit(nghttp2_option* options) {
   using Setter = void (*)(nghttp2_option*, std::uint64_t burst, std::uint64_t rate);
   static const auto set_limit =
@@ -133,12 +133,13 @@ struct Session::Callbacks {
   }
 };
 
-// The callbacks of MessageValidationMode::kOwn. The listener sees the same events as with the library's
-// checks.
+// The nghttp2 callbacks used when MessageValidator, instead of nghttp2, detects malformed messages
+// (MessageValidationMode::kOwn). The SessionListener sees the same events in both modes.
 struct Session::ValidatingCallbacks : Callbacks {
   using Kind = MessageValidator::Kind;
 
-  // Returns nullptr if the stream has no message or its message was rejected.
+  // Returns the validator of the request or response arriving on stream `id`. Returns nullptr if the stream
+  // is unknown or that message was already rejected.
   static MessageValidator* find(void* self, std::int32_t id) {
     const auto found = of(self).incoming_.find(id);
     return found == of(self).incoming_.end() || found->second.is_rejected ? nullptr
@@ -202,7 +203,8 @@ struct Session::ValidatingCallbacks : Callbacks {
     reject(self, frame->hd.stream_id);
     return is_headers ? invalid(session, frame, NGHTTP2_ERR_HTTP_MESSAGING, self) : 0;
   }
-  // If the malformed frame had END_STREAM, nghttp2 closes the stream without an error before the reset.
+  // Reports PROTOCOL_ERROR for a stream whose message was rejected. If the malformed frame had END_STREAM,
+  // nghttp2 closes the stream before our RST_STREAM is sent, and would report no error.
   static int on_closed(nghttp2_session* session, std::int32_t id, std::uint32_t error_code, void* self) {
     const auto message = of(self).incoming_.extract(id);
     if (!message.empty() && message.mapped().is_rejected) error_code = NGHTTP2_PROTOCOL_ERROR;

@@ -64,7 +64,8 @@ class Session {
   enum class Side : bool { kClient, kServer };
   // Selects the code that detects malformed messages: nghttp2 or MessageValidator.
   enum class MessageValidationMode : bool { kLibrary, kOwn };
-  // Returns kOwn with nghttp2 1.67 and 1.68, which close the whole connection for one malformed message.
+  // Returns kOwn (validate with MessageValidator) for nghttp2 1.67 and 1.68, because their own checks close
+  // the whole connection for one malformed message. Returns kLibrary for all other versions.
   static MessageValidationMode default_validation_mode();
 
   // `field_bytes` is the largest header block that the peer should be able to send.

@@ -15,8 +15,8 @@ DrillSchedule trial_pace(const LabDeployment& setup, const DrillOptions& plan, F
   constexpr std::int64_t kMarginMs = 6000;
   constexpr std::uint64_t kRate = 5;
   std::int64_t for_ms = recovery_limit_ms(setup, fault, plan.timeout_ms) + kMarginMs;
-  // Extend the fault by one TTL: the name servers restart halfway through it, and a wrong DNS answer after
-  // the restart takes one TTL to reach clients.
+  // The name servers restart halfway through this fault. If they then answer wrongly, clients notice only
+  // when their cached answers expire. Run one TTL longer to catch that.
   if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
   // Extend a flapping fault so that it ends with a full outage period. Otherwise the last reachable period
   // would look like a recovery.
@@ -38,11 +38,11 @@ FailureTrial computed_trial(std::string kind, std::string region, const std::opt
   return trial;
 }
 
-// Returns true if injecting the fault into this region can have an effect. In a region that serves no clients
-// of the site, only faults that hit its origins, name servers or control nodes matter.
+// Returns true if injecting the fault into this region can have an effect. If no client traffic goes to the
+// region, a fault matters only if it hits the origins, name servers or control nodes hosted there.
 bool is_worth_trying(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
-  // The control plane refuses a drain that would overload other regions. The "overload" trial reports that
-  // capacity shortage.
+  // Skip a drain that would overload the other regions, because the control plane would refuse it. The
+  // separate "overload" trial already reports this lack of capacity.
   if (fault == Fault::kDrain && region.excess > 0) return false;
   if ((region.may_serve && region.load > 0) || region.name == setup.shield) return true;
   return fault == Fault::kKill || fault == Fault::kPartition || !affects_local_clients(fault);

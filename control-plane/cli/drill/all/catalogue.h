@@ -34,8 +34,9 @@ struct FailureTrial {
   bool is_conclusive() const { return grade == TrialGrade::kPassed || grade == TrialGrade::kFailed; }
 };
 
-// Lists the failure scenarios that the lab supports, filtered by `plan.only` and `plan.skip`. Scenarios that
-// are computed from the configuration are returned already graded. Fails if a filter matches no scenario.
+// Lists the failure scenarios that the lab supports, filtered by `plan.only` and `plan.skip`. "overload" and
+// "link-cut" need no lab run: they are evaluated from the configuration, and returned as already passed or
+// failed. Fails if a filter matches no scenario.
 [[nodiscard]] Result<std::vector<FailureTrial>> list_failure_trials(const LabDeployment& setup,
                                                                     const DrillOptions& plan);
 
