@@ -100,10 +100,10 @@ TEST(H2Limits, ResetsOfBothSidesShareABudgetThatRefills) {
   std::uint32_t stream = 1;
   const auto end_early = [&](int count) {
     for (int i = 0; i < count; ++i) {
-      c.h.send(c.request(stream += 2));
-      // The server resets a stream whose window overflows.
+      c.h.send(c.request(stream += 2, "/", {{"content-length", "1"}}, "POST"));
+      // The server resets a stream whose body exceeds its Content-Length.
       c.h.send(i % 2 == 0 ? frame(NGHTTP2_RST_STREAM, 0, stream, u32(NGHTTP2_CANCEL))
-                          : frame(NGHTTP2_WINDOW_UPDATE, 0, stream, u32(INT32_MAX)));
+                          : frame(NGHTTP2_DATA, 0, stream, "ab"));
     }
   };
   end_early(10);
@@ -143,7 +143,13 @@ TEST(H2Limits, FramesOfClosedStreamsAreErrors) {
   FrameClient c;
   c.h.send(c.request(5));
   c.h.send(frame(NGHTTP2_DATA, 0, 5, "late"));
-  EXPECT_EQ(c.read(NGHTTP2_RST_STREAM).at(0).number(), NGHTTP2_STREAM_CLOSED);
+  // nghttp2 1.67 and later close the connection; earlier versions reset the stream.
+  const Frame error = c.read().back();
+  EXPECT_EQ(error.number(error.type == NGHTTP2_GOAWAY ? 4 : 0), NGHTTP2_STREAM_CLOSED);
+}
+
+TEST(H2Limits, DecreasingStreamIdClosesTheConnection) {
+  FrameClient c;
   c.h.send(c.request(9));
   c.h.send(c.request(7));
   EXPECT_EQ(goaway_code(c), NGHTTP2_PROTOCOL_ERROR);
