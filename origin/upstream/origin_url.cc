@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "lib/http/url_parts.h"
 #include "lib/net/service_records.h"
 
 namespace meridian::upstream {
@@ -11,20 +12,6 @@ namespace {
 Failure refused(std::string_view url, std::string_view why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
               "origin url '" + std::string(url) + "': " + std::string(why));
-}
-
-bool consume_scheme(std::string_view& rest, bool& tls) {
-  constexpr std::string_view kHttp = "http://";
-  constexpr std::string_view kHttps = "https://";
-  if (rest.starts_with(kHttp)) {
-    rest.remove_prefix(kHttp.size());
-    tls = false;
-    return true;
-  }
-  if (!rest.starts_with(kHttps)) return false;
-  rest.remove_prefix(kHttps.size());
-  tls = true;
-  return true;
 }
 
 // Splits "host", "host:port" or "[v6]:port"; returns false for any other form.
@@ -53,11 +40,11 @@ bool is_path_character(char c) { return c > ' ' && c < 0x7f && c != '?' && c != 
 
 Result<OriginUrl> OriginUrl::parse(std::string_view url) {
   OriginUrl out;
-  std::string_view rest = url;
-  if (!consume_scheme(rest, out.tls)) return refused(url, "the url must begin with http:// or https://");
-  const std::size_t slash = std::min(rest.find('/'), rest.size());
-  std::string_view authority = rest.substr(0, slash);
-  std::string_view base = rest.substr(slash);
+  const http::UrlParts parts = http::split_url(url);
+  out.tls = parts.scheme == "https";
+  if (!out.tls && parts.scheme != "http") return refused(url, "the url must begin with http:// or https://");
+  std::string_view authority = parts.authority;
+  std::string_view base = parts.rest;
   std::string_view host;
   std::string_view port;
   if (!split_authority(authority, host, port) || !std::all_of(host.begin(), host.end(), is_host_character)) {
