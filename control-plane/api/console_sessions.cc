@@ -1,5 +1,6 @@
 #include "control-plane/api/console_sessions.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "lib/base/digest.h"
@@ -90,13 +91,15 @@ std::optional<ConsoleSessions::Session> ConsoleSessions::find(const http::FieldL
 void ConsoleSessions::sign_out(const Session& session, std::int64_t wall_ms) {
   ended_.emplace(session.until_ms, session.token);
   while (ended_.size() > kMaxSignedOutSessions || ended_.begin()->first <= wall_ms) {
+    discarded_until_ms_ = std::max(discarded_until_ms_, ended_.begin()->first);
     ended_.erase(ended_.begin());
     if (ended_.empty()) return;
   }
 }
 
 bool ConsoleSessions::is_active(const Session& session, std::int64_t wall_ms) const {
-  return session.until_ms > wall_ms && !ended_.contains({session.until_ms, session.token});
+  return session.until_ms > std::max(wall_ms, discarded_until_ms_) &&
+         !ended_.contains({session.until_ms, session.token});
 }
 
 // The sign-in code is the API token's id, a dot, and 16 random bytes in hex.

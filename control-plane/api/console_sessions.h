@@ -33,7 +33,8 @@ class ConsoleSessions {
     std::string token;  // the token's id
     std::int64_t until_ms = 0;
   };
-  // Maximum number of signed-out sessions stored. Beyond it, those closest to expiry are discarded.
+  // Maximum number of signed-out sessions stored. Beyond it, the oldest is discarded, and all older
+  // sessions end with it.
   static constexpr std::size_t kMaxSignedOutSessions = 10'000;
   // session_cookie_header() returns the Set-Cookie header that starts a session. Set `by_https` if the
   // browser reaches this node through a TLS proxy; the cookie then gets the Secure attribute even if this
@@ -64,6 +65,7 @@ class ConsoleSessions {
 
   // Signed-out sessions, as (expiry time, token id).
   std::set<std::pair<std::int64_t, std::string>> ended_;
+  std::int64_t discarded_until_ms_ = 0;  // latest expiry time that was discarded from `ended_`
   struct SignInLink {
     std::string code;
     std::int64_t until_ms = 0;

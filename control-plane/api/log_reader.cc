@@ -55,6 +55,12 @@ void continue_page_read(const std::shared_ptr<Page>& page) {
 // Writes `json` without token digests and encrypted keys. They are useless to an attacker, but clients do not
 // need them.
 void write_without_secrets(const wire::Json& json, wire::JsonWriter& to) {
+  if (json.is(wire::Json::Kind::kArray)) {
+    to.begin_array();
+    for (const wire::Json& item : json.items()) write_without_secrets(item, to);
+    to.end_array();
+    return;
+  }
   if (!json.is(wire::Json::Kind::kObject)) {
     to.raw_json(json.to_text());
     return;

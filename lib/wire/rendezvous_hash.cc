@@ -182,6 +182,7 @@ std::span<const RendezvousHash::Index> RendezvousHash::previous_owners(std::uint
 }
 
 std::uint64_t RendezvousHash::load_limit(Index member, std::uint64_t total, double bound) const {
+  if (total_weight_ == 0) return UINT64_MAX;  // all members are leaving
   const double share = static_cast<double>(members_[member].weight) / static_cast<double>(total_weight_);
   return static_cast<std::uint64_t>(bound * share * static_cast<double>(total + 1)) + 1;
 }

@@ -94,6 +94,14 @@ TEST(ConsoleSessions, WhatWasEndedIsTakenNoMore) {
   EXPECT_TRUE(found(sessions, other)) << "another browser's";
 }
 
+TEST(ConsoleSessions, SignedOutSessionStaysInvalidWhenTheDenyListOverflows) {
+  ConsoleSessions sessions(kKey, false);
+  const std::int64_t count = ConsoleSessions::kMaxSignedOutSessions + 1;
+  for (std::int64_t i = 1; i <= count; ++i) sessions.sign_out({"0123", kNow + i}, kNow);
+  EXPECT_FALSE(sessions.is_active({"0123", kNow + 1}, kNow));
+  EXPECT_TRUE(sessions.is_active({"4567", kNow + count}, kNow));
+}
+
 class ConsoleTest : public ApiTest {
  protected:
   static constexpr const char* kOwn = "Meridian-Console: 1\r\nSec-Fetch-Site: same-origin\r\n";

@@ -183,5 +183,11 @@ TEST(Ring, LoadsStayWithinTheBound) {
   EXPECT_EQ(ring.pick_with_bounded_load(first, busy, kBound), first[0]);
 }
 
+TEST(Ring, LoadIsUnlimitedWhileAllMembersLeave) {
+  auto members = edges(1);
+  members[0].until_ms = 1000;
+  EXPECT_EQ(RendezvousHash(members).load_limit(0, 10, 1.25), UINT64_MAX);
+}
+
 }  // namespace
 }  // namespace meridian::wire
