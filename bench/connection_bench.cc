@@ -59,9 +59,9 @@ class WireStream final : public Stream {
   }
   void shutdown_write() override {}
   void reset_on_close() override {}
-  const TlsInfo* tls() const override { return nullptr; }
-  const SocketAddress& peer() const override { return address_; }
-  const SocketAddress& local() const override { return address_; }
+  const TlsInfo* tls_info() const override { return nullptr; }
+  const SocketAddress& peer_address() const override { return address_; }
+  const SocketAddress& local_address() const override { return address_; }
   bool is_unfit_for_reuse() const override { return false; }
   int fd() const override { return -1; }
 
@@ -71,7 +71,7 @@ class WireStream final : public Stream {
 };
 
 // Answers each request at once, from a block and a body that are there.
-class Answerer final : public ConnectionHost, public ExchangeHandler {
+class Answerer final : public ServerConnectionOwner, public ExchangeHandler {
  public:
   explicit Answerer(std::size_t body_bytes) : body_(SharedBytes::copy_of(std::string(body_bytes, 'x'))) {}
   void on_request(Exchange& exchange) override {

@@ -106,7 +106,7 @@ class Asker {
   EventLoop& loop_;
   MemcachedTier& tier_;
   int batches_;
-  std::vector<std::unique_ptr<Operation>> lookups_;
+  std::vector<std::unique_ptr<AsyncOperation>> lookups_;
   std::vector<double> times_us_;
   int asked_ = 0;
   std::size_t answers_ = 0;
@@ -177,7 +177,7 @@ class Bench {
 
  private:
   void settle() {
-    while (!tier_.idle()) loop_->run_once();
+    while (!tier_.is_idle()) loop_->run_once();
   }
 
   std::uint16_t port_;
@@ -201,7 +201,7 @@ double policy_ns() {
   const double start = bench::cpu_ns();
   for (int i = 0; i < kHits; ++i) {
     hash = hash * 6364136223846793005ULL + 1442695040888963407ULL;
-    written += hot.on_hit((hash >> 50U) * 0x9E3779B97F4A7C15ULL, 1000) ? 1U : 0U;
+    written += hot.count_hit_and_check_hot((hash >> 50U) * 0x9E3779B97F4A7C15ULL, 1000) ? 1U : 0U;
   }
   if (written == 0) give_up("no object became hot enough for memcached");
   return (bench::cpu_ns() - start) / kHits;

@@ -96,7 +96,7 @@ Lookup lookup_ns(std::size_t outstanding, std::size_t lookups) {
   for (std::size_t i = 0; i < kObjects; ++i) {
     ram.put(object_of(i, 1024));
     const std::string key = key_of(random() % kObjects);
-    queries.push_back({key, hash_of_key(key)});
+    queries.push_back({key, hash_cache_key(key)});
   }
   std::size_t alive = 0;
   const auto measure = [&](const auto& judged) {

@@ -74,7 +74,7 @@ void measure_index(const Options& options, Figures& figures) {
     // As a tier of 100 GiB makes it.
     ssd::RecordIndex index(14, 7);
     const auto hash_of = [&](std::uint64_t i) {
-      return hash_of_key({reinterpret_cast<const char*>(&i), 8}) ^ seed;
+      return hash_cache_key({reinterpret_cast<const char*>(&i), 8}) ^ seed;
     };
     for (std::uint64_t i = 0; i < count; ++i) {
       index.put(hash_of(i),
@@ -227,7 +227,7 @@ class OwnReads {
     --left_;
     const std::string& key = keys_[random_() % keys_.size()];
     reader_
-        .find(hash_of_key(key), key,
+        .find(hash_cache_key(key), key,
               [this](SsdLookupResult found) {
                 if (!found.object) std::fprintf(stderr, "an object is missing\n"), std::exit(1);
                 for (std::size_t i = 0; i < found.object->body_piece_count(); ++i) {
@@ -302,7 +302,7 @@ void measure_writes(const Options& options, Figures& figures) {
       }
       const double each_us = (seconds_of(CLOCK_THREAD_CPUTIME_ID) - cpu) * 1e6 / static_cast<double>(count);
       if (!flush(*tier)) std::exit(1);
-      const ssd::Counters& counters = tier->counters();
+      const ssd::SsdCounters& counters = tier->counters();
       const std::string of = std::to_string(body_bytes) + " bytes" + (hot ? ", a tenth read again" : "");
       figures.add("writes: amplification, " + of,
                   static_cast<double>(counters.written_bytes) / static_cast<double>(counters.put_bytes), "x");

@@ -48,7 +48,7 @@ double lookup_ns(RamTier& tier, std::size_t keys, std::size_t lookups, unsigned 
     std::mt19937_64 random(t + 1);
     for (std::size_t i = 0; i < 200'000; ++i) {
       std::string key = key_of(random() % keys);
-      const std::uint64_t hash = hash_of_key(key);
+      const std::uint64_t hash = hash_cache_key(key);
       queries[t].push_back({hash, std::move(key)});
     }
   }

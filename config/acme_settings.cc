@@ -15,9 +15,9 @@ std::string certified_name(const HostPattern& host) {
 
 }  // namespace
 
-acme::Settings acme_settings(const AcmeConfig& config, const std::vector<SiteConfig>& sites,
-                             const std::vector<std::string>& regions) {
-  acme::Settings settings;
+acme::AcmeSettings to_acme_settings(const AcmeConfig& config, const std::vector<SiteConfig>& sites,
+                                    const std::vector<std::string>& regions) {
+  acme::AcmeSettings settings;
   settings.contact = config.contact;
   for (const AcmeAuthorityConfig& each : config.authorities)
     settings.cas.push_back({each.directory, each.ca_file, each.eab_id, each.eab_key_file, each.profile});

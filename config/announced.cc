@@ -24,7 +24,7 @@ Cidr bgp_prefix_for_address(const AnnounceConfig& config, const SocketAddress& a
       narrowest = &network;
   }
   const unsigned all_bits = address.family() == AF_INET6 ? 128 : 32;
-  return Cidr::containing(address, narrowest == nullptr ? all_bits : narrowest->prefix_length());
+  return Cidr::from_address_and_prefix(address, narrowest == nullptr ? all_bits : narrowest->prefix_length());
 }
 
 std::vector<Cidr> all_bgp_prefixes(const AnnounceConfig& config) {
@@ -33,7 +33,7 @@ std::vector<Cidr> all_bgp_prefixes(const AnnounceConfig& config) {
     if (std::find(all.begin(), all.end(), network) == all.end()) all.push_back(network);
   };
   for (const Cidr& network : config.networks)
-    add(Cidr::containing(network.base_address(), network.prefix_length()));
+    add(Cidr::from_address_and_prefix(network.base_address(), network.prefix_length()));
   for (const SocketAddress& address : config.addresses) add(bgp_prefix_for_address(config, address));
   return all;
 }

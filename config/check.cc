@@ -21,18 +21,18 @@ namespace meridian::config {
 void check_folder_exists(const std::string& folder, const std::string& path, Diagnostics& problems) {
   struct stat info {};
   if (stat(folder.c_str(), &info) != 0) {
-    problems.add_error(path, "cannot read " + in_quotes(folder) + ": " + std::strerror(errno));
+    problems.add_error(path, "cannot read " + quote_for_error_message(folder) + ": " + std::strerror(errno));
   } else if (!S_ISDIR(info.st_mode)) {
-    problems.add_error(path, in_quotes(folder) + " is not a folder");
+    problems.add_error(path, quote_for_error_message(folder) + " is not a folder");
   }
 }
 
 void check_file_readable(const std::string& file, const std::string& path, Diagnostics& problems) {
   struct stat info {};
   if (stat(file.c_str(), &info) != 0 || access(file.c_str(), R_OK) != 0) {
-    problems.add_error(path, "cannot read " + in_quotes(file) + ": " + std::strerror(errno));
+    problems.add_error(path, "cannot read " + quote_for_error_message(file) + ": " + std::strerror(errno));
   } else if (!S_ISREG(info.st_mode)) {
-    problems.add_error(path, in_quotes(file) + " is not a file");
+    problems.add_error(path, quote_for_error_message(file) + " is not a file");
   }
 }
 
@@ -45,8 +45,8 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     const ListenConfig& listen = config.listen[i];
     const std::string path = config_path_with_index("listen", i);
-    if (listen.address.valid() && listen.address.port() != 0) {
-      addresses.add(listen.address.to_string(), path + ".address", "address");
+    if (listen.address.is_valid() && listen.address.port() != 0) {
+      addresses.check_unique(listen.address.to_string(), path + ".address", "address");
     }
     if (listen.tls) check_listener_tls(config, *listen.tls, path + ".tls", problems);
     if (listen.tls && listen.h2c)
@@ -56,22 +56,23 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   if (!config.ticket_secret_file.empty())
     check_file_readable(config.ticket_secret_file, "ticket_secret", problems);
   const AdminConfig& admin = config.admin;
-  if (admin.address.valid() && admin.address.port() != 0) {
-    addresses.add(admin.address.to_string(), "admin.address", "address");
+  if (admin.address.is_valid() && admin.address.port() != 0) {
+    addresses.check_unique(admin.address.to_string(), "admin.address", "address");
   }
   if (!admin.public_address.empty()) {
     std::string_view host, port;
     if (!http::split_authority(admin.public_address, host, port) || host.empty() || port.empty())
-      problems.add_invalid_value("admin.public", in_quotes(admin.public_address), "host:port");
-    if (!admin.address.valid()) problems.add_error("admin.public", "has no effect without admin.address");
+      problems.add_invalid_value("admin.public", quote_for_error_message(admin.public_address), "host:port");
+    if (!admin.address.is_valid()) problems.add_error("admin.public", "has no effect without admin.address");
   }
-  if (admin.has_tls && !admin.address.valid())
+  if (admin.has_tls && !admin.address.is_valid())
     problems.add_error("admin.tls", "has no effect without admin.address");
   if (admin.has_tls && !is_cluster_member(config))
     problems.add_error("admin.tls",
                        "requires control.join_token, because the certificate comes from the cluster");
   if (admin.token_file.empty()) return;
-  if (!admin.address.valid()) problems.add_error("admin.token_file", "has no effect without admin.address");
+  if (!admin.address.is_valid())
+    problems.add_error("admin.token_file", "has no effect without admin.address");
   check_file_readable(admin.token_file, "admin.token_file", problems);
   if (problems.has_error_at("admin.token_file")) return;
   const Result<std::string> token = read_first_line(admin.token_file);
@@ -88,9 +89,9 @@ void check_origins(const EdgeConfig& config, const SiteConfig& site, const std::
     const std::string origin_path = config_path_with_index(path + ".origins", i);
     all_backup = all_backup && origin.backup;
     if (origin.url.empty()) continue;
-    urls.add(origin.url, origin_path + ".url", "origin");
+    urls.check_unique(origin.url, origin_path + ".url", "origin");
     for (const ListenConfig& listen : config.listen) {
-      if (listen.address.valid() && http::split_url(origin.url).authority == listen.address.to_string()) {
+      if (listen.address.is_valid() && http::split_url(origin.url).authority == listen.address.to_string()) {
         problems.add_error(origin_path + ".url",
                            "is the address of this edge itself, so every request would return to it; use the "
                            "origin's address");
@@ -116,11 +117,12 @@ void check_upstream_tls(const UpstreamTlsConfig& tls, const std::string& path, F
 void check_health_check(const HealthCheckConfig& check, const std::string& path, Diagnostics& problems) {
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7f && c != '#'; };
   if (!check.path.starts_with('/') || !std::all_of(check.path.begin(), check.path.end(), is_plain))
-    problems.add_invalid_value(path + ".path", in_quotes(check.path),
+    problems.add_invalid_value(path + ".path", quote_for_error_message(check.path),
                                "a path that begins with /, without spaces or #");
   const auto is_of_host = [&](char c) { return is_plain(c) && c != '/' && c != '?' && c != '@'; };
   if (!std::all_of(check.host.begin(), check.host.end(), is_of_host))
-    problems.add_invalid_value(path + ".host", in_quotes(check.host), "a host name, perhaps with a port");
+    problems.add_invalid_value(path + ".host", quote_for_error_message(check.host),
+                               "a host name, perhaps with a port");
   if (!check.service.empty() && !check.grpc)
     problems.add_error(path + ".service", "has no effect without health_check.grpc");
   if (check.status != 0 && check.status < 200)
@@ -182,14 +184,15 @@ void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) 
     SiteConfig& site = config.sites[i];
     const std::string path = config_path_with_index("sites", i);
     for (std::size_t j = 0; j < site.hosts.size(); ++j) {
-      hosts.add(show(site.hosts[j]), config_path_with_index(path + ".hosts", j), "host");
+      hosts.check_unique(show(site.hosts[j]), config_path_with_index(path + ".hosts", j), "host");
     }
     if (site.name.empty() && !site.hosts.empty()) site.name = show(site.hosts.front());
-    if (!site.name.empty()) names.add(site.name, path + ".name", "name");
+    if (!site.name.empty()) names.check_unique(site.name, path + ".name", "name");
     // Reject site names that are not valid UTF-8, because one such name would invalidate the whole metrics
     // page or JSON response.
     if (!wire::is_utf8(site.name)) {
-      problems.add_invalid_value(path + ".name", in_quotes(wire::truncate_utf8(site.name, site.name.size())),
+      problems.add_invalid_value(path + ".name",
+                                 quote_for_error_message(wire::truncate_utf8(site.name, site.name.size())),
                                  "text in UTF-8; save the file in this encoding");
     }
     check_site(config, site, path, files, 0, problems);

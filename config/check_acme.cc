@@ -16,13 +16,13 @@ void check_acme_file(const std::string& file, const std::string& path, FileLocat
   if (file.empty()) return;
   if (files == FileLocation::kThisMachine) return check_file_readable(file, path, problems);
   if (file.front() != '/')
-    problems.add_invalid_value(path, in_quotes(file),
+    problems.add_invalid_value(path, quote_for_error_message(file),
                                "an absolute path (the leader reads the file on its own disk)");
 }
 
 void check_acme(const AcmeConfig& acme, FileLocation files, Diagnostics& problems) {
   if (!acme.contact.empty() && !is_mail_address(acme.contact))
-    problems.add_invalid_value("acme.contact", in_quotes(acme.contact),
+    problems.add_invalid_value("acme.contact", quote_for_error_message(acme.contact),
                                "one mail address, such as ops@example.com");
   DuplicateChecker directories(problems);
   for (std::size_t i = 0; i < acme.authorities.size(); ++i) {
@@ -30,9 +30,9 @@ void check_acme(const AcmeConfig& acme, FileLocation files, Diagnostics& problem
     const std::string path = config_path_with_index("acme.authorities", i);
     if (ca.directory.empty()) continue;
     if (!ca.directory.starts_with("https://"))
-      problems.add_invalid_value(path + ".directory", in_quotes(ca.directory),
+      problems.add_invalid_value(path + ".directory", quote_for_error_message(ca.directory),
                                  "a url that begins with https://");
-    directories.add(ca.directory, path + ".directory", "directory");
+    directories.check_unique(ca.directory, path + ".directory", "directory");
     if (ca.eab_id.empty() != ca.eab_key_file.empty())
       problems.add_error(path, "needs both `eab_id` and `eab_key`, or neither");
     check_acme_file(ca.ca_file, path + ".ca", files, problems);

@@ -31,14 +31,16 @@ void check_bgp(const AnnounceConfig& announce, Diagnostics& problems) {
   if (!bgp.router_id.empty()) {
     const auto id = SocketAddress::from_ip(bgp.router_id, 0);
     if (!id || id->family() != AF_INET)
-      problems.add_invalid_value("announce.bgp.router_id", in_quotes(bgp.router_id), "an IPv4 address");
+      problems.add_invalid_value("announce.bgp.router_id", quote_for_error_message(bgp.router_id),
+                                 "an IPv4 address");
   }
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < bgp.routers.size(); ++i) {
     const BgpRouterConfig& router = bgp.routers[i];
     const std::string path = config_path_with_index("announce.bgp.routers", i);
     for (std::size_t j = 0; j < router.addresses.size(); ++j)
-      addresses.add(router.addresses[j].ip(), config_path_with_index(path + ".addresses", j), "address");
+      addresses.check_unique(router.addresses[j].ip(), config_path_with_index(path + ".addresses", j),
+                             "address");
     if (!router.password_file.empty())
       check_file_readable(router.password_file, path + ".password_file", problems);
   }
@@ -60,19 +62,20 @@ void check_bgp_announce_config(const EdgeConfig& config, Diagnostics& problems) 
   if (!config.announce) return;
   const AnnounceConfig& announce = *config.announce;
   if (!is_device_name(announce.device))
-    problems.add_invalid_value("announce.device", in_quotes(announce.device),
+    problems.add_invalid_value("announce.device", quote_for_error_message(announce.device),
                                "at most " + std::to_string(kMaxDeviceBytes) + " letters, digits, - and _");
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < announce.addresses.size(); ++i) {
     const std::string path = config_path_with_index("announce.addresses", i), ip = announce.addresses[i].ip();
-    addresses.add(ip, path, "address");
+    addresses.check_unique(ip, path, "address");
     if (!may_be_announced(announce.addresses[i]))
-      problems.add_invalid_value(path, in_quotes(ip), "an address that clients can reach by a router");
+      problems.add_invalid_value(path, quote_for_error_message(ip),
+                                 "an address that clients can reach by a router");
   }
   for (std::size_t i = 0; i < announce.networks.size(); ++i) {
     if (announce.networks[i].prefix_length() == 0)
       problems.add_invalid_value(config_path_with_index("announce.networks", i),
-                                 in_quotes(announce.networks[i].to_string()),
+                                 quote_for_error_message(announce.networks[i].to_string()),
                                  "a network of your own; this is the whole Internet");
   }
   if (announce.bgp) check_bgp(announce, problems);

@@ -25,13 +25,13 @@ void check_link(ControlLinkConfig& control, Diagnostics& problems) {
     if (const auto server = parse_server(control.servers[i])) {
       control.servers[i] = *server;
     } else {
-      problems.add_invalid_value(path, in_quotes(control.servers[i]),
+      problems.add_invalid_value(path, quote_for_error_message(control.servers[i]),
                                  "http://host:port or https://host:port");
     }
     const bool is_tls = control.servers[i].starts_with("https://");
     any_tls = any_tls || is_tls;
     all_tls = all_tls && is_tls;
-    servers.add(control.servers[i], path, "server");
+    servers.check_unique(control.servers[i], path, "server");
   }
   if (!control.data_folder.empty()) check_folder_exists(control.data_folder, "control.data", problems);
   if (!control.ca_file.empty()) check_file_readable(control.ca_file, "control.ca", problems);

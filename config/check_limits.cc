@@ -20,11 +20,12 @@ void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnost
       const LimitConfig& limit = limits[i];
       if (limit.name.empty()) continue;
       const std::string place = config_path_with_index(list, i);
-      names.add(limit.name, place + ".name", "name");
+      names.check_unique(limit.name, place + ".name", "name");
       const auto& [first, first_place] = named.try_emplace(limit.name, &limit, place).first->second;
       if (has_same_counting(*first, limit)) continue;
       problems.add_error(place,
-                         "shares its counts with " + first_place + " by the name " + in_quotes(limit.name) +
+                         "shares its counts with " + first_place + " by the name " +
+                             quote_for_error_message(limit.name) +
                              "; give both the same rate, by, count, across and burst, or different names");
     }
   };

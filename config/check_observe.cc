@@ -37,12 +37,13 @@ std::vector<SocketAddress> neighbour_observer_addresses(const ObserveConfig& con
 
 void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnostics& problems) {
   if (!wire::is_edge_name(config.region))
-    problems.add_invalid_value("observe.region", in_quotes(config.region), kName);
+    problems.add_invalid_value("observe.region", quote_for_error_message(config.region), kName);
   const std::string name = observer_name(config);
-  if (!wire::is_edge_name(name)) problems.add_invalid_value("observe.name", in_quotes(name), kName);
+  if (!wire::is_edge_name(name))
+    problems.add_invalid_value("observe.name", quote_for_error_message(name), kName);
   if (!config.secret_file.empty()) check_file_readable(config.secret_file, "observe.secret", problems);
   if (config.neighbours.empty()) return;
-  if (!config.listen.valid())
+  if (!config.listen.is_valid())
     problems.add_invalid_value("observe.listen", "nothing",
                                "the address at which this node receives its neighbours' messages");
   if (!has_secret && config.secret_file.empty())
@@ -53,9 +54,9 @@ void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnost
     const bool is_complete = address && address->port() != 0 && !address->is_unspecified();
     if (!is_complete) {
       problems.add_invalid_value(config_path_with_index("observe.neighbours", i),
-                                 in_quotes(config.neighbours[i]),
+                                 quote_for_error_message(config.neighbours[i]),
                                  "an address and port such as 192.0.2.53:7401");
-    } else if (config.listen.valid() && address->family() != config.listen.family()) {
+    } else if (config.listen.is_valid() && address->family() != config.listen.family()) {
       problems.add_error(config_path_with_index("observe.neighbours", i),
                          "must be an IPv4 address if `observe.listen` is one, and an IPv6 address otherwise");
     }

@@ -21,11 +21,11 @@ inline std::string config_path_with_index(std::string_view list, std::size_t ind
 class DuplicateChecker {
  public:
   explicit DuplicateChecker(Diagnostics& problems) : problems_(problems) {}
-  void add(const std::string& value, const std::string& path, std::string_view what) {
+  void check_unique(const std::string& value, const std::string& path, std::string_view what) {
     const auto [first, fresh] = paths_.emplace(value, path);
     if (!fresh)
-      problems_.add_error(
-          path, std::string(what) + " " + in_quotes(value) + " is already used by " + first->second);
+      problems_.add_error(path, std::string(what) + " " + quote_for_error_message(value) +
+                                    " is already used by " + first->second);
   }
 
  private:

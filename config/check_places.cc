@@ -10,8 +10,9 @@ void check_place_configs(const std::vector<PlaceConfig>& places, Diagnostics& pr
     const std::string path = config_path_with_index("places", i);
     for (std::size_t j = 0; j < place.networks.size(); ++j) {
       const Cidr& network = place.networks[j];
-      networks.add(Cidr::containing(network.base_address(), network.prefix_length()).to_string(),
-                   config_path_with_index(path + ".networks", j), "network");
+      networks.check_unique(
+          Cidr::from_address_and_prefix(network.base_address(), network.prefix_length()).to_string(),
+          config_path_with_index(path + ".networks", j), "network");
     }
     if (place.location && place.country.is_unknown())
       problems.add_error(path + ".location", "needs `country`: say where these clients are");
@@ -23,7 +24,7 @@ void check_place_configs(const std::vector<PlaceConfig>& places, Diagnostics& pr
 void check_geo_config(const EdgeConfig& config, Diagnostics& problems) {
   DuplicateChecker files(problems);
   for (std::size_t i = 0; i < config.geo.databases.size(); ++i)
-    files.add(config.geo.databases[i], config_path_with_index("geo.databases", i), "file");
+    files.check_unique(config.geo.databases[i], config_path_with_index("geo.databases", i), "file");
   // Skip this check for sites from the fleet configuration. For those, the edge only warns at startup about a
   // missing location source.
   if (config.has_fleet_sites || !config.geo.databases.empty() || !config.places.empty()) return;

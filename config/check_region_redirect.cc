@@ -32,7 +32,7 @@ void check_host_suffix(const FleetConfig& config, const std::string& tail, const
     const std::string name = region.name + tail;
     const std::optional<HostPattern> host = parse_list_item(Hosts{}, name);
     if (host && host->kind == HostPattern::Kind::kExact && host->name == name) continue;
-    problems.add_error(path, "makes " + in_quotes(name) + " for the region " + region.name +
+    problems.add_error(path, "makes " + quote_for_error_message(name) + " for the region " + region.name +
                                  ", which is not a host name in lower case");
     return;
   }
@@ -47,7 +47,7 @@ void check_region_redirect(const SiteConfig& site, const std::string& path, Diag
     if (site.region_redirect.enabled)
       problems.add_error(path + ".region_redirect", "needs `host`, the name of the site in a single region");
   } else if (!is_well_formed(host)) {
-    problems.add_invalid_value(host_path, in_quotes(host), kExpectedHostFormat);
+    problems.add_invalid_value(host_path, quote_for_error_message(host), kExpectedHostFormat);
   } else if (!host.ends_with("{host}") && site.hosts.size() != 1) {
     problems.add_error(host_path, "needs {host} at its end, as the site has several hosts");
   }
@@ -78,7 +78,7 @@ void check_region_redirects(const FleetConfig& config, Diagnostics& problems) {
     for (std::size_t j = 0; j < config.sites[i].hosts.size(); ++j) {
       const HostPattern& host = config.sites[i].hosts[j];
       if (host.kind != HostPattern::Kind::kExact) continue;
-      if (const auto meaning = names.find(host.name))
+      if (const auto meaning = names.split_regional_name(host.name))
         problems.add_error(config_path_with_index(config_path_with_index("sites", i) + ".hosts", j),
                            "is the name of " + std::string(meaning->host) + " in the region " +
                                std::string(meaning->region) + " by `region_redirect.host`; remove it");

@@ -13,15 +13,15 @@ void check_edges(const std::vector<PeerConfig>& edges, const std::string& path, 
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < edges.size(); ++i) {
     const std::string edge_path = config_path_with_index(path, i);
-    if (!edges[i].name.empty()) names.add(edges[i].name, edge_path + ".name", "name");
+    if (!edges[i].name.empty()) names.check_unique(edges[i].name, edge_path + ".name", "name");
     const SocketAddress& address = edges[i].address;
-    if (!address.valid()) continue;
+    if (!address.is_valid()) continue;
     if (address.port() == 0 || address.is_unspecified()) {
       problems.add_error(edge_path + ".address",
-                         "found " + in_quotes(address.to_string()) +
+                         "found " + quote_for_error_message(address.to_string()) +
                              ", to which other edges cannot connect; allowed: a full address and port");
     }
-    addresses.add(address.to_string(), edge_path + ".address", "address");
+    addresses.check_unique(address.to_string(), edge_path + ".address", "address");
   }
 }
 
@@ -37,11 +37,11 @@ void check_peers(const EdgeConfig& config, Diagnostics& problems) {
   check_edges(peers.members, "peers.members", names, problems);
   if (!peers.self.empty() && !peers.members.empty() &&
       find_edge_by_name(peers.members, peers.self) == nullptr) {
-    problems.add_error("peers.self",
-                       "found " + in_quotes(peers.self) + "; allowed: the name of an edge in peers.members");
+    problems.add_error("peers.self", "found " + quote_for_error_message(peers.self) +
+                                         "; allowed: the name of an edge in peers.members");
   }
   if (!peers.tls) {
-    if (peers.listen.valid() && !uses_cluster_cert_for_peers(config))
+    if (peers.listen.is_valid() && !uses_cluster_cert_for_peers(config))
       problems.add_error("peers.listen",
                          "has no effect without peers.tls or a certificate from a control plane");
     return;
@@ -57,14 +57,14 @@ void check_edge_listener(const EdgeConfig& config, Diagnostics& problems) {
   const PeersConfig& peers = *config.peers;
   if (!peers.tls && !uses_cluster_cert_for_peers(config)) return;
   const PeerConfig* self = find_edge_by_name(peers.members, peers.self);
-  const bool is_own = !peers.listen.valid();
+  const bool is_own = !peers.listen.is_valid();
   if (is_own && self == nullptr) return;
   const SocketAddress& address = is_own ? self->address : peers.listen;
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     if (!(config.listen[i].address == address) || address.port() == 0) continue;
     problems.add_error(is_own ? "peers.self" : "peers.listen",
-                       "other edges connect by TLS to " + in_quotes(address.to_string()) + ", which is " +
-                           config_path_with_index("listen", i) +
+                       "other edges connect by TLS to " + quote_for_error_message(address.to_string()) +
+                           ", which is " + config_path_with_index("listen", i) +
                            "; allowed: an address that no other listener uses");
   }
 }
@@ -98,7 +98,7 @@ void check_regions(const EdgeConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const RegionConfig& region = config.regions[i];
     const std::string path = config_path_with_index("regions", i);
-    if (!region.name.empty()) names.add(region.name, path + ".name", "name");
+    if (!region.name.empty()) names.check_unique(region.name, path + ".name", "name");
     known.push_back(region.name);
     check_edges(region.edges, path + ".edges", edges, problems);
     if (region.name == config.region && !region.name.empty())
@@ -128,8 +128,9 @@ void check_shield_regions(const std::vector<SiteConfig>& sites, std::span<const 
     if (std::find(known.begin(), known.end(), shield) != known.end()) return;
     const std::string_view near = closest_known_key(shield, known);
     problems.add_error(path + ".shield",
-                       "found " + in_quotes(shield) + "; allowed: the name of a region in `regions`" +
-                           (near.empty() ? "" : " (did you mean " + in_quotes(near) + "?)"));
+                       "found " + quote_for_error_message(shield) +
+                           "; allowed: the name of a region in `regions`" +
+                           (near.empty() ? "" : " (did you mean " + quote_for_error_message(near) + "?)"));
   };
   for (std::size_t i = 0; i < sites.size(); ++i) {
     const std::string path = config_path_with_index("sites", i);
@@ -170,7 +171,8 @@ void check_memcached(const EdgeConfig& config, Diagnostics& problems) {
   const MemcachedConfig& memcached = *config.cache.memcached;
   DuplicateChecker servers(problems);
   for (std::size_t i = 0; i < memcached.servers.size(); ++i) {
-    servers.add(show(memcached.servers[i]), config_path_with_index("cache.memcached.servers", i), "server");
+    servers.check_unique(show(memcached.servers[i]), config_path_with_index("cache.memcached.servers", i),
+                         "server");
   }
   if (memcached.max_object_bytes > memcached.write_queue_bytes / 2) {
     problems.add_error("cache.memcached.max_object", "must not exceed half of cache.memcached.write_queue");

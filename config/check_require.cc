@@ -12,7 +12,7 @@ namespace {
 // would be overwritten with a claim, or stripped from every request.
 void check_identity_header(const std::string& name, const std::string& path, Diagnostics& problems) {
   if (http::field_id(name) != http::FieldId::kOther)
-    problems.add_invalid_value(path, in_quotes(name), "a header of your own, such as X-User");
+    problems.add_invalid_value(path, quote_for_error_message(name), "a header of your own, such as X-User");
 }
 
 bool is_url_of_keys(std::string_view url) {
@@ -24,14 +24,14 @@ void check_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnostics
   if (jwt.keys_file.empty() == jwt.keys_url.empty())
     problems.add_error(path, "needs the keys of the issuer; set either `keys` or `keys_url`");
   if (!jwt.keys_url.empty() && !is_url_of_keys(jwt.keys_url))
-    problems.add_invalid_value(path + ".keys_url", in_quotes(jwt.keys_url),
+    problems.add_invalid_value(path + ".keys_url", quote_for_error_message(jwt.keys_url),
                                "a URL that begins with https:// or http://");
   if (!jwt.ca_file.empty() && !jwt.keys_url.starts_with("https://"))
     problems.add_error(path + ".ca", "has no effect without a `keys_url` that begins with https://");
   for (const HeaderValue& header : jwt.headers) {
     check_identity_header(header.name, path + ".headers", problems);
     if (header.value.empty())
-      problems.add_error(path + ".headers", "names no claim for " + in_quotes(header.name));
+      problems.add_error(path + ".headers", "names no claim for " + quote_for_error_message(header.name));
   }
 }
 
@@ -59,7 +59,7 @@ void check_access_requirement(const RequireConfig& require, const std::string& p
   if (require.login && !require.login->user_header.empty())
     check_identity_header(require.login->user_header, path + ".login.user_header", problems);
   if (require.login && require.login->realm.find_first_of("\"\\") != std::string::npos)
-    problems.add_invalid_value(path + ".login.realm", in_quotes(require.login->realm),
+    problems.add_invalid_value(path + ".login.realm", quote_for_error_message(require.login->realm),
                                "text without \" and \\");
   if (require.login && require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty())
     problems.add_error(

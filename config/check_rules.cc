@@ -34,15 +34,16 @@ void check_headers(const HeaderValues::Value& headers, bool is_request, const st
     std::string lower = name;
     for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     if (!seen.insert(std::move(lower)).second)
-      problems.add_error(path, "has the header " + in_quotes(name) + " twice");
+      problems.add_error(path, "has the header " + quote_for_error_message(name) + " twice");
     if (is_request && http::equals_ignoring_case(name, "Host")) {
       problems.add_error(path, "cannot change Host; use `host_header`");
     } else if (is_request && (http::equals_ignoring_case(name, "Forwarded") ||
                               http::equals_ignoring_case(name.substr(0, 12), "X-Forwarded-"))) {
-      problems.add_error(path, "cannot change " + in_quotes(name) + "; use `forwarding`");
+      problems.add_error(path, "cannot change " + quote_for_error_message(name) + "; use `forwarding`");
     } else if (is_one_of(name, kReservedHeaders) ||
                (is_request && is_one_of(name, kReservedRequestHeaders))) {
-      problems.add_error(path, "cannot change " + in_quotes(name) + ", which the edge itself sets");
+      problems.add_error(path,
+                         "cannot change " + quote_for_error_message(name) + ", which the edge itself sets");
     }
   }
 }
@@ -63,7 +64,8 @@ void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std
   const bool is_url = parts.scheme == "http" || parts.scheme == "https" || parts.scheme == "{scheme}";
   if (!is_url && !to.starts_with('/') && !to.starts_with("{path}")) {
     return problems.add_invalid_value(
-        path, in_quotes(to), "a path that begins with /, or a URL that begins with http:// or https://");
+        path, quote_for_error_message(to),
+        "a path that begins with /, or a URL that begins with http:// or https://");
   }
   // Only {host} may appear in the host part, because clients control the other variables (open redirect).
   const std::size_t path_begin =
@@ -75,7 +77,7 @@ void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std
       problems.add_error(
           path, "found {" + std::string(name) + "}, but `path` has only " + std::to_string(stars) + " \"*\"");
     } else if (!is_number && name != "scheme" && name != "host" && name != "path" && name != "query") {
-      problems.add_invalid_value(path, in_quotes(to.substr(at)),
+      problems.add_invalid_value(path, quote_for_error_message(to.substr(at)),
                                  "{scheme}, {host}, {path}, {query}, {1} to {9}");
     } else if (at != 0 && at < path_begin && name != "host") {
       problems.add_error(path, "found {" + std::string(name) + "} in the host; allowed there: {host}");
@@ -94,19 +96,19 @@ std::size_t min_wildcard_count(const RuleConfig& rule) {
 // Rejects keys that a rule may not set. Conditional rules cannot change the cache key, because purges
 // identify objects by URL alone.
 void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnostics& problems) {
-  if (rule.settings->has("serve_from")) {
+  if (rule.settings->overrides_key("serve_from")) {
     problems.add_error(
         path + ".serve_from",
         "cannot be set by a rule, because clients are sent to a region before they ask for a path");
   }
-  if (rule.settings->has("own_metrics"))
+  if (rule.settings->overrides_key("own_metrics"))
     problems.add_error(path + ".own_metrics", "cannot be set by a rule, but only for the whole site");
-  if (rule.settings->has("region_redirect.host"))
+  if (rule.settings->overrides_key("region_redirect.host"))
     problems.add_error(path + ".region_redirect.host",
                        "cannot be set by a rule, because it is a host of the site");
   if (!has_conditions(rule.when) && !has_conditions(rule.unless)) return;
   for (const std::string_view key : {"cache.query", "cache.query_drop"}) {
-    if (rule.settings->has(key))
+    if (rule.settings->overrides_key(key))
       problems.add_error(path + "." + std::string(key), "cannot be set by a rule with `when` or `unless`");
   }
 }
@@ -120,7 +122,7 @@ void check_headers_and_redirect(const SiteConfig& site, const std::string& path,
   if (site.redirect) check_redirect(*site.redirect, stars, path + ".redirect.to", problems);
   if (!site.deltas.empty() && !coding::is_dictionary_pattern(site.deltas)) {
     problems.add_invalid_value(
-        path + ".deltas", in_quotes(site.deltas),
+        path + ".deltas", quote_for_error_message(site.deltas),
         "a path such as /assets/app-*.js, of letters, digits, single \"*\" and /-._~%@,=");
   }
 }

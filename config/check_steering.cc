@@ -23,14 +23,14 @@ void check_serve_from(const FleetConfig& config, const ServeFromConfig& from, co
   for (std::size_t i = 0; i < from.regions.size(); ++i) {
     const auto is_it = [&](const FleetRegionConfig& region) { return region.name == from.regions[i]; };
     if (std::any_of(config.regions.begin(), config.regions.end(), is_it)) continue;
-    problems.add_invalid_value(config_path_with_index(path + ".regions", i), in_quotes(from.regions[i]),
-                               "the name of a region in `regions`");
+    problems.add_invalid_value(config_path_with_index(path + ".regions", i),
+                               quote_for_error_message(from.regions[i]), "the name of a region in `regions`");
     names_are_right = false;
   }
   for (std::size_t i = 0; i < from.countries.size(); ++i) {
     if (!from.countries[i].is_unknown()) continue;
-    problems.add_invalid_value(config_path_with_index(path + ".countries", i), in_quotes(kUnknown),
-                               "the country of a region");
+    problems.add_invalid_value(config_path_with_index(path + ".countries", i),
+                               quote_for_error_message(kUnknown), "the country of a region");
     names_are_right = false;
   }
   if (!names_are_right) return;
@@ -58,7 +58,8 @@ void check_sites(const FleetConfig& config, Diagnostics& problems) {
     const ServeFromConfig& from = *config.sites[i].serve_from;
     const std::string path = config_path_with_index("sites", i) + ".serve_from";
     check_serve_from(config, from, path, problems);
-    constraints.insert(detail::text_of(Texts{}, from.regions) + detail::text_of(Countries{}, from.countries));
+    constraints.insert(detail::config_value_to_text(Texts{}, from.regions) +
+                       detail::config_value_to_text(Countries{}, from.countries));
     if (constraints.size() == kMaxRegionConstraints + 1) {
       problems.add_error(path, "exceeds the number of different region limits that sites may have: " +
                                    std::to_string(kMaxRegionConstraints));
@@ -70,7 +71,7 @@ void check_first_for(const FleetRegionConfig& region, const std::string& path, D
   for (std::size_t i = 0; i < region.first_for.size(); ++i) {
     const std::string& name = region.first_for[i];
     if (!geo::Country::parse(name).is_unknown() || geo::find_area(name)) continue;
-    problems.add_invalid_value(config_path_with_index(path + ".first_for", i), in_quotes(name),
+    problems.add_invalid_value(config_path_with_index(path + ".first_for", i), quote_for_error_message(name),
                                "a country such as DE, or an area as `meridian map show --areas` lists them");
   }
 }
@@ -83,7 +84,7 @@ void check_host_names(const FleetConfig& config, const FleetRegionConfig& region
     const std::string& text = region.listed_addresses[i];
     if (SocketAddress::from_ip(text, 0)) continue;
     problems.add_invalid_value(
-        config_path_with_index(path + ".addresses", i), "the host name " + in_quotes(text),
+        config_path_with_index(path + ".addresses", i), "the host name " + quote_for_error_message(text),
         has_zone ? "an IP address, because meridian-dns answers for `steering.zone` with addresses; "
                    "host names work without `zone`, with `meridian dns export`"
                  : "an IP address, because `stand_in` announces it by BGP");

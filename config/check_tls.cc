@@ -82,18 +82,18 @@ void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std:
 void check_rule_tls(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                     Diagnostics& problems) {
   for (const std::string_view key : {"client_certificate.ca", "client_certificate.crl"}) {
-    if (rule.settings->has(key)) {
+    if (rule.settings->overrides_key(key)) {
       problems.add_error(path + "." + std::string(key),
                          "cannot be set by a rule, because the TLS handshake comes before the request");
     }
   }
-  if (rule.settings->has("client_certificate.names") && !rule.settings->has("client_certificate.optional") &&
-      site.client_certificate.is_optional) {
+  if (rule.settings->overrides_key("client_certificate.names") &&
+      !rule.settings->overrides_key("client_certificate.optional") && site.client_certificate.is_optional) {
     problems.add_error(
         path + ".client_certificate.names",
         "refuses no client, because the site has `optional: true`; add `optional: false` to the rule");
   }
-  if (rule.settings->has("client_certificate.optional") && site.client_certificate.ca_file.empty())
+  if (rule.settings->overrides_key("client_certificate.optional") && site.client_certificate.ca_file.empty())
     problems.add_error(path + ".client_certificate.optional", "needs `client_certificate.ca` for the site");
 }
 

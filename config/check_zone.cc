@@ -51,21 +51,23 @@ class ZoneLayoutBuilder {
   };
   struct OwnedRecord {
     const DnsRecordConfig* config;
-    dns::Name zone;
-    dns::Name owner;
+    dns::DomainName zone;
+    dns::DomainName owner;
     dns::Type type;
     std::string path;
   };
 
   bool add_zone(const std::string& text, const std::string& path) {
-    const Result<dns::Name> zone = dns::Name::parse(text);
+    const Result<dns::DomainName> zone = dns::DomainName::parse(text);
     if (!zone || zone->is_root()) {
-      problems_.add_invalid_value(path, in_quotes(text), "a domain name such as cdn.example.test");
+      problems_.add_invalid_value(path, quote_for_error_message(text),
+                                  "a domain name such as cdn.example.test");
       return false;
     }
     const auto [first, is_new] = zones_.emplace(zone->wire_format(), path);
     if (!is_new)
-      problems_.add_error(path, "zone " + in_quotes(text) + " is already used by " + first->second);
+      problems_.add_error(path,
+                          "zone " + quote_for_error_message(text) + " is already used by " + first->second);
     definitions_for(*zone).record = path;
     return is_new;
   }
@@ -74,12 +76,12 @@ class ZoneLayoutBuilder {
     bool are_valid = add_zone(steering_.zone, "steering.zone");
     for (std::size_t i = 0; i < steering_.zones.size(); ++i) {
       if (add_zone(steering_.zones[i].name, config_path_with_index("steering.zones", i) + ".name"))
-        layout_.additional_zones.push_back(*dns::Name::parse(steering_.zones[i].name));
+        layout_.additional_zones.push_back(*dns::DomainName::parse(steering_.zones[i].name));
       else
         are_valid = false;
     }
     if (are_valid && !parse_zone_contact(steering_))
-      problems_.add_invalid_value("steering.contact", in_quotes(steering_.contact),
+      problems_.add_invalid_value("steering.contact", quote_for_error_message(steering_.contact),
                                   "a mail address without a dot before the @");
     return are_valid;
   }
@@ -100,23 +102,26 @@ class ZoneLayoutBuilder {
     return path;
   }
 
-  NameDefinitions& definitions_for(const dns::Name& name) { return uses_[std::string(name.wire_format())]; }
+  NameDefinitions& definitions_for(const dns::DomainName& name) {
+    return uses_[std::string(name.wire_format())];
+  }
 
-  void read_owners(const std::vector<DnsRecordConfig>& records, const dns::Name& zone,
+  void read_owners(const std::vector<DnsRecordConfig>& records, const dns::DomainName& zone,
                    const std::string& list) {
     for (std::size_t i = 0; i < records.size(); ++i) {
       const std::string& text = records[i].name;
       const std::string path = config_path_with_index(list, i), name_path = path + ".name";
       const dns::Type type = to_dns_type(records[i].type);
-      const Result<dns::Name> owner = dns::Name::parse_owner_name(text, zone);
+      const Result<dns::DomainName> owner = dns::DomainName::parse_owner_name(text, zone);
       if (!owner) {
-        problems_.add_invalid_value(name_path, in_quotes(text),
+        problems_.add_invalid_value(name_path, quote_for_error_message(text),
                                     "@, or a name such as _acme-challenge.shop or *.shop");
       } else if (!owner->is_within(zone)) {
-        problems_.add_error(name_path, in_quotes(text) + " lies outside of the zone " + zone.text());
+        problems_.add_error(name_path,
+                            quote_for_error_message(text) + " lies outside of the zone " + zone.to_string());
       } else if (const std::string_view inner = find_enclosing_zone(owner->wire_format());
                  inner != zone.wire_format()) {
-        problems_.add_error(name_path, in_quotes(text) + " lies in the zone of " +
+        problems_.add_error(name_path, quote_for_error_message(text) + " lies in the zone of " +
                                            zones_.find(inner)->second +
                                            ": move the record there, or remove it if it delegates that zone");
       } else if (type == dns::Type::kNs && *owner == zone) {
@@ -131,11 +136,11 @@ class ZoneLayoutBuilder {
     }
   }
 
-  void warn_of_repeated_zone(const std::string& text, const dns::Name& zone, const std::string& path) {
-    const Result<dns::Name> absolute = dns::Name::parse_owner_name(text, dns::Name());
+  void warn_of_repeated_zone(const std::string& text, const dns::DomainName& zone, const std::string& path) {
+    const Result<dns::DomainName> absolute = dns::DomainName::parse_owner_name(text, dns::DomainName());
     if (text.ends_with('.') || !absolute || !absolute->is_within(zone)) return;
-    problems_.warn(
-        path, in_quotes(text) + " has no final dot, so it means " + absolute->text() + "." + zone.text());
+    problems_.warn(path, quote_for_error_message(text) + " has no final dot, so it means " +
+                             absolute->to_string() + "." + zone.to_string());
   }
 
   void add_name_servers() {
@@ -144,9 +149,9 @@ class ZoneLayoutBuilder {
     for (std::size_t i = 0; i < steering_.name_servers.size(); ++i) {
       const NameServerConfig& server = steering_.name_servers[i];
       const std::string path = config_path_with_index("steering.name_servers", i);
-      const Result<dns::Name> name = dns::Name::parse(server.name);
+      const Result<dns::DomainName> name = dns::DomainName::parse(server.name);
       if (!name) {
-        problems_.add_invalid_value(path + ".name", in_quotes(server.name),
+        problems_.add_invalid_value(path + ".name", quote_for_error_message(server.name),
                                     "a domain name such as ns1.cdn.example.test");
         continue;
       }
@@ -162,19 +167,20 @@ class ZoneLayoutBuilder {
 
   // Records that the site or name server at configuration path `path` supplies the addresses of `name`.
   // Reports an error if the name is delegated or already has addresses.
-  void claim_addresses(const dns::Name& name, const std::string& path) {
+  void claim_addresses(const dns::DomainName& name, const std::string& path) {
     const std::string name_path = path + ".name";
     std::string& addresses = definitions_for(name).addresses;
     if (problems_.has_error_at(name_path)) return;
     if (const std::string delegation = find_delegation_path(name.wire_format()); !delegation.empty())
-      problems_.add_error(name_path, name.text() + " is delegated to other name servers by " + delegation);
+      problems_.add_error(name_path,
+                          name.to_string() + " is delegated to other name servers by " + delegation);
     else if (!addresses.empty())
       problems_.add_error(name_path, "the addresses of this name come from " + addresses);
     else
       addresses = path;
   }
 
-  void add_steered_name(const dns::Name& name, std::size_t site, const std::string& region,
+  void add_steered_name(const dns::DomainName& name, std::size_t site, const std::string& region,
                         const std::string& path) {
     claim_addresses(name, path);
     definitions_for(name).site = &config_.sites[site];
@@ -184,23 +190,23 @@ class ZoneLayoutBuilder {
   void add_site_name(std::size_t index) {
     const SiteConfig& site = config_.sites[index];
     const std::string path = config_path_with_index("sites", index);
-    const Result<dns::Name> name = parse_name_in_zone(steering_, site.name);
+    const Result<dns::DomainName> name = parse_name_in_zone(steering_, site.name);
     if (!name || site.name.ends_with('.')) {
-      return problems_.add_error(
-          path + ".name",
-          in_quotes(site.name) + " cannot be a name in `steering.zone`: set `name` to one, such as shop");
+      return problems_.add_error(path + ".name",
+                                 quote_for_error_message(site.name) +
+                                     " cannot be a name in `steering.zone`: set `name` to one, such as shop");
     }
     add_steered_name(*name, index, "", path);
     if (site.region_redirect.host.empty()) return;
     if (name->is_wildcard())
       return problems_.add_error(path + ".region_redirect", "needs a site whose `name` is not a wildcard");
     for (const FleetRegionConfig& region : config_.regions) {
-      if (const Result<dns::Name> in_region = dns::Name::parse(region.name, *name))
+      if (const Result<dns::DomainName> in_region = dns::DomainName::parse(region.name, *name))
         add_steered_name(*in_region, index, region.name, path + ".region_redirect");
       else
-        problems_.add_error(path + ".region_redirect", "needs the name " +
-                                                           in_quotes(region.name + "." + site.name) +
-                                                           " in `steering.zone`, which is too long");
+        problems_.add_error(path + ".region_redirect",
+                            "needs the name " + quote_for_error_message(region.name + "." + site.name) +
+                                " in `steering.zone`, which is too long");
     }
   }
 
@@ -210,7 +216,7 @@ class ZoneLayoutBuilder {
     const bool is_at_cut = record.type == dns::Type::kNs &&
                            find_delegation_path(dns::parent_domain(record.owner.wire_format())).empty();
     if (!delegation.empty() && !is_at_cut && !is_address_type(record.type)) {
-      return problems_.add_error(path, record.owner.text() + " is delegated to other name servers by " +
+      return problems_.add_error(path, record.owner.to_string() + " is delegated to other name servers by " +
                                            delegation +
                                            "; allowed there: A and AAAA records of name servers (glue)");
     }
@@ -227,7 +233,7 @@ class ZoneLayoutBuilder {
     (is_alias ? uses.alias : uses.record) = path;
     if (is_address_type(record.type)) uses.address_record = path;
     if (record.type != dns::Type::kNs) return;
-    if (const auto server = dns::Name::parse(record.config->value, record.zone))
+    if (const auto server = dns::DomainName::parse(record.config->value, record.zone))
       glue_.emplace(server->wire_format());
   }
 
@@ -250,7 +256,7 @@ class ZoneLayoutBuilder {
   // other records for that name.
   void add_host(const std::string& host, std::size_t site, const std::string& region,
                 const std::string& path) {
-    const Result<dns::Name> name = dns::Name::parse_owner_name(host, dns::Name());
+    const Result<dns::DomainName> name = dns::DomainName::parse_owner_name(host, dns::DomainName());
     if (!name || find_enclosing_zone(name->wire_format()).empty()) return;
     const NameDefinitions& uses = definitions_for(*name);
     // Skip the host if DNS already answers it with the region addresses of this site. Also skip it if it has
@@ -259,8 +265,8 @@ class ZoneLayoutBuilder {
     std::string winner = find_delegation_path(name->wire_format());
     if (winner.empty()) winner = uses.addresses.empty() ? uses.address_record : uses.addresses;
     if (winner.empty()) return add_steered_name(*name, site, region, path);
-    problems_.warn(
-        path, in_quotes(host) + " is not steered for this site, because " + winner + " takes precedence");
+    problems_.warn(path, quote_for_error_message(host) + " is not steered for this site, because " + winner +
+                             " takes precedence");
   }
 
   // Returns true if a record's target, such as "shop.challenges.test", must be treated as an absolute name. A
@@ -269,12 +275,12 @@ class ZoneLayoutBuilder {
   bool is_absolute_without_dot(const OwnedRecord& record, std::string_view text) const {
     const bool is_released_form = record.path.starts_with("steering.records") &&
                                   (record.type == dns::Type::kCname || record.type == dns::Type::kHttps);
-    const Result<dns::Name> absolute = dns::Name::parse(text);
+    const Result<dns::DomainName> absolute = dns::DomainName::parse(text);
     if (!is_released_form || !absolute || text.ends_with('.') || text.find('.') == std::string_view::npos)
       return false;
-    const Result<dns::Name> relative = dns::Name::parse(text, record.zone);
+    const Result<dns::DomainName> relative = dns::DomainName::parse(text, record.zone);
     return !relative || *relative == record.owner || !uses_.contains(relative->wire_format()) ||
-           !find_enclosing_zone(absolute->wire_format()).empty() || hosts_.contains(absolute->text());
+           !find_enclosing_zone(absolute->wire_format()).empty() || hosts_.contains(absolute->to_string());
   }
 
   void add_record(const OwnedRecord& record) {
@@ -282,14 +288,17 @@ class ZoneLayoutBuilder {
     const std::string path = record.path + ".value";
     const std::string_view target = dns::record_target_text(record.type, value);
     const bool lacks_dot = is_absolute_without_dot(record, target);
-    const dns::Name origin = lacks_dot ? dns::Name() : record.zone;
+    const dns::DomainName origin = lacks_dot ? dns::DomainName() : record.zone;
     Result<std::string> data = dns::parse_record_data(record.type, value, origin);
-    if (!data) return problems_.add_error(path, "found " + in_quotes(value) + "; " + data.error().context);
+    if (!data)
+      return problems_.add_error(path,
+                                 "found " + quote_for_error_message(value) + "; " + data.error().context);
     layout_.records.push_back({record.owner, record.type, record.config->ttl_s, *std::move(data)});
     if (lacks_dot) {
-      problems_.warn(
-          path, in_quotes(target) + " is read as an absolute name; write it with a final dot, or write " +
-                    std::string(target) + "." + record.zone.text() + ". for the name in this zone");
+      problems_.warn(path, quote_for_error_message(target) +
+                               " is read as an absolute name; write it with a final dot, or write " +
+                               std::string(target) + "." + record.zone.to_string() +
+                               ". for the name in this zone");
     } else if (!target.empty()) {
       check_target(record, target, path);
     } else if (!glue_.contains(record.owner.wire_format())) {
@@ -313,26 +322,27 @@ class ZoneLayoutBuilder {
   }
 
   void check_target(const OwnedRecord& record, std::string_view text, const std::string& path) {
-    const dns::Name target = *dns::Name::parse(text, record.zone);
+    const dns::DomainName target = *dns::DomainName::parse(text, record.zone);
     const NameDefinitions* const uses = find_definitions(target.wire_format());
     const bool is_delegation = record.type == dns::Type::kNs;
     const bool needs_host = is_delegation || record.type == dns::Type::kMx || record.type == dns::Type::kSrv;
     if (needs_host && SocketAddress::from_ip(text, 0)) {
-      problems_.add_invalid_value(path, in_quotes(text), "a host name, not an address");
+      problems_.add_invalid_value(path, quote_for_error_message(text), "a host name, not an address");
     } else if (is_delegation && target.is_root()) {
-      problems_.add_invalid_value(path, in_quotes(text), "the name of a name server");
+      problems_.add_invalid_value(path, quote_for_error_message(text), "the name of a name server");
     } else if (is_delegation && target.is_within(record.owner) &&
                (uses == nullptr || uses->address_record.empty())) {
       problems_.add_error(
-          path, target.text() + " lies in the delegated zone, so it needs an A or AAAA record here (glue)");
+          path,
+          target.to_string() + " lies in the delegated zone, so it needs an A or AAAA record here (glue)");
     } else if (needs_host && uses != nullptr && !uses->alias.empty()) {
-      problems_.warn(
-          path, target.text() + " is an alias (" + uses->alias + "), which many clients do not follow here");
+      problems_.warn(path, target.to_string() + " is an alias (" + uses->alias +
+                               "), which many clients do not follow here");
     } else if (!text.ends_with('.') && !uses_.contains(target.wire_format()) &&
                (text.find('.') != std::string_view::npos || uses == nullptr) &&
                find_delegation_path(target.wire_format()).empty()) {
-      problems_.warn(path, in_quotes(text) + " has no final dot, so it means " + target.text() +
-                               ", which has no records of its own");
+      problems_.warn(path, quote_for_error_message(text) + " has no final dot, so it means " +
+                               target.to_string() + ", which has no records of its own");
     }
   }
 

@@ -107,7 +107,7 @@ OptionDescription describe_option(const CLI::Option& option) {
 
 }  // namespace
 
-CommandDescription describe(const CLI::App& app) {
+CommandDescription describe_cli_command(const CLI::App& app) {
   CommandDescription text;
   text.name = app.get_name();
   const std::string about = app.get_description();
@@ -118,7 +118,7 @@ CommandDescription describe(const CLI::App& app) {
   text.body += app.get_footer();
   for (const CLI::Option* const option : app.get_options()) text.options.push_back(describe_option(*option));
   for (const CLI::App* const command : app.get_subcommands(nullptr))
-    text.commands.push_back(describe(*command));
+    text.commands.push_back(describe_cli_command(*command));
   return text;
 }
 

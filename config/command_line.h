@@ -65,7 +65,7 @@ struct CommandDescription {
   std::vector<OptionDescription> options;
   std::vector<CommandDescription> commands;
 };
-CommandDescription describe(const CLI::App& app);
+CommandDescription describe_cli_command(const CLI::App& app);
 
 // Parses the value of an option into `to`, if the option was given. Returns an error message, or "".
 std::string parse_address_option(std::string_view option, const std::string& text, SocketAddress& to);

@@ -37,6 +37,6 @@ struct ControlConfig {
 [[nodiscard]] Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name);
 // Checks that the configuration is complete and consistent, after command-line flags were applied. The error
 // has one line per problem.
-[[nodiscard]] Result<void> check_control_link_config(const ControlConfig& config);
+[[nodiscard]] Result<void> validate_control_config(const ControlConfig& config);
 
 }  // namespace meridian::config

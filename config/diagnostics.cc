@@ -70,7 +70,7 @@ void Diagnostics::store_line(Line line) {
   ++omitted_;
 }
 
-std::string Diagnostics::text() const {
+std::string Diagnostics::format_errors() const {
   std::string text;
   for (const Line& line : lines_) text.append(text.empty() ? "" : "\n").append(line.text);
   if (omitted_ > 0) text += "\nand " + std::to_string(omitted_) + " more";
@@ -99,7 +99,7 @@ std::string_view closest_known_key(std::string_view key, std::span<const std::st
   return best;
 }
 
-std::string in_quotes(std::string_view text) {
+std::string quote_for_error_message(std::string_view text) {
   constexpr std::size_t kMaxShown = 80;
   std::string out = "\"";
   for (char c : text.substr(0, kMaxShown)) out += static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? '?' : c;

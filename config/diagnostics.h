@@ -42,7 +42,7 @@ class Diagnostics {
   // Returns true if an error was recorded for exactly this path.
   bool has_error_at(const std::string& path) const { return error_paths_.contains(path); }
   // Returns one line per error, in file order. Errors beyond kMaxShown are only counted.
-  std::string text() const;
+  std::string format_errors() const;
   static constexpr std::size_t kMaxShown = 50;
 
  private:
@@ -67,6 +67,6 @@ class Diagnostics {
 std::string_view closest_known_key(std::string_view key, std::span<const std::string_view> known);
 
 // Quotes `text` for an error message, truncating long text and replacing control characters.
-std::string in_quotes(std::string_view text);
+std::string quote_for_error_message(std::string_view text);
 
 }  // namespace meridian::config

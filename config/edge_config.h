@@ -236,7 +236,7 @@ struct EdgeConfig {
   // The host names to probe for each region; see region_host_names() in config/fleet_config.h.
   std::map<std::string, std::vector<std::string>> region_host_names;
   // The sites covered by health checks (config/probed_sites.h); nullptr without `health`.
-  std::shared_ptr<const std::vector<health::ProbedSite>> probed_sites;
+  std::shared_ptr<const std::vector<health::SiteProbeSettings>> probed_sites;
   // The number of edges in the fleet that the configuration lists, including this edge.
   std::size_t edges = 1;
   // The country of every region in the fleet configuration.

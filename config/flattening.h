@@ -21,24 +21,24 @@ FlatConfig flatten_site_settings(const SiteOverrides& settings);
 
 namespace detail {
 
-inline std::string text_of(const std::string& value) { return value; }
-inline std::string text_of(const HostPattern& value) { return show(value); }
-inline std::string text_of(const Cidr& value) { return value.to_string(); }
-inline std::string text_of(const HeaderValue& value) { return value.name + ": " + value.value; }
-inline std::string text_of(const StatusTtl& value) {
+inline std::string config_value_to_text(const std::string& value) { return value; }
+inline std::string config_value_to_text(const HostPattern& value) { return show(value); }
+inline std::string config_value_to_text(const Cidr& value) { return value.to_string(); }
+inline std::string config_value_to_text(const HeaderValue& value) { return value.name + ": " + value.value; }
+inline std::string config_value_to_text(const StatusTtl& value) {
   return std::to_string(value.status) + ": " + show(Seconds{}, value.ttl_s);
 }
 
-inline std::string text_of(const SocketAddress& value) { return value.ip(); }
-inline std::string text_of(const geo::Country& value) {
-  return value.is_unknown() ? std::string(kUnknown) : value.text();
+inline std::string config_value_to_text(const SocketAddress& value) { return value.ip(); }
+inline std::string config_value_to_text(const geo::Country& value) {
+  return value.is_unknown() ? std::string(kUnknown) : value.iso_code();
 }
-inline std::string text_of(std::uint32_t system) {
+inline std::string config_value_to_text(std::uint32_t system) {
   return system == 0 ? std::string(kUnknown) : "AS" + std::to_string(system);
 }
 
 template <class Kind>
-std::string text_of(Kind kind, const typename Kind::Value& value) {
+std::string config_value_to_text(Kind kind, const typename Kind::Value& value) {
   if constexpr (requires { show(kind, value); }) {
     return show(kind, value);
   } else if constexpr (std::is_same_v<typename Kind::Value, std::string>) {
@@ -46,12 +46,12 @@ std::string text_of(Kind kind, const typename Kind::Value& value) {
   } else if constexpr (std::is_same_v<typename Kind::Value, SocketAddress>) {
     return value.valid() ? value.to_string() : "";
   } else if constexpr (std::is_same_v<Kind, CountryCode>) {
-    return value.text();
+    return value.iso_code();
   } else if constexpr (std::is_same_v<Kind, Location>) {
     return value ? "[" + show(Share{}, value->latitude) + ", " + show(Share{}, value->longitude) + "]" : "";
   } else {
     std::string list = "[";
-    for (const auto& member : value) list += (list.size() > 1 ? ", " : "") + text_of(member);
+    for (const auto& member : value) list += (list.size() > 1 ? ", " : "") + config_value_to_text(member);
     return list + "]";
   }
 }
@@ -74,7 +74,7 @@ class FlatteningVisitor {
   template <class Kind>
   void param(std::string_view key, const typename Kind::Value& value, Kind kind, const ValueConstraints&,
              std::string_view) {
-    to_[child_path(key)] = detail::text_of(kind, value);
+    to_[child_path(key)] = detail::config_value_to_text(kind, value);
   }
   template <class Struct>
   void block(std::string_view key, Struct& block, std::string_view) {

@@ -70,7 +70,7 @@ FlatConfig keys_of_places(const std::vector<PlaceConfig>& places) {
   for (const PlaceConfig& place : places) {
     for (const auto& [key, value] : flatten_config(place)) {
       if (key != "networks" && !value.empty())
-        keys[detail::text_of(Networks{}, place.networks) + "." + key] = value;
+        keys[detail::config_value_to_text(Networks{}, place.networks) + "." + key] = value;
     }
   }
   return keys;

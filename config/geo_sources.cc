@@ -2,12 +2,13 @@
 
 namespace meridian::config {
 
-geo::DatabaseReloader::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places) {
+geo::DatabaseReloader::Sources to_geo_database_sources(const GeoConfig& files,
+                                                       const std::vector<PlaceConfig>& places) {
   geo::DatabaseReloader::Sources sources;
   sources.files = files.databases;
   sources.max_bytes = files.file_limit_bytes;
   for (const PlaceConfig& each : places) {
-    geo::Place place;
+    geo::GeoLocation place;
     place.country = each.country;
     place.continent = each.country.continent();
     place.coordinates = each.location;

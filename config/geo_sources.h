@@ -8,6 +8,7 @@
 namespace meridian::config {
 
 // Returns the configured sources of client geolocation. The result is valid as long as the configuration.
-geo::DatabaseReloader::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places);
+geo::DatabaseReloader::Sources to_geo_database_sources(const GeoConfig& files,
+                                                       const std::vector<PlaceConfig>& places);
 
 }  // namespace meridian::config

@@ -59,7 +59,7 @@ const std::string& nearest_region_to(geo::Coordinates at, const std::vector<Loca
 // Returns the regions that are the nearest one for some area of the country.
 std::set<std::string> nearest_regions_in(geo::Country country, const std::vector<LocatedRegion>& regions) {
   std::set<std::string> names;
-  for (const geo::Area& area : geo::all_areas()) {
+  for (const geo::GeoArea& area : geo::all_areas()) {
     if (area.country == country) names.insert(nearest_region_to(area.centre, regions));
   }
   return names;
@@ -74,7 +74,7 @@ std::string same_country_text(geo::Country country, const std::string& chosen,
                               const std::set<std::string>& unused, bool are_files_known) {
   std::string names;
   for (const std::string& name : unused) names.append(names.empty() ? "" : ", ").append(name);
-  return country.text() + " has several regions, " +
+  return country.iso_code() + " has several regions, " +
          (are_files_known ? "but the GeoIP data have no coordinates for most of its networks:"
                           : "which need a city database: with a country database,") +
          " steering by distance sends its clients to " + chosen + " and none to " + names +
@@ -93,12 +93,12 @@ std::vector<std::string> GeoFileInspection::all_messages() const {
 GeoFileInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms) {
   GeoFileInspection found;
   for (const std::string& file : geo.databases) {
-    const Result<geo::Database> read = geo::read_database(file, geo.file_limit_bytes);
+    const Result<geo::GeoDatabase> read = geo::read_database(file, geo.file_limit_bytes);
     if (!read) {
       found.errors.push_back(read.error().context);
       continue;
     }
-    found.coverage.add(read->coverage);
+    found.coverage.merge(read->coverage);
     if (const std::optional<std::string> old = geo::outdated_database_warning(*read, file, now_ms))
       found.outdated.push_back(*old);
     if (!read->warning.empty()) found.skipped.push_back(read->warning);
@@ -108,7 +108,7 @@ GeoFileInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms) {
 
 std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig>& sites,
                                                     const std::vector<PlaceConfig>& places,
-                                                    const geo::DataCoverage& files) {
+                                                    const geo::GeoFieldCoverage& files) {
   const bool is_placed = std::any_of(places.begin(), places.end(),
                                      [](const PlaceConfig& each) { return !each.country.is_unknown(); });
   std::vector<std::string> warnings;
@@ -118,7 +118,8 @@ std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig
   return warnings;
 }
 
-std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, const geo::DataCoverage* files) {
+std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet,
+                                                   const geo::GeoFieldCoverage* files) {
   std::map<geo::Country, std::vector<LocatedRegion>> by_country;
   for (const FleetRegionConfig& region : fleet.regions) {
     if (region.country.is_unknown() && !region.location) continue;
@@ -137,7 +138,7 @@ std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, con
 }
 
 std::vector<std::string> steering_geo_warnings(const FleetConfig& fleet, const GeoConfig& geo,
-                                               const geo::DataCoverage& files) {
+                                               const geo::GeoFieldCoverage& files) {
   if (files.has_countries()) {
     std::vector<std::string> warnings = ambiguous_region_warnings(fleet, &files);
     if (const std::string family(files.missing_address_family()); !family.empty() && fleet.regions.size() > 1)

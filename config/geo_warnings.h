@@ -13,7 +13,7 @@ namespace meridian::config {
 
 // The result of reading the files of `geo.databases` once.
 struct GeoFileInspection {
-  geo::DataCoverage coverage;         // combined coverage of the usable files
+  geo::GeoFieldCoverage coverage;     // combined coverage of the usable files
   std::vector<std::string> errors;    // one message per unusable file
   std::vector<std::string> outdated;  // one message per file with outdated data
   std::vector<std::string> skipped;   // one message per geofeed with invalid lines
@@ -25,16 +25,17 @@ GeoFileInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms);
 // Returns a warning for each of `country`, `continent` and `asn` that sites test and no source provides.
 std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig>& sites,
                                                     const std::vector<PlaceConfig>& places,
-                                                    const geo::DataCoverage& files);
+                                                    const geo::GeoFieldCoverage& files);
 
 // Returns a warning for each country that has several regions but no GeoIP coordinates to choose between
 // them. `files` is nullptr if the caller does not know which GeoIP databases are installed. The warning then
 // only says that a city database is needed.
-std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, const geo::DataCoverage* files);
+std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet,
+                                                   const geo::GeoFieldCoverage* files);
 
 // Returns the GeoIP warnings for a name server: those of ambiguous_region_warnings(), or a single warning if
 // there is no source of client locations.
 std::vector<std::string> steering_geo_warnings(const FleetConfig& fleet, const GeoConfig& geo,
-                                               const geo::DataCoverage& files);
+                                               const geo::GeoFieldCoverage& files);
 
 }  // namespace meridian::config

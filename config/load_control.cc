@@ -8,8 +8,8 @@ namespace {
 void check_etcd(const ControlEtcdConfig& etcd, Diagnostics& problems) {
   for (std::size_t i = 0; i < etcd.endpoints.size(); ++i) {
     if (!parse(Url{}, etcd.endpoints[i])) {
-      problems.add_invalid_value("etcd.endpoints[" + std::to_string(i) + "]", in_quotes(etcd.endpoints[i]),
-                                 expected(Url{}));
+      problems.add_invalid_value("etcd.endpoints[" + std::to_string(i) + "]",
+                                 quote_for_error_message(etcd.endpoints[i]), expected(Url{}));
     }
   }
   if (etcd.certificate_file.empty() != etcd.key_file.empty())
@@ -23,13 +23,13 @@ constexpr std::size_t kMaxNodeBytes = 128;
 
 void check(const ControlConfig& config, Diagnostics& problems) {
   if (config.node.size() > kMaxNodeBytes)
-    problems.add_invalid_value("node", in_quotes(config.node),
+    problems.add_invalid_value("node", quote_for_error_message(config.node),
                                "at most " + std::to_string(kMaxNodeBytes) + " bytes");
-  if (!config.listen.valid()) {
+  if (!config.listen.is_valid()) {
     problems.add_invalid_value("listen", "nothing", expected(Address{}));
   } else if (!config.tls && !is_loopback(config.listen)) {
     problems.add_invalid_value(
-        "listen", in_quotes(config.listen.to_string()),
+        "listen", quote_for_error_message(config.listen.to_string()),
         "a loopback address such as 127.0.0.1:7400, or any address together with `tls`");
   }
   if (config.tls) {
@@ -43,7 +43,7 @@ void check(const ControlConfig& config, Diagnostics& problems) {
   if (config.data_folder.empty()) problems.add_invalid_value("data", "nothing", "a folder");
   for (std::size_t i = 0; i < config.nodes.size(); ++i) {
     if (!parse(Url{}, config.nodes[i]))
-      problems.add_invalid_value(config_path_with_index("nodes", i), in_quotes(config.nodes[i]),
+      problems.add_invalid_value(config_path_with_index("nodes", i), quote_for_error_message(config.nodes[i]),
                                  expected(Url{}));
   }
   if (config.etcd) check_etcd(*config.etcd, problems);
@@ -53,7 +53,7 @@ void check(const ControlConfig& config, Diagnostics& problems) {
 }  // namespace
 
 Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name) {
-  // Do not validate yet: flags may still change the configuration, so check_control_link_config() runs later.
+  // Do not validate yet: flags may still change the configuration, so validate_control_config() runs later.
   return read_config<ControlConfig>(text, name, [](const ControlConfig&, Diagnostics&) {});
 }
 
@@ -61,7 +61,7 @@ Result<ControlConfig> load_control_config(const std::string& path) {
   return load_config_file(path, parse_control_config);
 }
 
-Result<void> check_control_link_config(const ControlConfig& config) {
+Result<void> validate_control_config(const ControlConfig& config) {
   Diagnostics problems("meridian-control");
   check(config, problems);
   if (!problems.empty()) return to_config_failure(problems);

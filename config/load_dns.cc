@@ -10,8 +10,8 @@ namespace {
 void check_control(const DnsControlConfig& control, Diagnostics& problems) {
   for (std::size_t i = 0; i < control.servers.size(); ++i) {
     if (!parse(Url{}, control.servers[i]))
-      problems.add_invalid_value(config_path_with_index("control.servers", i), in_quotes(control.servers[i]),
-                                 expected(Url{}));
+      problems.add_invalid_value(config_path_with_index("control.servers", i),
+                                 quote_for_error_message(control.servers[i]), expected(Url{}));
   }
   if (control.servers.empty())
     problems.add_invalid_value("control.servers", "nothing", "the nodes of the control plane");
@@ -24,8 +24,9 @@ void check_name_server(const DnsConfig& config, Diagnostics& problems) {
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     const SocketAddress& address = config.listen[i].address;
-    if (address.valid() && address.port() != 0)
-      addresses.add(address.to_string(), config_path_with_index("listen", i) + ".address", "address");
+    if (address.is_valid() && address.port() != 0)
+      addresses.check_unique(address.to_string(), config_path_with_index("listen", i) + ".address",
+                             "address");
   }
   if (config.fleet_file.empty() != config.control.has_value())
     problems.add_error("fleet", "either `fleet` or `control` must be set");

@@ -21,7 +21,7 @@ namespace {
 // program reads it on its own machine.
 void check_path(const std::string& file, const std::string& path, Diagnostics& problems) {
   if (!file.empty() && file.front() != '/')
-    problems.add_error(path, "found " + in_quotes(file) +
+    problems.add_error(path, "found " + quote_for_error_message(file) +
                                  "; allowed: an absolute path (each edge reads the file on its own disk)");
 }
 
@@ -68,14 +68,15 @@ void check_stages(const FleetConfig& config, Diagnostics& problems) {
     for (std::size_t j = 0; j < stage.labels.size(); ++j) {
       const std::size_t equals = stage.labels[j].find('=');
       if (equals == 0 || equals == std::string::npos)
-        problems.add_invalid_value(config_path_with_index(path + ".labels", j), in_quotes(stage.labels[j]),
-                                   "name=value");
+        problems.add_invalid_value(config_path_with_index(path + ".labels", j),
+                                   quote_for_error_message(stage.labels[j]), "name=value");
     }
     for (std::size_t j = 0; j < stage.regions.size(); ++j) {
       const bool is_known = std::any_of(config.regions.begin(), config.regions.end(),
                                         [&](const auto& region) { return region.name == stage.regions[j]; });
       if (!is_known)
-        problems.add_invalid_value(config_path_with_index(path + ".regions", j), in_quotes(stage.regions[j]),
+        problems.add_invalid_value(config_path_with_index(path + ".regions", j),
+                                   quote_for_error_message(stage.regions[j]),
                                    "the name of a region in `regions`");
     }
   }
@@ -90,7 +91,8 @@ void check_stand_ins(const FleetConfig& config, Diagnostics& problems) {
                           std::any_of(config.regions.begin(), config.regions.end(),
                                       [&](const auto& other) { return other.name == region.stand_in; });
     if (!is_other)
-      problems.add_invalid_value(path, in_quotes(region.stand_in), "the name of another region in `regions`");
+      problems.add_invalid_value(path, quote_for_error_message(region.stand_in),
+                                 "the name of another region in `regions`");
     if (!config.health)
       problems.add_error(path, "needs `health`, by which the fleet knows that a region is dead");
     if (region.addresses.empty())
@@ -128,7 +130,7 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
   std::vector<std::string_view> regions;
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const std::string& name = config.regions[i].name;
-    if (!name.empty()) names.add(name, config_path_with_index("regions", i) + ".name", "name");
+    if (!name.empty()) names.check_unique(name, config_path_with_index("regions", i) + ".name", "name");
     regions.push_back(name);
   }
   EdgeConfig edge;
@@ -140,8 +142,8 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.places.size(); ++i) {
     const std::string& region = config.places[i].region;
     if (!region.empty() && std::find(regions.begin(), regions.end(), region) == regions.end())
-      problems.add_invalid_value(config_path_with_index("places", i) + ".region", in_quotes(region),
-                                 "the name of a region in `regions`");
+      problems.add_invalid_value(config_path_with_index("places", i) + ".region",
+                                 quote_for_error_message(region), "the name of a region in `regions`");
   }
   check_paths(config, problems);
   check_stages(config, problems);
@@ -272,7 +274,7 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   // other edges connect to internal addresses (SSRF).
   const std::shared_ptr<const OutboundAddressRules> reach = origin_address_rules(local);
   const auto is_usable_peer = [&](const FleetMember& member) {
-    if (!member.address.valid() || member.address.port() == 0 || member.address.is_unspecified())
+    if (!member.address.is_valid() || member.address.port() == 0 || member.address.is_unspecified())
       return false;
     return member.name == self ||
            (reach->refusal_reason(member.address).empty() && (member.has_joined || !needs_certificates));

@@ -8,7 +8,7 @@ namespace {
 
 void check_pattern(const std::string& pattern, const std::string& path, Diagnostics& problems) {
   if (pattern.empty() || (pattern.front() != '/' && pattern.front() != '*')) {
-    problems.add_invalid_value(path, in_quotes(pattern),
+    problems.add_invalid_value(path, quote_for_error_message(pattern),
                                "a pattern that begins with / or *, such as /assets/**");
   }
 }
@@ -18,11 +18,11 @@ void check_rules(const std::vector<HeaderRuleConfig>& rules, Diagnostics& proble
     check_pattern(rules[i].path, config_path_with_index("rules", i) + ".path", problems);
     if (!http::is_field_value(rules[i].cache_control)) {
       problems.add_invalid_value(config_path_with_index("rules", i) + ".cache_control",
-                                 in_quotes(rules[i].cache_control), "a field value");
+                                 quote_for_error_message(rules[i].cache_control), "a field value");
     }
     if (!http::is_field_value(rules[i].surrogate_key)) {
       problems.add_invalid_value(config_path_with_index("rules", i) + ".surrogate_key",
-                                 in_quotes(rules[i].surrogate_key), "a field value");
+                                 quote_for_error_message(rules[i].surrogate_key), "a field value");
     }
     for (std::size_t j = 0; j < rules[i].headers.size(); ++j) {
       const std::string_view line = rules[i].headers[j];
@@ -30,7 +30,7 @@ void check_rules(const std::vector<HeaderRuleConfig>& rules, Diagnostics& proble
       if (colon == std::string_view::npos || !http::is_token(line.substr(0, colon)) ||
           !http::is_field_value(http::trim(line.substr(colon + 1)))) {
         problems.add_invalid_value(config_path_with_index(config_path_with_index("rules", i) + ".headers", j),
-                                   in_quotes(line), "'Name: value'");
+                                   quote_for_error_message(line), "'Name: value'");
       }
     }
   }
@@ -47,8 +47,8 @@ void check_faults(const std::vector<FaultConfig>& faults, Diagnostics& problems)
     check_pattern(fault.path, config_path_with_index("faults", i) + ".path", problems);
     for (std::size_t j = 0; j < i; ++j) {
       if (faults[j].name == fault.name) {
-        problems.add_invalid_value(config_path_with_index("faults", i) + ".name", in_quotes(fault.name),
-                                   "a name that no other fault has");
+        problems.add_invalid_value(config_path_with_index("faults", i) + ".name",
+                                   quote_for_error_message(fault.name), "a name that no other fault has");
       }
     }
     if (!does_something(fault)) {

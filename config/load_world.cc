@@ -18,7 +18,7 @@ class WorldNames {
     for (std::size_t i = 0; i < config.regions.size(); ++i) {
       const std::string path = config_path_with_index("regions", i) + ".name";
       if (has_fleet) {
-        names.add(config.regions[i].name, path, "name");
+        names.check_unique(config.regions[i].name, path, "name");
         regions_.push_back(config.regions[i].name);
       } else {
         add(config.regions[i].name, path, regions_, names);
@@ -52,21 +52,24 @@ class WorldNames {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-';
     };
     if (name.size() > 32 || name.front() == '-' || !std::all_of(name.begin(), name.end(), fits))
-      problems_.add_invalid_value(path, in_quotes(name), "at most 32 letters, digits and hyphens");
+      problems_.add_invalid_value(path, quote_for_error_message(name),
+                                  "at most 32 letters, digits and hyphens");
     // Reserve the names of the lab's own programs (control-1 and so on), since edges are named after their
     // region.
     for (const std::string_view taken : {"control", "etcd", "origin"}) {
       if (name == taken)
-        problems_.add_invalid_value(path, in_quotes(name), "a name that no program of the lab has");
+        problems_.add_invalid_value(path, quote_for_error_message(name),
+                                    "a name that no program of the lab has");
     }
-    names.add(name, path, "name");
+    names.check_unique(name, path, "name");
     to.push_back(name);
   }
   void check(const std::vector<std::string>& names, const std::vector<std::string>& known,
              const std::string& path, std::string_view allowed) const {
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (std::find(known.begin(), known.end(), names[i]) == known.end())
-        problems_.add_invalid_value(config_path_with_index(path, i), in_quotes(names[i]), allowed);
+        problems_.add_invalid_value(config_path_with_index(path, i), quote_for_error_message(names[i]),
+                                    allowed);
     }
   }
 
@@ -80,9 +83,9 @@ void check_resolvers(const WorldPlaceConfig& place, const std::string& path, Dia
   for (std::size_t i = 0; i < place.resolvers.size(); ++i) {
     const std::string& kind = place.resolvers[i];
     if (std::find(std::begin(kResolverKinds), std::end(kResolverKinds), kind) == std::end(kResolverKinds))
-      problems.add_invalid_value(config_path_with_index(path + ".resolvers", i), in_quotes(kind),
-                                 "subnet | plain | late");
-    kinds.add(kind, config_path_with_index(path + ".resolvers", i), "kind");
+      problems.add_invalid_value(config_path_with_index(path + ".resolvers", i),
+                                 quote_for_error_message(kind), "subnet | plain | late");
+    kinds.check_unique(kind, config_path_with_index(path + ".resolvers", i), "kind");
   }
 }
 
@@ -91,7 +94,8 @@ void check_links(const LabTopologyConfig& config, const WorldNames& names, Diagn
     const WorldLinkConfig& link = config.links[i];
     names.check_ends(link.between, config_path_with_index("links", i) + ".between");
     if (!link.rate.empty() && !parse_bit_rate(link.rate))
-      problems.add_invalid_value(config_path_with_index("links", i) + ".rate", in_quotes(link.rate),
+      problems.add_invalid_value(config_path_with_index("links", i) + ".rate",
+                                 quote_for_error_message(link.rate),
                                  "a bandwidth such as 100mbit or 512kbit");
   }
 }

@@ -57,7 +57,7 @@ std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfi
   options.allows_loopback = std::all_of(local.listen.begin(), local.listen.end(),
                                         [](const ListenConfig& each) { return is_loopback(each.address); });
   for (const ListenConfig& each : local.listen) options.own.push_back(each.address);
-  if (local.admin.address.valid()) options.own.push_back(local.admin.address);
+  if (local.admin.address.is_valid()) options.own.push_back(local.admin.address);
   return std::make_shared<const OutboundAddressRules>(std::move(options));
 }
 
@@ -68,12 +68,12 @@ void check_addresses(const std::vector<OriginConfig>& origins, const OutboundAdd
   for (std::size_t i = 0; i < origins.size(); ++i) {
     const std::string& url = origins[i].url;
     const SocketAddress address = url_ip_address(url);
-    if (!address.valid()) continue;
+    if (!address.is_valid()) continue;
     const std::string_view refusal = rules.refusal_reason(address);
     if (refusal.empty()) continue;
     problems.add_error(
         config_path_with_index(path + ".origins", i) + ".url",
-        "found " + in_quotes(url) + ", which " + std::string(refusal) +
+        "found " + quote_for_error_message(url) + ", which " + std::string(refusal) +
             "; use another address, or add this one to `allow_origins` in this program's own file");
   }
 }

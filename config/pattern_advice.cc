@@ -47,14 +47,14 @@ std::string with_replaced(std::string_view text, std::string_view from, std::str
 }
 
 std::string advise(std::string_view pattern, std::string_view fault, std::string_view remedy) {
-  return in_quotes(pattern).append(" ").append(fault).append("; ").append(remedy);
+  return quote_for_error_message(pattern).append(" ").append(fault).append("; ").append(remedy);
 }
 
 // Returns a "write ..." suggestion, or `otherwise` if the patterns cannot be shown in full as valid YAML.
 std::string write_or(const TranslatedPatterns& patterns, std::string_view otherwise) {
   std::string list;
   for (const std::string& pattern : patterns) {
-    const std::string quoted = in_quotes(pattern);
+    const std::string quoted = quote_for_error_message(pattern);
     if (quoted.size() != pattern.size() + 2 || contains_any(pattern, {"\"", "\\"}))
       return std::string(otherwise);
     list.append(list.empty() ? "" : ", ").append(quoted);

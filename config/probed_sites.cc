@@ -38,16 +38,16 @@ std::uint64_t site_host_hash(const HostPattern& host) {
   return hash_bytes(host.name, static_cast<std::uint64_t>(host.kind));
 }
 
-std::shared_ptr<const std::vector<health::ProbedSite>> build_probed_sites(const FleetConfig& fleet) {
-  std::vector<health::ProbedSite> sites;
+std::shared_ptr<const std::vector<health::SiteProbeSettings>> build_probed_sites(const FleetConfig& fleet) {
+  std::vector<health::SiteProbeSettings> sites;
   for (const SiteConfig& site : fleet.sites) {
-    health::ProbedSite probed{site.name, probed_host(site), "/", serving_regions(site, fleet), {}};
+    health::SiteProbeSettings probed{site.name, probed_host(site), "/", serving_regions(site, fleet), {}};
     if (probed.host.empty()) continue;
     if (site.health_check && site.health_check->path.starts_with('/')) probed.path = site.health_check->path;
     for (const HostPattern& host : site.hosts) probed.host_hashes.push_back(site_host_hash(host));
     sites.push_back(std::move(probed));
   }
-  return std::make_shared<const std::vector<health::ProbedSite>>(std::move(sites));
+  return std::make_shared<const std::vector<health::SiteProbeSettings>>(std::move(sites));
 }
 
 }  // namespace meridian::config

@@ -15,6 +15,6 @@ std::uint64_t site_host_hash(const HostPattern& host);
 
 // Returns the host, path and regions that observers use to probe each site. Omits sites whose only host is
 // "*".
-std::shared_ptr<const std::vector<health::ProbedSite>> build_probed_sites(const FleetConfig& fleet);
+std::shared_ptr<const std::vector<health::SiteProbeSettings>> build_probed_sites(const FleetConfig& fleet);
 
 }  // namespace meridian::config

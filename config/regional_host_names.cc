@@ -46,7 +46,8 @@ RegionalHostNames::RegionalHostNames(const std::vector<SiteConfig>& sites,
   lengths_.erase(std::unique(lengths_.begin(), lengths_.end()), lengths_.end());
 }
 
-std::optional<RegionalHostNames::RegionAndHost> RegionalHostNames::find(std::string_view name) const {
+std::optional<RegionalHostNames::RegionAndHost> RegionalHostNames::split_regional_name(
+    std::string_view name) const {
   for (const std::size_t length : lengths_) {
     if (length >= name.size()) continue;
     const auto region = regions_.find(name.substr(0, length));
@@ -62,7 +63,7 @@ std::string RegionalHostNames::regional_name(std::string_view region, std::strin
   if (tail == suffixes_.end()) return {};
   std::string name = std::string(region) + tail->second;
   // Reject ambiguous names: "eu" + "-west-shop.test" equals "eu-west" + "-shop.test".
-  const std::optional<RegionAndHost> meaning = find(name);
+  const std::optional<RegionAndHost> meaning = split_regional_name(name);
   return meaning && meaning->region == region && meaning->host == host ? name : std::string();
 }
 
@@ -77,7 +78,7 @@ std::string RegionalHostNames::to_regional_authority(std::string_view region,
 std::string RegionalHostNames::to_site_authority(std::string_view authority) const {
   std::string name;
   if (!http::extract_host(authority, name)) return {};
-  const std::optional<RegionAndHost> meaning = find(name);
+  const std::optional<RegionAndHost> meaning = split_regional_name(name);
   return meaning ? std::string(meaning->host) + port_part(authority) : std::string();
 }
 

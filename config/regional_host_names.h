@@ -27,8 +27,8 @@ class RegionalHostNames {
   };
   // Splits a regional host name into region and site host. `name` must be in lower case, without a port.
   // Returns nullopt if the name is unknown.
-  std::optional<RegionAndHost> find(std::string_view name) const;
-  // Returns the regional name of `host` (the inverse of find()), or "" if there is none.
+  std::optional<RegionAndHost> split_regional_name(std::string_view name) const;
+  // Returns the regional name of `host` (the inverse of split_regional_name()), or "" if there is none.
   std::string regional_name(std::string_view region, std::string_view host) const;
   // to_regional_authority() converts a request's host[:port] to its per-region name; to_site_authority()
   // converts it back. Both preserve the port, and return "" if there is no mapping.

@@ -11,7 +11,7 @@ inline Resolver::Options to_resolver_options(const ResolverConfig& config) {
   options.min_ttl_ms = config.min_ttl_ms;
   options.max_ttl_ms = config.max_ttl_ms;
   options.timeout_ms = config.timeout_ms;
-  if (config.nameserver.valid()) options.nameserver = config.nameserver.to_string();
+  if (config.nameserver.is_valid()) options.nameserver = config.nameserver.to_string();
   return options;
 }
 

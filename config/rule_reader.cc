@@ -97,24 +97,24 @@ void YamlMappingReader::settings(std::shared_ptr<const SiteOverrides>& to, std::
   visit(present, settings->values);
   std::sort(settings->keys.begin(), settings->keys.end());
   for (const std::string_view key : {"name", "hosts", "rules"}) {
-    if (settings->has(key))
-      state_.problems.add_error(child_path(key), "cannot be set here, but only for the site itself");
+    if (settings->overrides_key(key))
+      state_.problems.add_error(full_key_path(key), "cannot be set here, but only for the site itself");
   }
   to = std::move(settings);
 }
 
 void YamlMappingReader::param(std::string_view key, PathPatterns::Value& to, PathPatterns kind,
                               const ValueConstraints& allowed, std::string_view) {
-  const YAML::Node node = lookup(key);
+  const YAML::Node node = find_value(key);
   if (!node.IsDefined()) return read_scalar_or_list(key, to, kind, allowed);
   const PathPatternPurpose purpose = path_pattern_purpose(mapping_);
-  if (report_invalid_paths(node, purpose, child_path(key), state_.problems)) return known_.push_back(key);
+  if (report_invalid_paths(node, purpose, full_key_path(key), state_.problems)) return known_.push_back(key);
   read_scalar_or_list(key, to, kind, allowed);
   if (to.empty() || !state_.problems.empty()) return;
-  if (node.IsScalar()) return warn_of_path(node, purpose, child_path(key), state_.problems);
+  if (node.IsScalar()) return warn_of_path(node, purpose, full_key_path(key), state_.problems);
   std::size_t i = 0;
   for (const YAML::Node& member : node)
-    warn_of_path(member, purpose, child_path(key) + "[" + std::to_string(i++) + "]", state_.problems);
+    warn_of_path(member, purpose, full_key_path(key) + "[" + std::to_string(i++) + "]", state_.problems);
 }
 
 void YamlMappingReader::param(std::string_view key, LimitKeys::Value& to, LimitKeys kind,
@@ -126,7 +126,7 @@ void YamlMappingReader::param(std::string_view key, HeaderValues::Value& to, Hea
                               const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
-  const std::string path = child_path(key);
+  const std::string path = full_key_path(key);
   to.clear();
   for (const auto& pair : node) {
     const YAML::Node &name = pair.first, &value = pair.second;

@@ -40,7 +40,7 @@ class SettingsVisitor {
  private:
   template <class Member>
   void visit_if_overridden(std::string_view key, Member& member) {
-    if (settings_.has(path_ + std::string(key))) static_cast<Derived&>(*this).member(member);
+    if (settings_.overrides_key(path_ + std::string(key))) static_cast<Derived&>(*this).member(member);
   }
 
   const SiteOverrides& settings_;
@@ -135,11 +135,11 @@ std::shared_ptr<const SiteOverrides> empty_site_settings() {
   return kNone;
 }
 
-bool SiteOverrides::has(std::string_view key) const {
+bool SiteOverrides::overrides_key(std::string_view key) const {
   return std::binary_search(keys.begin(), keys.end(), key, std::less<>());
 }
 
-void apply(const SiteOverrides& settings, SiteConfig& to) {
+void apply_site_overrides(const SiteOverrides& settings, SiteConfig& to) {
   SiteConfig values = settings.values;
   Source source(settings);
   visit(source, values);
@@ -149,7 +149,7 @@ void apply(const SiteOverrides& settings, SiteConfig& to) {
 
 SiteConfig apply_rules_to_site(const SiteConfig& site, const std::vector<const RuleConfig*>& rules) {
   SiteConfig made = site;
-  for (const RuleConfig* rule : rules) apply(*rule->settings, made);
+  for (const RuleConfig* rule : rules) apply_site_overrides(*rule->settings, made);
   return made;
 }
 

@@ -13,11 +13,11 @@ struct SiteOverrides {
   SiteConfig values;              // only the members listed in `keys` are meaningful
   std::vector<std::string> keys;  // sorted paths of the overridden keys, such as "cache.enabled"
 
-  bool has(std::string_view key) const;
+  bool overrides_key(std::string_view key) const;
 };
 
 // Copies the overridden values into `to`. Headers are merged by name.
-void apply(const SiteOverrides& settings, SiteConfig& to);
+void apply_site_overrides(const SiteOverrides& settings, SiteConfig& to);
 
 // Returns a copy of `site` with `rules` applied in order. Pass a `site` without its own rules, because
 // copying thousands of them is expensive.

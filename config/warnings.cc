@@ -31,7 +31,7 @@ std::string advice_on_method_or_case(std::string_view method) {
   std::string advice = lint_method_name(method);
   if (advice.empty() &&
       std::any_of(method.begin(), method.end(), [](char c) { return c >= 'a' && c <= 'z'; }))
-    advice = in_quotes(method) + " can never match; write methods in capital letters";
+    advice = quote_for_error_message(method) + " can never match; write methods in capital letters";
   return advice;
 }
 
@@ -102,7 +102,7 @@ Warnings collect_rule_warnings(const std::vector<SiteConfig>& sites, Diagnostics
       warn_of_rule(sites[i], sites[i].rules[j], config_path_with_index(path + ".rules", j), places);
   }
   Warnings warnings;
-  std::istringstream lines(places.text());
+  std::istringstream lines(places.format_errors());
   for (std::string line; std::getline(lines, line);) warnings.push_back("warning: " + line);
   return warnings;
 }

@@ -34,7 +34,7 @@ std::string describe_bad_whitespace(std::string_view text, int last_line) {
 std::string describe_node(const YAML::Node& node) {
   switch (node.Type()) {
     case YAML::NodeType::Scalar:
-      return in_quotes(node.Scalar()) +
+      return quote_for_error_message(node.Scalar()) +
              (has_no_break_space(node.Scalar()) ? " with " + std::string(kSpaceMistake) : "");
     case YAML::NodeType::Sequence:
       return "a list of " + std::to_string(node.size());
@@ -65,7 +65,7 @@ Result<std::string> read_file(const std::string& path) {
 }
 
 Failure to_config_failure(const Diagnostics& problems) {
-  return fail(ErrorCode::kInvalid, ErrorSource::kOperator, problems.text());
+  return fail(ErrorCode::kInvalid, ErrorSource::kOperator, problems.format_errors());
 }
 
 YamlMappingReader::YamlMappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path)
@@ -87,7 +87,7 @@ YamlMappingReader::YamlMappingReader(ConfigReadState& state, const YAML::Node& m
         std::find_if(entries_.begin(), entries_.end(), [&](const Entry& e) { return e.key == key.Scalar(); });
     if (twice != entries_.end()) {
       const FilePosition first = to_file_position(twice->key_node);
-      state_.problems.add_error_at(to_file_position(key), child_path(twice->key),
+      state_.problems.add_error_at(to_file_position(key), full_key_path(twice->key),
                                    "duplicate key, first used in line " + std::to_string(first.line));
       continue;
     }
@@ -95,18 +95,19 @@ YamlMappingReader::YamlMappingReader(ConfigReadState& state, const YAML::Node& m
   }
 }
 
-YAML::Node YamlMappingReader::lookup(std::string_view key) {
+YAML::Node YamlMappingReader::find_value(std::string_view key) {
   for (const Entry& entry : entries_) {
     if (entry.key != key) continue;
     // A null value has no useful position, so use the position of its key.
-    state_.problems.record_position(child_path(key), entry.value.IsNull() ? to_file_position(entry.key_node)
-                                                                          : to_file_position(entry.value));
+    state_.problems.record_position(full_key_path(key), entry.value.IsNull()
+                                                            ? to_file_position(entry.key_node)
+                                                            : to_file_position(entry.value));
     return entry.value;
   }
   return YAML::Node(YAML::NodeType::Undefined);
 }
 
-void YamlMappingReader::finish() {
+void YamlMappingReader::report_unknown_keys() {
   for (const Entry& entry : entries_) {
     if (std::find(known_.begin(), known_.end(), entry.key) != known_.end()) continue;
     const auto& elsewhere = state_.misplaced_keys;
@@ -114,7 +115,7 @@ void YamlMappingReader::finish() {
       state_.problems.add_error_at(to_file_position(entry.key_node), entry.key, state_.misplaced_message);
       continue;
     }
-    std::string sentence = "unknown key " + in_quotes(entry.key);
+    std::string sentence = "unknown key " + quote_for_error_message(entry.key);
     const std::string_view near = closest_known_key(entry.key, known_);
     if (has_no_break_space(entry.key)) {
       sentence.append(" with ").append(kSpaceMistake);
@@ -132,7 +133,7 @@ void YamlMappingReader::param(std::string_view key, StatusTtls::Value& to, Statu
                               const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
-  const std::string path = child_path(key);
+  const std::string path = full_key_path(key);
   to.clear();
   for (const auto& pair : node) {
     const YAML::Node &status_node = pair.first, &ttl_node = pair.second;
@@ -169,7 +170,7 @@ void YamlMappingReader::param(std::string_view key, Location::Value& to, Locatio
   const bool is_pair = node.IsSequence() && node.size() == 2;
   const std::optional<double> latitude = is_pair ? degrees(0, 90) : std::nullopt;
   const std::optional<double> longitude = is_pair ? degrees(1, 180) : std::nullopt;
-  if (!latitude || !longitude) return report_invalid(child_path(key), node, expected(kind));
+  if (!latitude || !longitude) return report_invalid(full_key_path(key), node, expected(kind));
   to = geo::Coordinates{static_cast<float>(*latitude), static_cast<float>(*longitude)};
 }
 

@@ -43,7 +43,8 @@ struct ConfigReadState {
   std::optional<SiteConfig> default_site = {};
 };
 
-// Visitor (see tables.h) that fills one struct from one YAML mapping. finish() reports unknown keys.
+// Visitor (see tables.h) that fills one struct from one YAML mapping. report_unknown_keys() reports unknown
+// keys.
 class YamlMappingReader {
  public:
   YamlMappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path);
@@ -71,7 +72,7 @@ class YamlMappingReader {
   template <class Struct>
   void block(std::string_view key, Struct& to, std::string_view) {
     const YAML::Node node = consume_key(key, false, [] { return std::string(kMapping); });
-    if (node.IsDefined()) read_mapping(node, child_path(key), to);
+    if (node.IsDefined()) read_mapping(node, full_key_path(key), to);
   }
   template <class Struct>
   void optional_block(std::string_view key, std::optional<Struct>& to, std::string_view) {
@@ -80,7 +81,7 @@ class YamlMappingReader {
     if constexpr (requires { parse_shorthand(key, state_.folder, *to); }) {
       if (node.IsScalar() && parse_shorthand(node.Scalar(), state_.folder, to.emplace())) return;
     }
-    read_mapping(node, child_path(key), to.emplace());
+    read_mapping(node, full_key_path(key), to.emplace());
   }
   template <class Struct>
   void blocks(std::string_view key, std::vector<Struct>& to, std::size_t min_count, std::size_t max_count,
@@ -91,7 +92,7 @@ class YamlMappingReader {
     // The key is optional if `site_defaults` already filled the list.
     const YAML::Node node = consume_key(key, min_count > 0 && to.empty(), allowed);
     if (!node.IsDefined()) return;
-    const std::string path = child_path(key);
+    const std::string path = full_key_path(key);
     if constexpr (std::is_same_v<Struct, LimitConfig>) {
       // A single rate limit may be written without an enclosing list.
       if (node.IsMap()) {
@@ -114,14 +115,14 @@ class YamlMappingReader {
   // Reads the site-level keys of this mapping into `to`, as the overrides of a rule or of `site_defaults`.
   void settings(std::shared_ptr<const SiteOverrides>& to, std::string_view);
 
-  void finish();
+  void report_unknown_keys();
 
  private:
   static constexpr std::string_view kMapping = "a mapping (key: value)";
 
   void apply_site_defaults(SiteConfig& site) const;
 
-  std::string child_path(std::string_view key) const {
+  std::string full_key_path(std::string_view key) const {
     return path_.empty() ? std::string(key) : path_ + "." + std::string(key);
   }
   void report_invalid(const std::string& path, const YAML::Node& node, std::string_view allowed) {
@@ -132,19 +133,19 @@ class YamlMappingReader {
   template <class Describe>
   YAML::Node consume_key(std::string_view key, bool required, Describe&& allowed) {
     known_.push_back(key);
-    const YAML::Node node = lookup(key);
+    const YAML::Node node = find_value(key);
     if (!node.IsDefined() && required && !is_partial_)
-      state_.problems.add_invalid_value(child_path(key), "nothing", allowed());
+      state_.problems.add_invalid_value(full_key_path(key), "nothing", allowed());
     return node;
   }
-  YAML::Node lookup(std::string_view key);
+  YAML::Node find_value(std::string_view key);
   // Like consume_key(), for a value that must be a mapping. Reports any other value and returns an undefined
   // node.
   template <class Kind>
   YAML::Node consume_mapping(std::string_view key, Kind kind, const ValueConstraints& allowed) {
     const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
     if (!node.IsDefined() || (node.IsMap() && node.size() <= kMaxKeys)) return node;
-    report_invalid(child_path(key), node, expected(kind));
+    report_invalid(full_key_path(key), node, expected(kind));
     return YAML::Node(YAML::NodeType::Undefined);
   }
   template <class Struct>
@@ -152,9 +153,9 @@ class YamlMappingReader {
     if (!node.IsMap()) return report_invalid(path, node, kMapping);
     YamlMappingReader reader(state_, node, path);
     visit(reader, to);
-    reader.finish();
+    reader.report_unknown_keys();
     if constexpr (std::is_same_v<Struct, SiteDefaultsConfig>)
-      apply(*to.settings, state_.default_site.emplace());
+      apply_site_overrides(*to.settings, state_.default_site.emplace());
   }
   template <class Kind>
   void read_scalar(std::string_view key, typename Kind::Value& to, Kind kind,
@@ -162,7 +163,7 @@ class YamlMappingReader {
     const YAML::Node node =
         consume_key(key, allowed.required, [&] { return describe_allowed_values(kind, allowed); });
     if (!node.IsDefined()) return;
-    const std::string path = child_path(key);
+    const std::string path = full_key_path(key);
     if (!node.IsScalar()) return report_invalid(path, node, describe_allowed_values(kind, allowed));
     auto value = parse(kind, node.Scalar());
     bool fits = value.has_value();
@@ -177,18 +178,18 @@ class YamlMappingReader {
   template <class Kind>
   void read_scalar_or_list(std::string_view key, typename Kind::Value& to, Kind kind,
                            const ValueConstraints& allowed) {
-    const YAML::Node node = lookup(key);
+    const YAML::Node node = find_value(key);
     if (!node.IsDefined() || !node.IsScalar()) return read_list(key, to, kind, allowed);
     known_.push_back(key);
     auto member = parse_list_item(kind, node.Scalar());
-    if (!member) return report_invalid(child_path(key), node, expected(kind));
+    if (!member) return report_invalid(full_key_path(key), node, expected(kind));
     to.assign(1, *std::move(member));
   }
   template <class Kind>
   void read_list(std::string_view key, typename Kind::Value& to, Kind kind, const ValueConstraints& allowed) {
     const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
     if (!node.IsDefined()) return;
-    const std::string path = child_path(key);
+    const std::string path = full_key_path(key);
     const bool fits =
         node.IsSequence() && node.size() <= kMaxListMembers && (allowed.may_be_empty || node.size() > 0);
     if (!fits) return report_invalid(path, node, expected(kind));
@@ -231,7 +232,7 @@ bool read_yaml_into(std::string_view text, ConfigReadState& state, Root& to) {
   if (!state.problems.empty()) return false;
   YamlMappingReader reader(state, document, "");
   visit(reader, to);
-  reader.finish();
+  reader.report_unknown_keys();
   return true;
 }
 

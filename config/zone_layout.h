@@ -13,12 +13,12 @@ namespace meridian::config {
 // left out of `steered` if another record or a delegation already defines that name.
 struct DnsZoneLayout {
   struct SteeredName {
-    dns::Name name;
+    dns::DomainName name;
     std::size_t site = 0;  // index into FleetConfig::sites
     std::string region;    // set if `name` is the site's per-region name for `region_redirect`
   };
-  std::vector<dns::Name> additional_zones;
-  std::vector<dns::Record> records;
+  std::vector<dns::DomainName> additional_zones;
+  std::vector<dns::ResourceRecord> records;
   std::vector<SteeredName> steered;
 };
 

@@ -9,23 +9,23 @@ dns::Type to_dns_type(RecordType type) {
   return kTypes[static_cast<std::size_t>(type)];
 }
 
-dns::Name zone_name(const SteeringConfig& steering) { return *dns::Name::parse(steering.zone); }
-dns::Name zone_contact(const SteeringConfig& steering) { return *parse_zone_contact(steering); }
+dns::DomainName zone_name(const SteeringConfig& steering) { return *dns::DomainName::parse(steering.zone); }
+dns::DomainName soa_contact_name(const SteeringConfig& steering) { return *parse_zone_contact(steering); }
 
-// Rejects a dot before the "@": "a.b@c.test" would need an escaped dot in its first label, which dns::Name
-// does not support.
-Result<dns::Name> parse_zone_contact(const SteeringConfig& steering) {
+// Rejects a dot before the "@": "a.b@c.test" would need an escaped dot in its first label, which
+// dns::DomainName does not support.
+Result<dns::DomainName> parse_zone_contact(const SteeringConfig& steering) {
   std::string text = steering.contact;
   if (text.empty()) text = "hostmaster@" + steering.zone;
   const std::size_t sign = text.find('@');
   if (sign == std::string::npos || text.substr(0, sign).find('.') != std::string::npos)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "");
   text[sign] = '.';
-  return dns::Name::parse(text);
+  return dns::DomainName::parse(text);
 }
 
-Result<dns::Name> parse_name_in_zone(const SteeringConfig& steering, const std::string& name) {
-  return dns::Name::parse_owner_name(name, zone_name(steering));
+Result<dns::DomainName> parse_name_in_zone(const SteeringConfig& steering, const std::string& name) {
+  return dns::DomainName::parse_owner_name(name, zone_name(steering));
 }
 
 }  // namespace meridian::config

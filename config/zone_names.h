@@ -14,14 +14,15 @@ void check_dns_zone_config(const FleetConfig& config, Diagnostics& problems);
 
 dns::Type to_dns_type(RecordType type);
 
-// zone_name() and zone_contact() return the DNS names of `steering.zone` and `steering.contact`, which must
-// already be validated.
-dns::Name zone_name(const SteeringConfig& steering);
-dns::Name zone_contact(const SteeringConfig& steering);
+// zone_name() and soa_contact_name() return the DNS names of `steering.zone` and `steering.contact`, which
+// must already be validated.
+dns::DomainName zone_name(const SteeringConfig& steering);
+dns::DomainName soa_contact_name(const SteeringConfig& steering);
 // Converts `steering.contact` to the mailbox name of an SOA record. Returns an error if it is not a plain
 // mail address.
-[[nodiscard]] Result<dns::Name> parse_zone_contact(const SteeringConfig& steering);
-// Parses a site or record name relative to `zone`, as dns::Name::parse_owner_name() does.
-[[nodiscard]] Result<dns::Name> parse_name_in_zone(const SteeringConfig& steering, const std::string& name);
+[[nodiscard]] Result<dns::DomainName> parse_zone_contact(const SteeringConfig& steering);
+// Parses a site or record name relative to `zone`, as dns::DomainName::parse_owner_name() does.
+[[nodiscard]] Result<dns::DomainName> parse_name_in_zone(const SteeringConfig& steering,
+                                                         const std::string& name);
 
 }  // namespace meridian::config

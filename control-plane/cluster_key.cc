@@ -43,12 +43,12 @@ Result<Aes256Gcm::Key> read_key(const std::string& path) {
 Result<void> make_key(const std::string& path) {
   std::string random(kDigits / 2, '\0');
   fill_random(random.data(), random.size());
-  return write_private_file(path, hex(random) + "\n");
+  return write_private_file(path, to_hex(random) + "\n");
 }
 
 }  // namespace
 
-Result<std::optional<Aes256Gcm::Key>> open_cluster_key(const config::ControlConfig& config) {
+Result<std::optional<Aes256Gcm::Key>> load_or_create_cluster_key(const config::ControlConfig& config) {
   std::string path = config.cluster_key_file;
   if (path.empty()) {
     path = config.data_folder + "/cluster.key";

@@ -13,6 +13,7 @@ namespace meridian::control {
 // cluster.key in the data directory. A node that uses SQLite creates that file at its first start. Nodes that
 // share etcd need the same key, so they never create it, and get nullopt if it is missing. Fails if other
 // users can read the file.
-[[nodiscard]] Result<std::optional<Aes256Gcm::Key>> open_cluster_key(const config::ControlConfig& config);
+[[nodiscard]] Result<std::optional<Aes256Gcm::Key>> load_or_create_cluster_key(
+    const config::ControlConfig& config);
 
 }  // namespace meridian::control

@@ -30,8 +30,8 @@ Result<FleetSettings> parse_fleet_settings(const std::string& document) {
     std::vector<std::string> regions;
     regions.reserve(fleet->regions.size());
     for (const config::FleetRegionConfig& region : fleet->regions) regions.push_back(region.name);
-    settings.acme =
-        std::make_shared<const acme::Settings>(config::acme_settings(*fleet->acme, fleet->sites, regions));
+    settings.acme = std::make_shared<const acme::AcmeSettings>(
+        config::to_acme_settings(*fleet->acme, fleet->sites, regions));
   }
   return settings;
 }
@@ -46,7 +46,8 @@ FleetSettingsReader::FleetSettingsReader(ClusterLog& log, BlockingThread& thread
 FleetSettingsReader::~FleetSettingsReader() { log_.remove_observer(*this); }
 
 void FleetSettingsReader::reload_if_changed(const ClusterState& state) {
-  const wire::FleetConfigVersion* const document = state.config().fleet().stable_version();
+  const wire::FleetConfigVersion* const document =
+      state.config_history().current_fleet_config().stable_version();
   if (document == nullptr || document->version == version_) return;
   version_ = document->version;
   thread_.submit_job([text = document->text] { return parse_fleet_settings(*text); },

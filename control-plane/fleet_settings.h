@@ -21,8 +21,8 @@ struct FleetSettings {
 
   // The regions and site classes; nullptr if the fleet configuration has no `steering` block or no regions.
   std::shared_ptr<const steering::SteeringSnapshot> steering;
-  std::shared_ptr<const acme::Settings> acme;  // nullptr if the fleet configuration has no `acme` block
-  std::vector<SocketAddress> name_servers;     // the addresses in `steering.name_servers`
+  std::shared_ptr<const acme::AcmeSettings> acme;  // nullptr if the fleet configuration has no `acme` block
+  std::vector<SocketAddress> name_servers;         // the addresses in `steering.name_servers`
 };
 
 // Parses the fleet configuration whenever a new version has been rolled out to all edges. A version that

@@ -46,7 +46,7 @@ void NodeHealthObserver::on_entries_applied(const std::shared_ptr<const ClusterS
 
 void NodeHealthObserver::update_probed_edges(const ClusterState& state) {
   probe::ObservedEdges edges;
-  for (const auto& [name, record] : state.members().edges())
+  for (const auto& [name, record] : state.membership().edges())
     edges.apply_edge_update(to_edge_record_view(record));
   observer_->set_edges(edges.participating_edges());
 }
@@ -54,7 +54,7 @@ void NodeHealthObserver::update_probed_edges(const ClusterState& state) {
 void NodeHealthObserver::report_metrics(stats::MetricSink& scrape) const {
   if (observer_->gossip() == nullptr) return;
   for (const auto& [address, is_heard] : observer_->gossip()->liveness_by_address())
-    scrape.set(stats::SourcedMetric::kControlNeighbours, is_heard ? 1 : 0, {address});
+    scrape.report_value(stats::SourcedMetric::kControlNeighbours, is_heard ? 1 : 0, {address});
 }
 
 }  // namespace meridian::control

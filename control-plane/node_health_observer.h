@@ -51,7 +51,7 @@ class NodeHealthObserver final : private LogObserver {
   void update_probed_edges(const ClusterState& state);
 
   const Dependencies parts_;
-  std::unique_ptr<probe::NodeObserver> observer_;
+  std::unique_ptr<probe::GossipingHealthObserver> observer_;
 };
 
 }  // namespace meridian::control

@@ -36,8 +36,8 @@ Result<void> NodeTlsIdentity::issue_certificate(const Membership& members, TlsSe
   const Result<std::string> request = make_csr(*key, "node");
   if (!request) return Failure(request.error());
   const std::int64_t now_ms = loop_.wall_ms();
-  const auto issued =
-      own_->ca.issue_node_certificate(members, log_.node(), own_->names, *request, now_ms, own_->life_ms);
+  const auto issued = own_->ca.issue_node_certificate(members, log_.local_node_name(), own_->names, *request,
+                                                      now_ms, own_->life_ms);
   if (!issued) return Failure(issued.error());
   to.certificate_pem = issued->chain;
   to.key_pem = *std::move(key);
@@ -47,7 +47,7 @@ Result<void> NodeTlsIdentity::issue_certificate(const Membership& members, TlsSe
 }
 
 void NodeTlsIdentity::refresh_certificates() {
-  const Membership& members = log_.state()->members();
+  const Membership& members = log_.state()->membership();
   std::string trusted = members.trusted_ca_pem();
   // Also renew the certificate if its issue time is in the future: the clock was wrong, and peers may not
   // accept it yet.

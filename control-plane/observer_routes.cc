@@ -9,7 +9,7 @@ std::string observers_secret(const std::optional<Aes256Gcm::Key>& cluster_key) {
   constexpr std::size_t kSecretBytes = 16;
   if (!cluster_key) return {};
   const Aes256Gcm::Key key = derive_key(*cluster_key, "observers");
-  return hex({reinterpret_cast<const char*>(key.data()), kSecretBytes});
+  return to_hex({reinterpret_cast<const char*>(key.data()), kSecretBytes});
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ Checked with_flags(config::ControlConfig config, const Flags& flags) {
     if (!config.data_folder.empty()) return {std::move(config), "", 0, flags.log};
     return refused("--restore: name the folder of the node with --data, or its file with --config");
   }
-  if (const auto checked = config::check_control_link_config(config); !checked)
+  if (const auto checked = config::validate_control_config(config); !checked)
     return {std::nullopt, checked.error().context + "\n", 2};
   if (flags.check) return {std::nullopt, "the configuration is valid\n", 0};
   return {std::move(config), "", 0, flags.log};
@@ -60,7 +60,7 @@ void add_options(CLI::App& app, Flags& flags) {
       "--restore", flags.restore,
       "put this backup file in the place of the log of this node, which must be stopped, and exit");
   config::add_log_options(app, flags.log);
-  app.set_version_flag("--version", version_line("meridian-control"));
+  app.set_version_flag("--version", format_version_line("meridian-control"));
 }
 
 }  // namespace
@@ -80,7 +80,7 @@ config::CommandDescription describe_command_line() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-control"};
   add_options(app, flags);
-  return config::describe(app);
+  return config::describe_cli_command(app);
 }
 
 }  // namespace meridian::control

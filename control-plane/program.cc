@@ -109,11 +109,11 @@ ApiRateLimiter::Limits rate_limits(const config::ControlRatesConfig& config) {
 
 }  // namespace
 
-Program::~Program() = default;
+ControlNodeProcess::~ControlNodeProcess() = default;
 
-Result<std::unique_ptr<Program>> Program::create(const config::ControlConfig& config) {
-  std::unique_ptr<Program> program(new Program(config));
-  program->registry_ = stats::Registry::create(stats::Program::kControl, build_version());
+Result<std::unique_ptr<ControlNodeProcess>> ControlNodeProcess::create(const config::ControlConfig& config) {
+  std::unique_ptr<ControlNodeProcess> program(new ControlNodeProcess(config));
+  program->registry_ = stats::MetricsRegistry::create(stats::Program::kControl, build_version());
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   program->loop_ = *std::move(loop);
@@ -124,15 +124,15 @@ Result<std::unique_ptr<Program>> Program::create(const config::ControlConfig& co
   program->create_components();
   if (const auto opened = program->start_health_observer(); !opened) return Failure(opened.error());
   if (const auto opened = program->open_listener(); !opened) return Failure(opened.error());
-  program->watch_ =
-      std::make_unique<Timer>(*program->loop_, [self = program.get()] { self->log_store_problems(); });
+  program->watch_ = std::make_unique<Timer>(
+      *program->loop_, [self = program.get()] { self->warn_if_cluster_log_unhealthy(); });
   program->watch_->arm(kStoreCheckIntervalMs);
   program->log_->start();
   program->leadership_->start();
   return program;
 }
 
-Result<void> Program::open_log_store() {
+Result<void> ControlNodeProcess::open_log_store() {
   if (config_.etcd) return open_etcd(*config_.etcd);
   const std::string path = sqlite_log_path(config_);
   Result<std::unique_ptr<SqliteLogFile>> file = SqliteLogFile::open(path);
@@ -144,8 +144,9 @@ Result<void> Program::open_log_store() {
   return {};
 }
 
-void Program::begin_era_after_restore(SqliteLogFile& file) const {
-  const Result<std::uint64_t> seq = start_era_after_restore(file, node_name(config_), loop_->wall_ms());
+void ControlNodeProcess::begin_era_after_restore(SqliteLogFile& file) const {
+  const Result<std::uint64_t> seq =
+      start_log_generation_after_restore(file, node_name(config_), loop_->wall_ms());
   if (!seq) {
     process_logger().error(
         "this log was restored from a backup, and a new era cannot begin before the next start: " +
@@ -156,7 +157,7 @@ void Program::begin_era_after_restore(SqliteLogFile& file) const {
   }
 }
 
-Result<void> Program::open_etcd(const config::ControlEtcdConfig& etcd) {
+Result<void> ControlNodeProcess::open_etcd(const config::ControlEtcdConfig& etcd) {
   if (std::any_of(etcd.endpoints.begin(), etcd.endpoints.end(),
                   [](const std::string& endpoint) { return endpoint.starts_with("https://"); })) {
     auto made = TlsClientContext::create(etcd_tls_options(etcd));
@@ -177,7 +178,7 @@ Result<void> Program::open_etcd(const config::ControlEtcdConfig& etcd) {
   return {};
 }
 
-void Program::create_components() {
+void ControlNodeProcess::create_components() {
   log_ = std::make_unique<ClusterLog>(*loop_, *store_, node_name(config_), log_limits(config_));
   thread_ = std::make_unique<BlockingThread>(*loop_);
   purge_thread_ = std::make_unique<BlockingThread>(*loop_);
@@ -192,7 +193,7 @@ void Program::create_components() {
                                                      config_.data_folder + "/admin.token");
   streams_ = std::make_unique<EdgeEventStreams>(*loop_, *log_, stream_limits(config_));
   rollout_ = std::make_unique<RolloutController>(*loop_, *log_, *leadership_, config_.edge_silence_ms,
-                                                 [this] { return observed_edges(); });
+                                                 [this] { return edge_statuses_for_rollout(); });
   rates_ = std::make_unique<ApiRateLimiter>(rate_limits(config_.rates));
   if (cluster_ca_ != nullptr) {
     ca_controller_ = std::make_unique<CaRotationController>(*loop_, *log_, *leadership_, *cluster_ca_,
@@ -260,14 +261,14 @@ void Program::create_components() {
   parts.traffic = traffic_.get();
   parts.certificates = certificates_.get();
   parts.oldest_node = [this] {
-    return find_most_outdated_node(*reports_, log_->state()->members().edges(), loop_->now_ms());
+    return find_most_outdated_node(*reports_, log_->state()->membership().edges(), loop_->now_ms());
   };
   handlers_ = std::make_unique<RouteHandlers>(parts);
-  api_ =
-      std::make_unique<ApiDispatcher>(*loop_, *log_, *rates_, handlers_->table_by_group(), sessions_.get());
+  api_ = std::make_unique<ApiDispatcher>(*loop_, *log_, *rates_, handlers_->handlers_by_route_group(),
+                                         sessions_.get());
 }
 
-void Program::create_acme_components() {
+void ControlNodeProcess::create_acme_components() {
   certificates_ = std::make_unique<CertificateRoutes>(*loop_, *log_, secrets_.get(), config_.heartbeat_ms);
   if (secrets_ == nullptr) return;
   allowed_resolver_ = std::make_unique<probe::FilteringResolver>(
@@ -277,7 +278,7 @@ void Program::create_acme_components() {
                                                certificates_->edge_sync_tracker(), process_logger()});
 }
 
-Result<void> Program::start_health_observer() {
+Result<void> ControlNodeProcess::start_health_observer() {
   if (!config_.observe) return {};
   auto votes = NodeHealthObserver::create(
       config_, {.loop = *loop_,
@@ -293,8 +294,8 @@ Result<void> Program::start_health_observer() {
 
 // Loads the cluster key and creates the components that need it. The cluster CA is created only with TLS,
 // because edges join with client certificates.
-Result<void> Program::load_cluster_key() {
-  const Result<std::optional<Aes256Gcm::Key>> key = open_cluster_key(config_);
+Result<void> ControlNodeProcess::load_cluster_key() {
+  const Result<std::optional<Aes256Gcm::Key>> key = load_or_create_cluster_key(config_);
   if (!key && config_.tls) return Failure(key.error());
   // Without a cluster key, sign sessions with a random key: they are then valid only on this node and until
   // it restarts.
@@ -309,14 +310,14 @@ Result<void> Program::load_cluster_key() {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "tls.own needs a cluster key: set cluster_key");
 }
 
-TlsServerOptions Program::listener_tls_options() const {
+TlsServerOptions ControlNodeProcess::listener_tls_options() const {
   TlsServerOptions options;
   options.certificate_file = config_.tls->certificate_file;
   options.key_file = config_.tls->key_file;
   return options;
 }
 
-std::vector<std::string> Program::certificate_host_names() const {
+std::vector<std::string> ControlNodeProcess::certificate_host_names() const {
   std::vector<std::string> names = config_.tls->names;
   names.push_back(machine_name());
   names.push_back("localhost");
@@ -327,19 +328,19 @@ std::vector<std::string> Program::certificate_host_names() const {
   return names;
 }
 
-std::vector<ObservedEdge> Program::observed_edges() const {
-  std::vector<ObservedEdge> edges;
-  for (const auto& [name, record] : log_->state()->members().edges()) {
-    ObservedEdge& edge = edges.emplace_back();
+std::vector<RolloutEdgeStatus> ControlNodeProcess::edge_statuses_for_rollout() const {
+  std::vector<RolloutEdgeStatus> edges;
+  for (const auto& [name, record] : log_->state()->membership().edges()) {
+    RolloutEdgeStatus& edge = edges.emplace_back();
     edge.name = name;
     edge.region = record.region;
     edge.labels.assign(record.labels.begin(), record.labels.end());
     if (const EdgeReports::EdgeStatus* const known = reports_->find(name)) {
       const wire::EdgeStatusReport& status_report = known->report;
       edge.report =
-          ObservedReport{status_report.started_ms,     status_report.after_crash, status_report.draining,
-                         status_report.config_version, status_report.refused,     status_report.requests,
-                         status_report.errors};
+          RolloutEdgeReport{status_report.started_ms,     status_report.after_crash, status_report.draining,
+                            status_report.config_version, status_report.refused,     status_report.requests,
+                            status_report.errors};
       edge.last_report_ms = known->received_ms;
     }
   }
@@ -348,10 +349,10 @@ std::vector<ObservedEdge> Program::observed_edges() const {
 
 // Logs to standard error when the cluster log becomes out of date or full, and when it recovers. /readyz does
 // not give the reason.
-void Program::log_store_problems() {
+void ControlNodeProcess::warn_if_cluster_log_unhealthy() {
   const std::string full = store_->out_of_space_reason();
-  const std::string trouble = !log_->is_current() ? "the log is not current: " + log_->not_current_reason()
-                              : !full.empty()     ? "the log takes no commands: " + full + ". " +
+  const std::string trouble = !log_->is_up_to_date() ? "the log is not current: " + log_->not_current_reason()
+                              : !full.empty()        ? "the log takes no commands: " + full + ". " +
                                                     std::string(store_->store_full_message().remedy)
                                               : "";
   if (trouble != last_problem_) {
@@ -362,7 +363,7 @@ void Program::log_store_problems() {
   watch_->arm(kStoreCheckIntervalMs);
 }
 
-Result<void> Program::open_listener() {
+Result<void> ControlNodeProcess::open_listener() {
   if (config_.tls) {
     auto made = TlsServerContext::create(listener_tls_options());
     if (!made) return Failure(made.error());
@@ -376,16 +377,16 @@ Result<void> Program::open_listener() {
   if (!socket) return Failure(socket.error());
   server_ = std::make_unique<ApiServer>(*loop_, *api_, server_limits(config_));
   server_->listen(*std::move(socket), tls_);
-  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report_metrics(scrape); });
+  source_ = registry_->add_scrape_callback([this](stats::MetricSink& scrape) { report_metrics(scrape); });
   return {};
 }
 
-void Program::run() {
+void ControlNodeProcess::run() {
   const SystemdWatchdog heartbeat(*loop_, {}, watchdog_interval_ms());
   loop_->run();
 }
 
-void Program::reload_certificates() {
+void ControlNodeProcess::reload_certificates() {
   const auto complain = [](const Result<void>& reloaded) {
     if (!reloaded)
       process_logger().error("cannot reload the certificate, so the old one stays in use: " +
@@ -396,7 +397,7 @@ void Program::reload_certificates() {
   if (tls_ != nullptr && !config_.tls->own) complain(tls_->reload());
 }
 
-void Program::begin_shutdown() {
+void ControlNodeProcess::begin_shutdown() {
   if (drain_ != nullptr) return;
   drain_ = std::make_unique<Timer>(*loop_, [this] { loop_->stop(); });
   drain_->arm(config_.drain_timeout_ms);

@@ -35,16 +35,17 @@ namespace meridian::control {
 
 // The top-level object of meridian-control. Everything runs on one event loop on the caller's thread, except
 // for long computations and SQLite, which have their own threads.
-class Program {
+class ControlNodeProcess {
  public:
   // Creates the program and opens everything that can fail: the data directory, the store, the socket and the
   // certificate.
-  [[nodiscard]] static Result<std::unique_ptr<Program>> create(const config::ControlConfig& config);
-  ~Program();
+  [[nodiscard]] static Result<std::unique_ptr<ControlNodeProcess>> create(
+      const config::ControlConfig& config);
+  ~ControlNodeProcess();
 
-  const SocketAddress& address() const { return server_->address(); }
+  const SocketAddress& listen_address() const { return server_->address(); }
   EventLoop& loop() { return *loop_; }
-  std::string store_description() const { return store_->description(); }
+  std::string log_store_description() const { return store_->description(); }
 
   // Runs the event loop until begin_shutdown() has completed.
   void run();
@@ -55,7 +56,7 @@ class Program {
   void reload_certificates();
 
  private:
-  explicit Program(const config::ControlConfig& config) : config_(config) {}
+  explicit ControlNodeProcess(const config::ControlConfig& config) : config_(config) {}
   [[nodiscard]] Result<void> open_log_store();
   [[nodiscard]] Result<void> open_etcd(const config::ControlEtcdConfig& etcd);
   // Starts a new era (log generation) after the log was restored from a backup, so that edges revalidate
@@ -66,8 +67,8 @@ class Program {
   void create_components();
   void create_acme_components();
   [[nodiscard]] Result<void> start_health_observer();
-  void log_store_problems();
-  std::vector<ObservedEdge> observed_edges() const;
+  void warn_if_cluster_log_unhealthy();
+  std::vector<RolloutEdgeStatus> edge_statuses_for_rollout() const;
   TlsServerOptions listener_tls_options() const;
   std::vector<std::string> certificate_host_names() const;
   void report_metrics(stats::MetricSink& scrape) const;
@@ -75,7 +76,7 @@ class Program {
   // Members are in dependency order: each may use those declared before it.
   const config::ControlConfig config_;
   std::shared_ptr<TlsClientContext> etcd_tls_;  // nullptr if no etcd endpoint uses https
-  std::unique_ptr<stats::Registry> registry_;
+  std::unique_ptr<stats::MetricsRegistry> registry_;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<LogStore> store_;
@@ -123,7 +124,7 @@ class Program {
   std::shared_ptr<TlsServerContext> tls_;
   std::unique_ptr<NodeTlsIdentity> identity_;
   std::unique_ptr<ApiServer> server_;
-  std::unique_ptr<stats::Registry::SourceHandle> source_;
+  std::unique_ptr<stats::MetricsRegistry::SourceHandle> source_;
   std::unique_ptr<Timer> watch_;
   std::string last_problem_;  // the log problem last reported on standard error
   std::unique_ptr<Timer> drain_;

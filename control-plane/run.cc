@@ -15,7 +15,7 @@ namespace {
 
 int serve(const config::ControlConfig& config) {
   SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
-  auto program = Program::create(config);
+  auto program = ControlNodeProcess::create(config);
   if (!program) {
     process_logger().error(program.error().context);
     return 1;
@@ -25,8 +25,8 @@ int serve(const config::ControlConfig& config) {
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
-  process_logger().info("the log is in " + (*program)->store_description());
-  std::printf("listening on %s\n", (*program)->address().to_string().c_str());
+  process_logger().info("the log is in " + (*program)->log_store_description());
+  std::printf("listening on %s\n", (*program)->listen_address().to_string().c_str());
   std::fflush(stdout);
   notify_systemd("READY=1");
   (*program)->run();

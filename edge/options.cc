@@ -33,7 +33,7 @@ void add_options(CLI::App& app, CommandLineFlags& flags) {
   for (CLI::Option* option : {listen, origin, admin}) option->excludes(file);
   app.add_flag("--check", flags.check, "Check the configuration, print all mistakes, and exit");
   config::add_log_options(app, flags.log);
-  app.set_version_flag("--version", version_line("meridian-edge"));
+  app.set_version_flag("--version", format_version_line("meridian-edge"));
 }
 
 }  // namespace
@@ -52,7 +52,7 @@ config::CommandDescription describe_command_line() {
   CommandLineFlags flags;
   CLI::App app{std::string(kDescription), "meridian-edge"};
   add_options(app, flags);
-  return config::describe(app);
+  return config::describe_cli_command(app);
 }
 
 }  // namespace meridian::edge

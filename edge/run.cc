@@ -85,22 +85,23 @@ class SignalHandler {
     std::vector<const ListenSocket*> sockets;
     if (admin_ != nullptr) sockets.push_back(&admin_->socket());
     for (const ListenSocket* socket : server_.listeners().sockets()) sockets.push_back(socket);
-    server_.set_successor_may_serve(true);
-    auto started = upgrade_.start(sockets, ssd_copy_limit_ms(server_.config()), [this](bool serves) {
-      if (!serves) {
-        server_.set_successor_may_serve(false);
-        if (const auto announced = server_.announce_addresses(); !announced)
-          process_logger().error(announced.error().context);
-        return log_upgrade_error("upgrade failed: the new process " +
-                                 std::to_string(upgrade_.successor_pid()) +
-                                 " exited before it was ready, so this one continues to serve");
-      }
-      // Stop accepting connections before the handover. After it, this process may miss purges and must
-      // revalidate every response, so new clients should go to the new process.
-      server_.stop_listening([this] { hand_over(); });
-    });
+    server_.set_upgrade_in_progress(true);
+    auto started =
+        upgrade_.start(sockets, ram_to_ssd_flush_timeout_ms(server_.config()), [this](bool serves) {
+          if (!serves) {
+            server_.set_upgrade_in_progress(false);
+            if (const auto announced = server_.announce_addresses(); !announced)
+              process_logger().error(announced.error().context);
+            return log_upgrade_error("upgrade failed: the new process " +
+                                     std::to_string(upgrade_.successor_pid()) +
+                                     " exited before it was ready, so this one continues to serve");
+          }
+          // Stop accepting connections before the handover. After it, this process may miss purges and must
+          // revalidate every response, so new clients should go to the new process.
+          server_.stop_listening([this] { hand_over(); });
+        });
     if (started) return;
-    server_.set_successor_may_serve(upgrade_.is_in_progress());
+    server_.set_upgrade_in_progress(upgrade_.is_in_progress());
     log_upgrade_error("upgrade refused: " + started.error().context);
   }
 
@@ -116,7 +117,7 @@ class SignalHandler {
     notify_systemd("STOPPING=1");
     if (upgrade_.is_in_progress())
       process_logger().warning("upgrade cancelled: this process was asked to shut down");
-    upgrade_.abandon();
+    upgrade_.abort_upgrade();
     finish();
   }
 
@@ -177,7 +178,7 @@ int serve(const CommandLineFlags& flags, const std::string& program,
   if (!first) return give_up(first.error());
   std::unique_ptr<AdminApi> admin;
   std::optional<ListenSocket> admin_socket;
-  if (first->admin.address.valid()) {
+  if (first->admin.address.is_valid()) {
     auto socket = inherited.take_or_open(first->admin.address, 128);
     if (!socket) return give_up(socket.error());
     admin_socket = *std::move(socket);
@@ -187,7 +188,7 @@ int serve(const CommandLineFlags& flags, const std::string& program,
       process_logger(), &predecessor);
   if (!server) return give_up(server.error());
   if (admin_socket) {
-    auto opened = AdminApi::open(**loop, **server, *std::move(admin_socket));
+    auto opened = AdminApi::create(**loop, **server, *std::move(admin_socket));
     if (!opened) return give_up(opened.error());
     admin = *std::move(opened);
   }

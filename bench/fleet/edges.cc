@@ -48,8 +48,8 @@ Edges::Edges(EventLoop& loop, const Target& target, std::size_t count)
       edges_(count) {}
 
 void Edges::start(Edge& edge) {
-  edge.client = std::make_unique<http::Client>(loop_, *resolver_, server_);
-  http::Client::StreamHandlers handlers;
+  edge.client = std::make_unique<http::HttpClient>(loop_, *resolver_, server_);
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [](const http::ResponseHead& head) {
     if (head.status != 200) give_up("an edge was answered " + std::to_string(head.status));
   };

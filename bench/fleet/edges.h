@@ -42,8 +42,8 @@ class Edges {
 
  private:
   struct Edge {
-    std::unique_ptr<http::Client> client;
-    std::unique_ptr<Operation> operation;
+    std::unique_ptr<http::HttpClient> client;
+    std::unique_ptr<AsyncOperation> operation;
     std::string unread;
     Ledger::Position position;
   };

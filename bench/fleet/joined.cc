@@ -54,7 +54,7 @@ class JoinedEdge {
   void join(std::function<void()> follows) {
     follows_ = std::move(follows);
     key_ = must(make_private_key(), "a key");
-    client_ = std::make_unique<http::Client>(loop_, resolver_, server(""));
+    client_ = std::make_unique<http::HttpClient>(loop_, resolver_, server(""));
     ask_to_join();
   }
 
@@ -97,11 +97,11 @@ class JoinedEdge {
 
   void follow() {
     operation_.reset();
-    client_ = std::make_unique<http::Client>(loop_, resolver_, server(joined_.certificate));
+    client_ = std::make_unique<http::HttpClient>(loop_, resolver_, server(joined_.certificate));
     http::ClientRequest request;
     request.method = "GET";
     request.target = "/v1/stream";
-    http::Client::StreamHandlers handlers;
+    http::HttpClient::StreamHandlers handlers;
     handlers.on_head = [](const http::ResponseHead& head) {
       if (head.status != 200) give_up("an edge was answered " + std::to_string(head.status));
     };
@@ -126,7 +126,7 @@ class JoinedEdge {
   std::vector<wire::SiteTraffic> sites() const {
     std::vector<wire::SiteTraffic> sites;
     for (std::size_t i = 0; i < std::min(plan_.sites, wire::kMaxReportedSites); ++i) {
-      wire::SiteCounts counts;
+      wire::SiteRequestCounters counts;
       counts.requests = 100 + (index_ + i) % 50;
       counts.hits = counts.requests * 9 / 10;
       counts.client_errors = i % 3;
@@ -162,15 +162,15 @@ class JoinedEdge {
   EventLoop& loop_;
   Resolver& resolver_;
   const Plan& plan_;
-  const wire::JoinTokenText token_;
+  const wire::ParsedJoinToken token_;
   const std::string token_text_;
   const std::size_t index_;
   std::function<void()> follows_;
   std::string key_;
   wire::JoinResponse joined_;
-  std::unique_ptr<http::Client> client_;
-  std::unique_ptr<Operation> operation_;
-  std::unique_ptr<Operation> stream_;
+  std::unique_ptr<http::HttpClient> client_;
+  std::unique_ptr<AsyncOperation> operation_;
+  std::unique_ptr<AsyncOperation> stream_;
   std::string unread_;
   std::uint64_t seq_ = 0, epoch_ = 0, chain_ = 0;
   std::uint64_t reports_ = 0;

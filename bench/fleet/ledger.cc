@@ -40,16 +40,16 @@ bool Ledger::take_new(std::string_view line, Position& position) {
   const auto event = wire::parse_event(line);
   if (!event) return false;
   switch (event->type) {
-    case wire::Event::Type::kHeartbeat:
+    case wire::ControlStreamEvent::Type::kHeartbeat:
       return event->seq == position.seq && event->chain == position.chain;
-    case wire::Event::Type::kSnapshot:
+    case wire::ControlStreamEvent::Type::kSnapshot:
       position = {event->seq, event->chain, true};
       return true;
-    case wire::Event::Type::kDelta:
+    case wire::ControlStreamEvent::Type::kDelta:
       break;
   }
   const std::uint64_t chain =
-      wire::next_chain_checksum(position.chain, event->seq, event->time_ms, event->kind, event->body);
+      wire::extend_log_checksum(position.chain, event->seq, event->time_ms, event->kind, event->body);
   if (!position.has_snapshot || event->prev != position.seq || event->chain != chain) return false;
   Row row{event->seq, event->prev, position.chain, chain, 0, 0, std::string(line)};
   position.seq = event->seq;

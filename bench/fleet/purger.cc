@@ -19,7 +19,7 @@ Purger::Purger(EventLoop& loop, const Target& target, const Plan& plan)
       timer_fd_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
       watch_(loop, timer_fd_, *this) {
   for (Connection& connection : connections_) {
-    connection.client = std::make_unique<http::Client>(loop_, *resolver_, server_);
+    connection.client = std::make_unique<http::HttpClient>(loop_, *resolver_, server_);
     free_.push_back(&connection);
   }
   receipts_.reserve(plan.requests);

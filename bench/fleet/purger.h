@@ -36,8 +36,8 @@ class Purger final : private FdHandler {
 
  private:
   struct Connection {
-    std::unique_ptr<http::Client> client;
-    std::unique_ptr<Operation> operation;
+    std::unique_ptr<http::HttpClient> client;
+    std::unique_ptr<AsyncOperation> operation;
     std::int64_t due_ns = 0;
   };
   void on_fd_ready(bool readable, bool writable) override;

@@ -10,7 +10,7 @@ std::optional<int> parse_command_line(int argc, const char* const* argv, Options
   CLI::App app(
       "Replays an access log through the edge's cache policies, and through other policies for comparison.",
       "meridian-replay");
-  app.set_version_flag("--version", version_line("meridian-replay"));
+  app.set_version_flag("--version", format_version_line("meridian-replay"));
   app.add_option("files", options.files,
                  "access logs (JSON or combined), or lines `time key size [ttl]`; -: standard input; "
                  "without files: generated streams");

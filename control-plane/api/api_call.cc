@@ -101,7 +101,7 @@ void ApiCall::end_ndjson_stream() {
   is_lines_ = false;
 }
 
-void ApiCall::begin_sized_body(std::uint64_t length, std::string_view content_type) {
+void ApiCall::begin_fixed_length_response(std::uint64_t length, std::string_view content_type) {
   if (exchange_ != nullptr && status_ == 0) send_head(200, content_type, "", length);
 }
 
@@ -109,7 +109,7 @@ void ApiCall::send_body_piece(const SharedBytes& piece) {
   if (exchange_ != nullptr) exchange_->send_body(piece);
 }
 
-void ApiCall::end_sized_body() {
+void ApiCall::end_fixed_length_response() {
   if (exchange_ != nullptr) exchange_->finish();
 }
 

@@ -50,7 +50,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   // Returns shared ownership of the body, for work on other threads that may outlive the call.
   std::shared_ptr<const std::string> shared_body() const { return body_; }
   // Returns the connection's TLS details, or nullptr for a plaintext connection.
-  const TlsInfo* tls() const { return exchange_->tls(); }
+  const TlsInfo* tls_info() const { return exchange_->tls(); }
   const SocketAddress& peer() const { return exchange_->peer_address(); }
   std::string peer_ip() const { return exchange_->peer_address().ip(); }
 
@@ -65,10 +65,10 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void send_ndjson_line(const SharedBytes& line);
   void end_ndjson_stream();
   // Starts a response with a body of `length` bytes. Send the body with send_body_piece() and finish with
-  // end_sized_body().
-  void begin_sized_body(std::uint64_t length, std::string_view content_type);
+  // end_fixed_length_response().
+  void begin_fixed_length_response(std::uint64_t length, std::string_view content_type);
   void send_body_piece(const SharedBytes& piece);
-  void end_sized_body();
+  void end_fixed_length_response();
   // Closes the connection at once and discards unsent data.
   void abort_connection() {
     if (exchange_ != nullptr) exchange_->abort();

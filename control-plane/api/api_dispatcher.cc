@@ -48,13 +48,13 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
   if (result.is_unknown && !refreshed) {
     // Another node may have just created the token, so refresh the log. Concurrent requests share one
     // refresh.
-    return log_.refresh([this, call] {
+    return log_.poll_for_new_entries([this, call] {
       if (call->is_client_connected()) handle(call, true);
     });
   }
   // Respond with 503 if the log could not be refreshed: the token may be valid but not yet known to this
   // node.
-  if (result.is_unknown && !log_.is_current())
+  if (result.is_unknown && !log_.is_up_to_date())
     return call->respond(
         problem_response(503, "store-unavailable",
                          "This node cannot check the token or certificate, because the store does not "
@@ -82,9 +82,9 @@ bool ApiDispatcher::check_rate_limits(const ApiRequest& request) {
 void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& request) {
   // The token or the edge may have been revoked while the body was being received.
   const ClusterState& state = *log_.state();
-  const bool is_revoked = request.edge
-                              ? !is_edge_authorized(*request.edge, state.members(), loop_.wall_ms())
-                              : !request.token.id.empty() && state.token(request.token.id) == nullptr;
+  const bool is_revoked =
+      request.edge ? !is_edge_authorized(*request.edge, state.membership(), loop_.wall_ms())
+                   : !request.token.id.empty() && state.find_api_token(request.token.id) == nullptr;
   if (is_revoked)
     return request.respond(
         problem_response(401, "token", "The token or certificate of this request has been revoked."));
@@ -95,9 +95,9 @@ void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& re
 
 // Authenticates an edge by its TLS client certificate.
 ApiDispatcher::AuthResult ApiDispatcher::authorise_edge_certificate(ApiRequest& request) const {
-  const TlsInfo& tls = *request.call->tls();
+  const TlsInfo& tls = *request.call->tls_info();
   EdgePrincipal edge{std::string(tls.client_name), std::string(tls.client_serial), tls.client_until_ms};
-  const Membership& members = log_.state()->members();
+  const Membership& members = log_.state()->membership();
   if (!is_edge_authorized(edge, members, loop_.wall_ms()))
     return {true, problem_response(403, "edge-unknown", edge_rejection_message(edge, members))};
   request.token.id = "edge " + edge.name;
@@ -116,11 +116,11 @@ ApiDispatcher::AuthResult ApiDispatcher::authenticate(ApiRequest& request) const
   const auto session =
       sessions_ == nullptr || !text.empty() ? std::nullopt : sessions_->find(fields, loop_.wall_ms());
   const std::string_view id = session ? std::string_view(session->token) : extract_token_id(text);
-  const ApiToken* const token = log_.state()->token(id);
+  const ApiToken* const token = log_.state()->find_api_token(id);
   if (token == nullptr && !id.empty()) return {true, problem_response(401, "token", kUnknown)};
-  if (token == nullptr || !(session || verify_token_text(*token, text)))
+  if (token == nullptr || !(session || verify_token_secret(*token, text)))
     return {false, problem_response(401, "token", text.empty() ? kNoToken : kUnknown)};
-  request.token = session ? cap_role_for_session(*token) : *token;
+  request.token = session ? limit_token_to_operator_role(*token) : *token;
   request.session_until_ms = session ? session->until_ms : 0;
   if (session) request.call->set_session(*session);
   return {};
@@ -133,7 +133,7 @@ ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiReques
   const http::FieldList& fields = request.call->request().fields;
   if (fields.count(http::FieldId::kAuthorization) > 1)
     return refuse(400, "authorization", "The request has more than one Authorization field.");
-  const TlsInfo* const tls = request.call->tls();
+  const TlsInfo* const tls = request.call->tls_info();
   const bool is_edge = tls != nullptr && tls->client_verified && !fields.has(http::FieldId::kAuthorization);
   if (is_edge && route.access.edges) return authorise_edge_certificate(request);
   if (is_edge) return refuse(403, "role", "An edge may not use this route.");

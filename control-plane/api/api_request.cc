@@ -6,12 +6,12 @@
 namespace meridian::control {
 
 bool is_edge_authorized(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms) {
-  const EdgeRecord* const known = members.edge(edge.name);
+  const EdgeRecord* const known = members.find_edge(edge.name);
   return known != nullptr && known->has_certificate_serial(edge.serial) && edge.until_ms > wall_ms;
 }
 
 std::string edge_rejection_message(const EdgePrincipal& edge, const Membership& members) {
-  const EdgeRecord* const known = members.edge(edge.name);
+  const EdgeRecord* const known = members.find_edge(edge.name);
   if (known == nullptr) {
     return "Edge " + edge.name + " was removed from the cluster. To use it again, run `meridian edge add " +
            edge.name + "` and put the new token into the edge's file control.join_token.";
@@ -22,7 +22,7 @@ std::string edge_rejection_message(const EdgePrincipal& edge, const Membership& 
          "` and put the new token into the edge's file control.join_token.";
 }
 
-ApiToken cap_role_for_session(ApiToken token) {
+ApiToken limit_token_to_operator_role(ApiToken token) {
   token.role = std::min(token.role, TokenRole::kOperator);
   return token;
 }
@@ -45,9 +45,9 @@ LogCommand make_log_command_for_caller(const ApiRequest& request, std::string ki
 void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
                                const RejectionExplainer& refusal) {
   if (error.code != ErrorCode::kInvalid) return request.respond(response_for_error(error));
-  log.refresh([&log, request, error, refusal] {
+  log.poll_for_new_entries([&log, request, error, refusal] {
     // Respond with "unavailable" if the refresh failed, because this node's state may be out of date.
-    if (!log.is_current())
+    if (!log.is_up_to_date())
       return request.respond(response_for_error({ErrorCode::kUnavailable, ErrorSource::kOperator, true, ""}));
     const std::optional<ApiResponse> why = refusal(*log.state());
     request.respond(why ? *why : response_for_error(error));

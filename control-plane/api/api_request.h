@@ -40,7 +40,7 @@ struct ApiRequest {
 
 // Returns the token with its role capped at operator, for use in a browser session. A stolen session thus
 // cannot create a token that outlives it.
-ApiToken cap_role_for_session(ApiToken token);
+ApiToken limit_token_to_operator_role(ApiToken token);
 
 // Builds a log command on behalf of the caller. The log rejects it if the caller's token or certificate has
 // been revoked.

@@ -35,7 +35,7 @@ void ApiServer::accept(std::unique_ptr<Stream> stream) {
     ++refused_;
     return;
   }
-  std::string caller = rate_limit_key_for_address(stream->peer());
+  std::string caller = rate_limit_key_for_address(stream->peer_address());
   std::size_t& held = by_address_[caller];
   if (held >= limits_.connections_per_address) {
     ++address_limit_rejections_;
@@ -53,7 +53,7 @@ void ApiServer::on_request(http::Exchange& exchange) {
     const auto found = calls_.find(&over);
     // The call may still be on the stack, so destroy it at the end of the event loop iteration.
     if (found == calls_.end()) return;
-    loop_.at_end_of_iteration([last = std::move(found->second)] {});
+    loop_.defer_to_end_of_iteration([last = std::move(found->second)] {});
     calls_.erase(found);
   });
   calls_.emplace(call.get(), call);

@@ -14,7 +14,7 @@
 namespace meridian::control {
 
 // The API's HTTP server: owns the listener, its connections and their calls. Runs on one event loop.
-class ApiServer final : private http::ConnectionHost {
+class ApiServer final : private http::ServerConnectionOwner {
  public:
   struct Limits {
     http::ServerLimits http;
@@ -33,11 +33,11 @@ class ApiServer final : private http::ConnectionHost {
   void accept(std::unique_ptr<Stream> stream);
   // Returns the listening address. Valid only after listen().
   const SocketAddress& address() const { return socket_->address(); }
-  std::size_t connections() const { return connections_.size(); }
+  std::size_t connection_count() const { return connections_.size(); }
   std::uint64_t refused_connections() const { return refused_; }
   std::uint64_t address_limit_rejections() const { return address_limit_rejections_; }
   std::uint64_t rejected_body_count() const { return bodies_->refused; }
-  std::uint64_t bad_requests() const { return bad_requests_; }
+  std::uint64_t bad_request_count() const { return bad_requests_; }
   // Returns the number of connections closed because of a timeout.
   std::uint64_t timed_out_connections() const { return timed_out_connections_; }
 

@@ -16,7 +16,7 @@ class BackupSender final : public std::enable_shared_from_this<BackupSender> {
 
   static void begin(const std::shared_ptr<BackupSender>& self) {
     self->call_->set_stream_callbacks([self] { self->pump(); }, nullptr);
-    self->call_->begin_sized_body(self->copy_->bytes(), "application/vnd.sqlite3");
+    self->call_->begin_fixed_length_response(self->copy_->bytes(), "application/vnd.sqlite3");
     self->pump();
   }
 
@@ -27,7 +27,7 @@ class BackupSender final : public std::enable_shared_from_this<BackupSender> {
       return;
     if (sent_ == copy_->bytes()) {
       is_over_ = true;
-      return call_->end_sized_body();
+      return call_->end_fixed_length_response();
     }
     reading_ = true;
     const auto read = [copy = copy_, at = sent_] { return copy->read(at, kBackupPieceBytes); };

@@ -25,7 +25,8 @@ ApiResponse accepted_hosts_response(const std::vector<std::string>& hosts, const
 
 // Returns a display-only certificate record for each configured host, while the fleet cannot order
 // certificates yet. `obstacle` is the reason, and is shown as each record's error.
-CertificateState::ByName blocked_host_records(const acme::Settings& settings, const std::string& obstacle) {
+CertificateState::ByName blocked_host_records(const acme::AcmeSettings& settings,
+                                              const std::string& obstacle) {
   CertificateState::ByName hosts;
   for (const std::string& name : settings.names) {
     CertificateState::VersionedRecord kept{0, acme::new_certificate_record(name, false, false, 0)};
@@ -67,8 +68,9 @@ void CertificateRoutes::list_certificates(const ApiRequest& request) {
   const PaginationParams paging = parse_paging(request.query);
   if (paging.is_malformed) return request.respond(invalid_paging_response());
   const CertificateState::ByName& logged = log_.state()->certificates().records_by_name();
-  const std::string obstacle =
-      settings_ != nullptr && logged.empty() ? edge_sync_tracker_.edge_blocking_reason(loop_.now_ms()) : "";
+  const std::string obstacle = settings_ != nullptr && logged.empty()
+                                   ? edge_sync_tracker_.acme_requests_blocked_reason(loop_.now_ms())
+                                   : "";
   const auto hindered =
       obstacle.empty() ? CertificateState::ByName() : blocked_host_records(*settings_, obstacle);
   const CertificateState::ByName& all = obstacle.empty() ? logged : hindered;
@@ -105,13 +107,14 @@ void CertificateRoutes::handle_certificate_request(const ApiRequest& request) {
     return request.respond(taken ? accepted_hosts_response({}, log_.state()->certificates())
                                  : problem_response(400, "body", taken.error().context));
   }
-  const auto parsed_request = json ? CertificateState::parse_request(*json) : Failure(json.error());
+  const auto parsed_request =
+      json ? CertificateState::parse_certificate_request(*json) : Failure(json.error());
   if (!parsed_request) return request.respond(problem_response(400, "body", parsed_request.error().context));
   const CertificateState& kept = log_.state()->certificates();
   acme::OnDemandQuota count(loop_.wall_ms());
   if (parsed_request->is_on_demand) {
     kept.records_by_name().for_each(
-        [&count](const std::string&, const auto& each) { count.add(each->record); });
+        [&count](const std::string&, const auto& each) { count.count_host(each->record); });
   }
   CertificateState::CertificateRequest fresh{{}, parsed_request->is_on_demand, parsed_request->prefers_tls};
   for (const std::string& host : parsed_request->hosts) {
@@ -122,14 +125,14 @@ void CertificateRoutes::handle_certificate_request(const ApiRequest& request) {
     if (parsed_request->is_on_demand &&
         !(settings_->on_demand && count.is_within_limits(*settings_->on_demand)))
       continue;
-    count.add(record);
+    count.count_host(record);
     fresh.hosts.push_back(host);
   }
   if (fresh.hosts.empty()) return request.respond(accepted_hosts_response(parsed_request->hosts, kept));
   // Ignore the append result: the command is rejected if another edge requested the same hosts first, which
   // has the same effect.
   log_.append(make_log_command_for_caller(request, std::string(CertificateState::kWantedKind),
-                                          CertificateState::make_request_payload(fresh)),
+                                          CertificateState::serialize_certificate_request(fresh)),
               [this, request, hosts = parsed_request->hosts](const Result<AppendReceipt>&) {
                 request.respond(accepted_hosts_response(hosts, log_.state()->certificates()));
               });
@@ -141,14 +144,14 @@ void CertificateRoutes::start_certificate_stream(const ApiRequest& request) {
   if (era.is_malformed || after.is_malformed || !request.edge)
     return request.respond(
         problem_response(400, "query", "The query may have era=N and after=N, each at most once."));
-  if (!log_.is_current())
+  if (!log_.is_up_to_date())
     return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
   ApiCall* const call = request.call.get();
   subscribers_[call] = {request.call, *request.edge, era.value.value_or(0), after.value.value_or(0)};
   call->set_stream_callbacks([this] { pump_soon_.schedule(); }, [this, call] { subscribers_.erase(call); });
   call->begin_ndjson_stream();
   pump_soon_.schedule();
-  if (!heartbeat_.armed()) heartbeat_.arm(heartbeat_ms_);
+  if (!heartbeat_.is_armed()) heartbeat_.arm(heartbeat_ms_);
 }
 
 void CertificateRoutes::on_entries_applied(const std::shared_ptr<const ClusterState>&,
@@ -166,17 +169,17 @@ void CertificateRoutes::on_state_reloaded(const std::shared_ptr<const ClusterSta
 
 bool CertificateRoutes::send_pending_events(Subscriber& subscriber) {
   const ClusterState& state = *log_.state();
-  if (!is_edge_authorized(subscriber.edge, state.members(), loop_.wall_ms())) return false;
+  if (!is_edge_authorized(subscriber.edge, state.membership(), loop_.wall_ms())) return false;
   const auto can_send = [&subscriber] {
     return subscriber.call->queued_bytes() < http::Exchange::kHighWater;
   };
   if (!can_send()) return true;
   if (std::exchange(subscriber.era, state.era()) != state.era()) subscriber.revision = 0;
-  if (members_.empty()) members_ = CertificateSecrets::membership_digest(state.members());
+  if (members_.empty()) members_ = CertificateSecrets::membership_digest(state.membership());
   std::string line;
   wire::JsonWriter fleet(line);
   fleet.begin_object().key("event").string("fleet").key("era").number(state.era());
-  fleet.key("thumbprint").string(state.certificates().thumbprint());
+  fleet.key("thumbprint").string(state.certificates().account_key_thumbprint());
   fleet.key("ticket_secret")
       .string(secrets_->derive_session_ticket_secret(loop_.wall_ms(), members_))
       .end_object();
@@ -213,7 +216,7 @@ void CertificateRoutes::update_all_subscribers() {
 // Sends heartbeats. If this node cannot reach its store, ends the streams so that edges switch to another
 // node.
 void CertificateRoutes::send_heartbeats() {
-  if (!log_.is_current()) return begin_drain();
+  if (!log_.is_up_to_date()) return begin_drain();
   for (auto& [call, subscriber] : subscribers_) subscriber.last_fleet_event.clear();
   update_all_subscribers();
   if (!subscribers_.empty()) heartbeat_.arm(heartbeat_ms_);

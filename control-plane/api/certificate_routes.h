@@ -34,7 +34,9 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   CertificateRoutes& operator=(const CertificateRoutes&) = delete;
 
   // Sets the ACME settings; nullptr if the fleet configuration has no `acme` block.
-  void set_acme_settings(std::shared_ptr<const acme::Settings> settings) { settings_ = std::move(settings); }
+  void set_acme_settings(std::shared_ptr<const acme::AcmeSettings> settings) {
+    settings_ = std::move(settings);
+  }
   void handle(RouteId route, const ApiRequest& request) override;
   void begin_drain() override;
   const CertificateSyncTracker& edge_sync_tracker() const { return edge_sync_tracker_; }
@@ -63,7 +65,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   ClusterLog& log_;
   const CertificateSecrets* const secrets_;
   const std::int64_t heartbeat_ms_;
-  std::shared_ptr<const acme::Settings> settings_;
+  std::shared_ptr<const acme::AcmeSettings> settings_;
   std::unordered_map<ApiCall*, Subscriber> subscribers_;
   CertificateSyncTracker edge_sync_tracker_;
   std::string members_;  // cached CertificateSecrets::membership_digest(); empty if it must be recomputed

@@ -62,7 +62,7 @@ void write_change(const config::FleetConfigChange& change, std::size_t& budget, 
 
 }  // namespace
 
-config::FleetConfig parse_config_of_version(const ConfigVersion* version) {
+config::FleetConfig parse_stored_fleet_config(const ConfigVersion* version) {
   if (version == nullptr || version->text == nullptr) return {};
   Result<config::FleetConfig> read =
       config::parse_fleet_config(*version->text, "version " + std::to_string(version->number));
@@ -88,17 +88,17 @@ Result<ConfigRequest> parse_config_request(std::string_view body) {
   ConfigRequest request;
   request.document = fields.read_string("document", 1, wire::kMaxFleetConfigBytes);
   request.message = fields.read_string_or("message", "", wire::kMaxMessageBytes);
-  if (fields.has("error_budget_ppm"))
+  if (fields.has_member("error_budget_ppm"))
     request.error_budget_ppm = fields.read_number("error_budget_ppm", 1'000'000);
   const wire::Json* const stages =
-      fields.has("stages") ? fields.read_array("stages", wire::kMaxStages - 1) : nullptr;
+      fields.has_member("stages") ? fields.read_array("stages", wire::kMaxStages - 1) : nullptr;
   for (std::size_t i = 0; stages != nullptr && i < stages->items().size(); ++i) {
     Result<wire::RolloutStage> stage =
         wire::parse_rollout_stage(stages->items()[i], "stages[" + std::to_string(i) + "]");
     if (!stage) return Failure(stage.error());
     request.stages.push_back(*std::move(stage));
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return request;
 }
 
@@ -110,7 +110,7 @@ Result<RollbackRequest> parse_rollback_request(std::string_view body) {
   wire::JsonObjectReader fields(*json, "");
   request.to = fields.read_number_or("to", 0);
   request.message = fields.read_string_or("message", "", wire::kMaxMessageBytes);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return request;
 }
 
@@ -200,11 +200,11 @@ Expected<ValidatedConfig, ApiResponse> validate_config_request(std::string_view 
 }
 
 std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
-                              const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges) {
-  const auto changes = config::diff_fleet_configs(parse_config_of_version(history.newest()), document);
+                              const wire::RolloutPlan& plan, std::span<const RolloutEdgeStatus> edges) {
+  const auto changes = config::diff_fleet_configs(parse_stored_fleet_config(history.newest()), document);
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("version").number(history.fleet().version() + 1);
+  writer.begin_object().key("version").number(history.current_fleet_config().latest_version_number() + 1);
   writer.key("changes").begin_array();
   std::size_t budget = kMaxListedKeyBytes;
   for (const config::FleetConfigChange& change : changes) write_change(change, budget, writer);

@@ -10,7 +10,7 @@
 #include "control-plane/api/problem.h"
 #include "control-plane/log/config_history.h"
 #include "control-plane/log/membership.h"
-#include "control-plane/rollout/observed_edge.h"
+#include "control-plane/rollout/rollout_edge_status.h"
 #include "lib/net/address_rules.h"
 #include "lib/wire/fleet_config.h"
 
@@ -47,7 +47,7 @@ struct RollbackRequest {
 
 // Parses a version's fleet configuration. Returns an empty configuration if `version` is nullptr or its text
 // is unavailable or invalid.
-config::FleetConfig parse_config_of_version(const ConfigVersion* version);
+config::FleetConfig parse_stored_fleet_config(const ConfigVersion* version);
 
 // Returns an error made of `sentence` followed by the list of valid names.
 Failure unknown_name_error(const std::string& sentence, const std::set<std::string>& known);
@@ -66,7 +66,7 @@ struct ValidatedConfig {
 // Returns, as JSON, the changes that a configuration would make and the edges of each rollout stage:
 // {"version", "changes": [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
 std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
-                              const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges);
+                              const wire::RolloutPlan& plan, std::span<const RolloutEdgeStatus> edges);
 
 // Writes a version's metadata, without the configuration text, into an open JSON object.
 void write_config_version_json(const ConfigVersion& version, wire::JsonWriter& to);

@@ -63,7 +63,7 @@ std::optional<ApiResponse> response_for_repeated_key(
     const std::function<bool(const ConfigVersion&)>& is_wanted) {
   const auto use = key.empty() ? std::nullopt : state.idempotency_keys().find(key);
   if (!use) return std::nullopt;
-  for (const auto& version : state.config().versions()) {
+  for (const auto& version : state.config_history().versions()) {
     if (version->seq == use->seq && is_wanted(*version))
       return receipt_answer(version->number, version->seq, true);
   }
@@ -71,7 +71,7 @@ std::optional<ApiResponse> response_for_repeated_key(
 }
 
 void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
-  const wire::FleetConfig& fleet = config.fleet();
+  const wire::FleetConfig& fleet = config.current_fleet_config();
   to.key("stable").number(fleet.stable_version() == nullptr ? 0 : fleet.stable_version()->version);
   if (fleet.rollout() != nullptr) to.key("rolling_out").number(fleet.rollout()->config_version.version);
   if (const ConfigVersion* const before = default_rollback_version(config))
@@ -84,9 +84,9 @@ auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiReq
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
     Expected<ValidatedConfig, ApiResponse> wanted =
-        validate_config_request(*body, origins.get(), state->members().edges());
+        validate_config_request(*body, origins.get(), state->membership().edges());
     if (!wanted || !oldest) return wanted;
-    if (const auto refusal = check_node_compatibility(wanted->document, state->config(), *oldest))
+    if (const auto refusal = check_node_compatibility(wanted->document, state->config_history(), *oldest))
       wanted = Unexpected<ApiResponse>(*refusal);
     return wanted;
   };
@@ -117,7 +117,7 @@ void ConfigRoutes::handle(RouteId route, const ApiRequest& request) {
 }
 
 void ConfigRoutes::get_current_config(const ApiRequest& request) {
-  const ConfigHistory& config = parts_.log.state()->config();
+  const ConfigHistory& config = parts_.log.state()->config_history();
   if (config.newest() == nullptr)
     return request.respond(
         with_etag(problem_response(404, "no-config", "The fleet has no configuration yet."), 0));
@@ -131,7 +131,7 @@ void ConfigRoutes::get_current_config(const ApiRequest& request) {
 }
 
 void ConfigRoutes::list_config_versions(const ApiRequest& request) {
-  const ConfigHistory& config = parts_.log.state()->config();
+  const ConfigHistory& config = parts_.log.state()->config_history();
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("versions").begin_array();
@@ -148,7 +148,8 @@ void ConfigRoutes::list_config_versions(const ApiRequest& request) {
 
 void ConfigRoutes::get_config_version(const ApiRequest& request) {
   const auto number = wire::parse_number(request.id);
-  const ConfigVersion* const version = number ? parts_.log.state()->config().version(*number) : nullptr;
+  const ConfigVersion* const version =
+      number ? parts_.log.state()->config_history().find_version(*number) : nullptr;
   if (version == nullptr)
     return request.respond(
         problem_response(404, "no-such-version", "This version does not exist, or is no longer kept."));
@@ -165,12 +166,12 @@ void ConfigRoutes::get_config_version(const ApiRequest& request) {
 
 void ConfigRoutes::preview_config_rollout(const ApiRequest& request) {
   const auto plan = [check = make_config_validator(parts_, request), state = parts_.log.state(),
-                     edges = parts_.rollout.edges()] {
+                     edges = parts_.rollout.edges_with_latest_reports()] {
     const auto wanted = check();
     if (!wanted) return wanted.error();
-    const ConfigHistory& config = state->config();
+    const ConfigHistory& config = state->config_history();
     return with_etag(json_answer(rollout_plan_json(config, wanted->document, wanted->plan, edges)),
-                     config.fleet().version());
+                     config.current_fleet_config().latest_version_number());
   };
   run_in_background(plans_, parts_.thread, request, plan,
                     [request](const ApiResponse& answer) { request.respond(answer); });
@@ -190,12 +191,12 @@ void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedCo
   const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", scratch));
   if (!key) return request.respond(problem_response(400, "idempotency-key", key.error().context));
   const ClusterState& state = *parts_.log.state();
-  const ConfigHistory& config = state.config();
+  const ConfigHistory& config = state.config_history();
   wire::ConfigLogEntry entry =
       make_config_entry(config, std::move(wanted.request.document), wanted.request.message);
   entry.plan = std::move(wanted.plan);
   LogCommand like = make_log_command_for_caller(request, "config", "");
-  like.key = idempotency_key_for_part(request.token, *key, 0, true);
+  like.key = purge_part_idempotency_key(request.token, *key, 0, true);
   const auto is_wanted = [digest = entry.digest, message = entry.message,
                           plan = rollout_plan_digest(entry.plan)](const ConfigVersion& version) {
     return version.restores == 0 && version.digest == digest && version.message == message &&
@@ -203,10 +204,12 @@ void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedCo
   };
   if (const auto answer = response_for_repeated_key(state, like.key, is_wanted))
     return request.respond(*answer);
-  if (const auto refusal = check_if_match_header(fields, config.fleet().version()))
+  if (const auto refusal =
+          check_if_match_header(fields, config.current_fleet_config().latest_version_number()))
     return request.respond(*refusal);
-  const wire::Rollout* const rollout = config.fleet().rollout();
-  if (rollout != nullptr && !(rollout->is_halted && config.fleet().stable_version() == nullptr)) {
+  const wire::Rollout* const rollout = config.current_fleet_config().rollout();
+  if (rollout != nullptr &&
+      !(rollout->is_halted && config.current_fleet_config().stable_version() == nullptr)) {
     return request.respond(
         problem_response(409, "rolling-out",
                          "Version " + std::to_string(rollout->config_version.version) +
@@ -242,22 +245,23 @@ void ConfigRoutes::roll_back_config(const ApiRequest& request) {
   const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", scratch));
   if (!key) return request.respond(problem_response(400, "idempotency-key", key.error().context));
   LogCommand like = make_log_command_for_caller(request, "config", "");
-  like.key = idempotency_key_for_part(request.token, *key, 0, true);
+  like.key = purge_part_idempotency_key(request.token, *key, 0, true);
   const auto is_wanted = [wanted = *wanted](const ConfigVersion& version) {
     const bool is_there = wanted.to == 0 ? version.restores != 0 : version.restores == wanted.to;
     return is_there && version.message == wanted.message;
   };
   if (const auto answer = response_for_repeated_key(*parts_.log.state(), like.key, is_wanted))
     return request.respond(*answer);
-  const ConfigHistory& config = parts_.log.state()->config();
+  const ConfigHistory& config = parts_.log.state()->config_history();
   // Without an explicit version, require If-Match: a concurrent rollback changes what "the previous version"
   // means.
   if (wanted->to == 0 || fields.find("If-Match") != nullptr) {
-    if (const auto refusal = check_if_match_header(fields, config.fleet().version()))
+    if (const auto refusal =
+            check_if_match_header(fields, config.current_fleet_config().latest_version_number()))
       return request.respond(*refusal);
   }
   const ConfigVersion* const to =
-      wanted->to == 0 ? default_rollback_version(config) : config.version(wanted->to);
+      wanted->to == 0 ? default_rollback_version(config) : config.find_version(wanted->to);
   if (to == nullptr || to->text == nullptr) {
     return request.respond(
         wanted->to == 0
@@ -268,7 +272,7 @@ void ConfigRoutes::roll_back_config(const ApiRequest& request) {
 }
 
 void ConfigRoutes::halt_or_resume_rollout(const ApiRequest& request, wire::RolloutStep step) {
-  const wire::Rollout* const rollout = parts_.log.state()->config().fleet().rollout();
+  const wire::Rollout* const rollout = parts_.log.state()->config_history().current_fleet_config().rollout();
   if (rollout == nullptr)
     return request.respond(problem_response(409, "no-rollout", "No version is being rolled out."));
   const bool is_halt = step == wire::RolloutStep::kHalt;

@@ -18,7 +18,7 @@ namespace meridian::control {
 // API routes for the fleet configuration: its versions and their rollout.
 class ConfigRoutes final : public RouteHandler {
  public:
-  using OldestNode = std::function<std::optional<ReportedOlderNode>()>;
+  using OldestNode = std::function<std::optional<OutdatedControlNodeReport>()>;
   struct Dependencies {
     ClusterLog& log;
     RolloutController& rollout;

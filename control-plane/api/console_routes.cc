@@ -87,9 +87,9 @@ void ConsoleRoutes::serve_runbook(const ApiRequest& request) const {
 void ConsoleRoutes::write_session_json(const ApiToken& token, std::int64_t until_ms, ApiResponse& to) const {
   wire::JsonWriter writer(to.body);
   writer.begin_object();
-  write_edge_json_fields(token, writer);
+  write_public_json_fields(token, writer);
   if (until_ms > 0) writer.key("until_ms").integer(until_ms);
-  writer.key("node").string(log_.node()).key("nodes").begin_array();
+  writer.key("node").string(log_.local_node_name()).key("nodes").begin_array();
   for (const std::string& node : nodes_) writer.string(node);
   writer.end_array().end_object();
   to.body += '\n';
@@ -101,7 +101,7 @@ ApiResponse ConsoleRoutes::sign_in_response(const ApiRequest& request, const Api
   answer.status = 201;
   const http::Field* const scheme = request.call->request().fields.find("X-Forwarded-Proto");
   answer.fields = sessions_.session_cookie_header(session, scheme != nullptr && scheme->value == "https");
-  write_session_json(cap_role_for_session(token), session.until_ms, answer);
+  write_session_json(limit_token_to_operator_role(token), session.until_ms, answer);
   return answer;
 }
 
@@ -143,10 +143,10 @@ void ConsoleRoutes::redeem_sign_in_link(const ApiRequest& request) {
   if (!json) return request.respond(problem_response(400, "invalid-request", json.error().context));
   wire::JsonObjectReader fields(*json, "");
   const std::string code = fields.read_string("code", 1, 128);
-  if (const auto finished = fields.finish(); !finished)
+  if (const auto finished = fields.finish_validation(); !finished)
     return request.respond(problem_response(400, "invalid-request", finished.error().context));
   const std::optional<std::string> id = sessions_.redeem_sign_in_code(code, loop_.now_ms());
-  const ApiToken* const token = id ? log_.state()->token(*id) : nullptr;
+  const ApiToken* const token = id ? log_.state()->find_api_token(*id) : nullptr;
   if (token == nullptr)
     return request.respond(
         problem_response(401, "link",

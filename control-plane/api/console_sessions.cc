@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kOwnField = "Meridian-Console";
 
 std::string hex_of(const Aes256Gcm::Key& key) {
-  return hex(std::string_view(reinterpret_cast<const char*>(key.data()), key.size()));
+  return to_hex(std::string_view(reinterpret_cast<const char*>(key.data()), key.size()));
 }
 
 // Returns a cookie name unique to the fleet, because browsers send a cookie to every port of a host and
@@ -108,7 +108,7 @@ std::string ConsoleSessions::create_sign_in_code(const std::string& token, std::
   std::string secret(16, '\0');
   fill_random(secret.data(), secret.size());
   SignInLink& link = links_[token];
-  link = {token + "." + hex(secret), now_ms + kLinkLifeMs};
+  link = {token + "." + to_hex(secret), now_ms + kLinkLifeMs};
   return link.code;
 }
 

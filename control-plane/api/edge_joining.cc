@@ -41,7 +41,7 @@ void EdgeRoutes::handle_join(const ApiRequest& request) {
     return request.respond(problem_response(400, "invalid-join", join_request.error().context));
   const auto token = wire::parse_join_token(join_request->token);
   // Check the token first, so that unauthenticated callers cannot force signature verification.
-  const EdgeRecord* const known = token ? log_.state()->members().edge(token->edge) : nullptr;
+  const EdgeRecord* const known = token ? log_.state()->membership().find_edge(token->edge) : nullptr;
   const bool may_be_it = token && known != nullptr && known->token &&
                          is_valid_join_token(known, token->secret, known->token->used_key, loop_.wall_ms());
   if (!may_be_it) {
@@ -53,19 +53,19 @@ void EdgeRoutes::handle_join(const ApiRequest& request) {
   const auto answer = std::make_shared<wire::JoinResponse>();
   const auto make = [this, answer, token = *token, join_request = *join_request,
                      key = read->public_key](const ClusterState& state) -> Change {
-    const EdgeRecord* const edge = state.members().edge(token.edge);
+    const EdgeRecord* const edge = state.membership().find_edge(token.edge);
     if (!is_valid_join_token(edge, token.secret, key, loop_.wall_ms())) {
       ++counts_.joins_refused;
       return {{}, {}, invalid_token_response()};
     }
-    const auto issued = ca_->issue_edge_certificate(state.members(), edge->name, join_request.request,
+    const auto issued = ca_->issue_edge_certificate(state.membership(), edge->name, join_request.request,
                                                     loop_.wall_ms(), limits_.certificate_ms);
     if (!issued) return {{}, {}, response_for_error(issued.error())};
     EdgeRecord changed = *edge;
     changed.serials = {issued->serial};
     changed.key = issued->key;
     changed.until_ms = issued->until_ms;
-    *answer = join_answer(*edge, *issued, state.members());
+    *answer = join_answer(*edge, *issued, state.membership());
     return {"edge", make_edge_change_payload(changed, EdgeChangeKind::kJoin)};
   };
   commit_log_change(request, make, [this, request, answer](const AppendReceipt&) {
@@ -85,7 +85,7 @@ void EdgeRoutes::renew_certificate(const ApiRequest& request) {
   const auto answer = std::make_shared<wire::JoinResponse>();
   const auto make = [this, answer, join_request = *join_request,
                      principal = *request.edge](const ClusterState& state) -> Change {
-    const EdgeRecord* const edge = state.members().edge(principal.name);
+    const EdgeRecord* const edge = state.membership().find_edge(principal.name);
     if (edge == nullptr || !edge->has_certificate_serial(principal.serial))
       return {{},
               {},
@@ -93,7 +93,7 @@ void EdgeRoutes::renew_certificate(const ApiRequest& request) {
                   403, "edge-unknown",
                   "The cluster no longer accepts this certificate. To join again, the edge needs a new "
                   "join token: `meridian edge token` makes one.")};
-    const auto issued = ca_->issue_edge_certificate(state.members(), edge->name, join_request.request,
+    const auto issued = ca_->issue_edge_certificate(state.membership(), edge->name, join_request.request,
                                                     loop_.wall_ms(), limits_.certificate_ms);
     if (!issued && issued.error().code == ErrorCode::kInvalid)
       return {{}, {}, problem_response(400, "invalid-join", issued.error().context)};
@@ -103,7 +103,7 @@ void EdgeRoutes::renew_certificate(const ApiRequest& request) {
     changed.serials = {issued->serial, principal.serial};
     changed.key = issued->key;
     changed.until_ms = issued->until_ms;
-    *answer = join_answer(*edge, *issued, state.members());
+    *answer = join_answer(*edge, *issued, state.membership());
     return {"edge", make_edge_change_payload(changed)};
   };
   commit_log_change(request, make, [this, request, answer](const AppendReceipt&) {
@@ -129,20 +129,20 @@ void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatu
                                       bool refreshed) {
   const EdgeEventStreams::Position at{report.applied_seq, report.chain, report.epoch,
                                       report.era == 0 ? std::nullopt : std::optional(report.era), false};
-  if (report.applied_seq != 0 && streams_.has_log_lost_entries(at)) {
+  if (report.applied_seq != 0 && streams_.position_reveals_lost_entries(at)) {
     const auto again = [this, request, report] {
       if (request.call->is_client_connected()) record_status_report(request, report, true);
     };
     // The edge may have received entries from another node that this node has not read yet.
-    if (!refreshed) return log_.refresh(again);
-    if (!log_.is_current())
+    if (!refreshed) return log_.poll_for_new_entries(again);
+    if (!log_.is_up_to_date())
       return request.respond(
           problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
-    return begin_new_log_era(log_, make_log_command_for_caller(request, "", ""), at, limits_.logger,
-                             [request, again](const Result<void>& begun) {
-                               if (!begun) return request.respond(response_for_error(begun.error()));
-                               again();
-                             });
+    return begin_new_log_generation(log_, make_log_command_for_caller(request, "", ""), at, limits_.logger,
+                                    [request, again](const Result<void>& begun) {
+                                      if (!begun) return request.respond(response_for_error(begun.error()));
+                                      again();
+                                    });
   }
   // Ignore the log position of an edge that is still in another log era: it refers to entries that this log
   // does not have.
@@ -151,14 +151,14 @@ void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatu
     report.purge_hits.clear();
     report.widened.clear();
   }
-  reports_.add(report, request.call->peer_ip(), loop_.now_ms(), loop_.wall_ms());
-  append_purge_dead_letters(request, report.widened);
+  reports_.record_status_report(report, request.call->peer_ip(), loop_.now_ms(), loop_.wall_ms());
+  log_widened_purges(request, report.widened);
 }
 
 // An edge that cannot fully parse a purge applies it to a wider scope than requested. This function records
 // each such purge in the cluster log, as a "dead-letter" entry. Responds once all entries are committed.
-void EdgeRoutes::append_purge_dead_letters(const ApiRequest& request,
-                                           const std::vector<wire::WidenedPurge>& widened) {
+void EdgeRoutes::log_widened_purges(const ApiRequest& request,
+                                    const std::vector<wire::OverAppliedPurge>& widened) {
   struct Letters {
     std::size_t left = 0;
     std::optional<Error> error;
@@ -174,7 +174,7 @@ void EdgeRoutes::append_purge_dead_letters(const ApiRequest& request,
   };
   std::vector<LogCommand> commands;
   const std::string& edge = request.edge->name;
-  for (const wire::WidenedPurge& each : widened) {
+  for (const wire::OverAppliedPurge& each : widened) {
     const std::string key = "dead-letter " + edge + " " + std::to_string(each.seq);
     if (log_.state()->idempotency_keys().find(key)) continue;
     commands.push_back(make_log_command_for_caller(
@@ -195,7 +195,7 @@ void EdgeRoutes::append_purge_dead_letters(const ApiRequest& request,
 }
 
 void EdgeRoutes::list_cluster_cas(const ApiRequest& request) {
-  const Membership& members = log_.state()->members();
+  const Membership& members = log_.state()->membership();
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("signs").number(members.signing_ca_number()).key("authorities").begin_array();
@@ -220,19 +220,19 @@ void EdgeRoutes::rotate_ca(const ApiRequest& request) {
   if (auto why = check_joining_enabled()) return request.respond(*why);
   const auto made = std::make_shared<CaRecord>();
   const auto make = [this, made](const ClusterState& state) -> Change {
-    if (state.members().unannounced_ca() != nullptr)
+    if (state.membership().unannounced_ca() != nullptr)
       return {
           {},
           {},
           problem_response(409, "rotating",
                            "A new authority has already been made and is being announced. Try again soon.")};
-    if (state.members().ca_records().size() >= Membership::kMaxCas) {
+    if (state.membership().ca_records().size() >= Membership::kMaxCas) {
       return {{},
               {},
               problem_response(409, "too-many-authorities",
                                "There are too many authorities. Wait until an older one has expired.")};
     }
-    Result<CaRecord> next = ca_->create_next_ca(state.members(), loop_.wall_ms());
+    Result<CaRecord> next = ca_->create_next_ca(state.membership(), loop_.wall_ms());
     if (!next) return {{}, {}, response_for_error(next.error())};
     *made = *std::move(next);
     return {"authority-key", make_ca_key_payload(*made)};

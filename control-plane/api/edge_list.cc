@@ -47,7 +47,7 @@ void write_report(const EdgeReports::EdgeStatus& known, wire::JsonWriter& to) {
 void EdgeRoutes::write_edge_json(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report) const {
   const std::int64_t now_ms = loop_.now_ms();
   to.begin_object();
-  write_edge_json_fields(edge, to);
+  write_public_json_fields(edge, to);
   to.key("version").number(edge.seq).key("state").string(name_of(reports_.edge_liveness(edge, now_ms)));
   const bool waits = edge.token && edge.token->used_key.empty() && edge.token->expires_ms > loop_.wall_ms();
   if (waits) to.key("token_until_ms").integer(edge.token->expires_ms);
@@ -70,7 +70,7 @@ void EdgeRoutes::list_edges(const ApiRequest& request) {
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("edges").begin_array();
-  const Membership::Edges& all = log_.state()->members().edges();
+  const Membership::Edges& all = log_.state()->membership().edges();
   auto each = all.upper_bound(paging.after);
   std::string last;
   for (std::size_t listed = 0; each != all.end() && listed < paging.limit; ++each) {
@@ -90,9 +90,9 @@ void EdgeRoutes::list_purge_dead_letters(const ApiRequest& request) {
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("dead_letters").begin_array();
-  const auto& letters = log_.state()->members().dead_letter_purges();
+  const auto& letters = log_.state()->membership().dead_letter_purges();
   for (std::size_t i = 0; i < letters.size(); ++i) {
-    const DeadLetterPurge& letter = *letters[i];
+    const UnparsablePurgeReport& letter = *letters[i];
     writer.begin_object().key("seq").number(letter.entry).key("time_ms").integer(letter.time_ms);
     writer.key("purge").number(letter.purge).key("edge").string(letter.edge).key("to").string(letter.to);
     writer.key("why").string(letter.why).end_object();

@@ -14,24 +14,24 @@ Result<wire::Json> parse_body(std::string_view body) {
 }
 
 void read_addresses(wire::JsonObjectReader& fields, EdgePatch& to) {
-  if (!fields.has("addresses")) return;
+  if (!fields.has_member("addresses")) return;
   const wire::Json* const list = fields.read_array("addresses", kMaxEdgeAddresses);
   to.addresses.emplace();
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    if (!list->items()[i].is(wire::Json::Kind::kString))
+    if (!list->items()[i].is_kind(wire::Json::Kind::kString))
       fields.report_invalid("addresses", "must be strings");
     to.addresses->push_back(list->items()[i].text());
   }
 }
 
 void read_labels(wire::JsonObjectReader& fields, EdgePatch& to) {
-  if (!fields.has("labels")) return;
+  if (!fields.has_member("labels")) return;
   const wire::Json* const labels = fields.read_object("labels");
   for (std::size_t i = 0; labels != nullptr && i < labels->member_names().size(); ++i) {
     const wire::Json& value = labels->items()[i];
-    if (value.is(wire::Json::Kind::kNull)) {
+    if (value.is_kind(wire::Json::Kind::kNull)) {
       to.labels[labels->member_names()[i]] = std::nullopt;
-    } else if (value.is(wire::Json::Kind::kString)) {
+    } else if (value.is_kind(wire::Json::Kind::kString)) {
       to.labels[labels->member_names()[i]] = value.text();
     } else {
       fields.report_invalid("labels", "must be strings, or null to remove a label");
@@ -40,10 +40,10 @@ void read_labels(wire::JsonObjectReader& fields, EdgePatch& to) {
 }
 
 void read_changes(wire::JsonObjectReader& fields, EdgePatch& to) {
-  if (fields.has("region")) to.region = fields.read_string("region", 1, wire::kMaxRegionBytes);
-  if (fields.has("peer")) to.peer = fields.read_string("peer", 0, kMaxAddressBytes);
-  if (fields.has("weight")) to.weight = fields.read_number("weight", kMaxEdgeWeight);
-  if (fields.has("draining")) to.draining = fields.read_bool("draining");
+  if (fields.has_member("region")) to.region = fields.read_string("region", 1, wire::kMaxRegionBytes);
+  if (fields.has_member("peer")) to.peer = fields.read_string("peer", 0, kMaxAddressBytes);
+  if (fields.has_member("weight")) to.weight = fields.read_number("weight", kMaxEdgeWeight);
+  if (fields.has_member("draining")) to.draining = fields.read_bool("draining");
   read_addresses(fields, to);
   read_labels(fields, to);
 }
@@ -74,7 +74,7 @@ Result<EdgeRecord> parse_add_edge_request(std::string_view body) {
   EdgePatch changes;
   read_changes(fields, changes);
   if (fields.ok() && !changes.region) fields.report_invalid("region", "is missing");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   changes.apply_to(edge);
   if (const std::string wrong = validate_edge_record(edge); !wrong.empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kClient, wrong);
@@ -87,7 +87,7 @@ Result<EdgePatch> parse_edge_patch(std::string_view body) {
   wire::JsonObjectReader fields(*json, "");
   EdgePatch changes;
   read_changes(fields, changes);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return changes;
 }
 

@@ -43,7 +43,7 @@ void EdgeRoutes::on_entries_applied(const std::shared_ptr<const ClusterState>& s
 void EdgeRoutes::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
   if (std::exchange(era_, state->era()) != state->era()) reports_.reset_applied_seqs();
   reports_.record_log_position(state->last_seq_sent_to_edges(), loop_.now_ms());
-  reports_.erase_unknown_edges(state->members().edges());
+  reports_.erase_unknown_edges(state->membership().edges());
 }
 
 void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
@@ -67,7 +67,7 @@ void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
     case RouteId::kRevokeEdge:
       return revoke_certificates(request);
     case RouteId::kJoinToken:
-      return make_join_token(request);
+      return issue_join_token(request);
     case RouteId::kJoin:
       return handle_join(request);
     case RouteId::kRenew:
@@ -98,9 +98,10 @@ void EdgeRoutes::commit_log_change(const ApiRequest& request, ChangeBuilder make
     if (receipt) return done(*receipt);
     // A concurrent change made this entry stale. Read that change from the log, then retry.
     if (receipt.error().code == ErrorCode::kInvalid && tries > 0 && request.call->is_client_connected()) {
-      return log_.refresh([this, request, make = std::move(make), done = std::move(done), tries] {
-        if (request.call->is_client_connected()) commit_log_change(request, make, done, tries - 1);
-      });
+      return log_.poll_for_new_entries(
+          [this, request, make = std::move(make), done = std::move(done), tries] {
+            if (request.call->is_client_connected()) commit_log_change(request, make, done, tries - 1);
+          });
     }
     if (receipt.error().code == ErrorCode::kInvalid)
       return request.respond(problem_response(
@@ -116,7 +117,7 @@ void EdgeRoutes::commit_edge_change(const ApiRequest& request, std::function<Cha
   commit_log_change(
       request,
       [name = request.id, wanted, make = std::move(make)](const ClusterState& state) -> Change {
-        const EdgeRecord* const edge = state.members().edge(name);
+        const EdgeRecord* const edge = state.membership().find_edge(name);
         if (edge == nullptr) return {{}, {}, no_such_edge()};
         if (!wanted.empty() && wanted != "*" && wanted != edge_etag(*edge)) {
           return {{},
@@ -130,7 +131,7 @@ void EdgeRoutes::commit_edge_change(const ApiRequest& request, std::function<Cha
 }
 
 void EdgeRoutes::respond_with_edge(const ApiRequest& request, int status) {
-  const EdgeRecord* const edge = log_.state()->members().edge(request.id);
+  const EdgeRecord* const edge = log_.state()->membership().find_edge(request.id);
   if (edge == nullptr) return request.respond(no_such_edge());
   ApiResponse answer;
   answer.status = status;
@@ -147,7 +148,7 @@ std::optional<ApiResponse> EdgeRoutes::check_joining_enabled() const {
         409, "no-authority",
         "Edges join over TLS: set `tls` and a cluster key on this node (docs/operate/control-plane.md).");
   }
-  if (log_.state()->members().signing_ca() == nullptr)
+  if (log_.state()->membership().signing_ca() == nullptr)
     return problem_response(
         503, "no-authority",
         "The cluster has no certificate authority yet; the leader makes it. Try again soon.");
@@ -158,7 +159,7 @@ std::optional<ApiResponse> EdgeRoutes::check_peer_address(const std::string& edg
                                                           const std::string& peer) const {
   const Result<SocketAddress> address = SocketAddress::parse(peer);
   if (!address) return std::nullopt;
-  const Membership::Edges& edges = log_.state()->members().edges();
+  const Membership::Edges& edges = log_.state()->membership().edges();
   const auto taken = std::find_if(edges.begin(), edges.end(), [&](const auto& other) {
     return other.first != edge &&
            SocketAddress::parse(other.second.peer).value_or(SocketAddress()) == *address;
@@ -178,8 +179,8 @@ std::optional<ApiResponse> EdgeRoutes::check_peer_address(const std::string& edg
 }
 
 std::string EdgeRoutes::format_join_token(const std::string& edge, const std::string& secret) const {
-  const auto info = read_certificate(log_.state()->members().signing_ca()->certificate);
-  return serialize(wire::JoinTokenText{edge, secret, info ? info->fingerprint : ""});
+  const auto info = read_certificate(log_.state()->membership().signing_ca()->certificate);
+  return serialize(wire::ParsedJoinToken{edge, secret, info ? info->fingerprint : ""});
 }
 
 void EdgeRoutes::add_edge(const ApiRequest& request) {
@@ -187,17 +188,17 @@ void EdgeRoutes::add_edge(const ApiRequest& request) {
   Result<EdgeRecord> wanted = parse_add_edge_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-edge", wanted.error().context));
   if (auto why = check_peer_address(wanted->name, wanted->peer)) return request.respond(*why);
-  regions_.check(request, wanted->region,
-                 [this, request, edge = *wanted] { commit_new_edge(request, edge); });
+  regions_.validate_region(request, wanted->region,
+                           [this, request, edge = *wanted] { commit_new_edge(request, edge); });
 }
 
 void EdgeRoutes::commit_new_edge(const ApiRequest& request, EdgeRecord edge) {
   const std::string secret = new_secret();
   edge.token = JoinToken{sha256_hex(secret), loop_.wall_ms() + limits_.token_ms, ""};
   const auto make = [edge](const ClusterState& state) -> Change {
-    if (state.members().edge(edge.name) != nullptr)
+    if (state.membership().find_edge(edge.name) != nullptr)
       return {{}, {}, problem_response(409, "name-taken", "An edge already has this name.")};
-    if (state.members().edges().size() >= kMaxEdges)
+    if (state.membership().edges().size() >= kMaxEdges)
       return {{},
               {},
               problem_response(422, "too-many-edges",
@@ -217,7 +218,7 @@ void EdgeRoutes::commit_new_edge(const ApiRequest& request, EdgeRecord edge) {
   });
 }
 
-void EdgeRoutes::make_join_token(const ApiRequest& request) {
+void EdgeRoutes::issue_join_token(const ApiRequest& request) {
   if (auto why = check_joining_enabled()) return request.respond(*why);
   const std::string secret = new_secret();
   const JoinToken token{sha256_hex(secret), loop_.wall_ms() + limits_.token_ms, ""};
@@ -255,7 +256,7 @@ void EdgeRoutes::modify_edge(const ApiRequest& request) {
         [this, request](const AppendReceipt&) { respond_with_edge(request); });
   };
   if (!wanted->region) return go_on();
-  regions_.check(request, *wanted->region, go_on);
+  regions_.validate_region(request, *wanted->region, go_on);
 }
 
 void EdgeRoutes::remove_edge(const ApiRequest& request) {

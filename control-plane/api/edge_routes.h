@@ -49,7 +49,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   EdgeRoutes& operator=(const EdgeRoutes&) = delete;
 
   void handle(RouteId route, const ApiRequest& request) override;
-  const Counts& counts() const { return counts_; }
+  const Counts& join_and_renewal_counts() const { return counts_; }
 
  private:
   void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
@@ -79,12 +79,12 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   void modify_edge(const ApiRequest& request);
   void remove_edge(const ApiRequest& request);
   void revoke_certificates(const ApiRequest& request);
-  void make_join_token(const ApiRequest& request);
+  void issue_join_token(const ApiRequest& request);
   void handle_join(const ApiRequest& request);
   void renew_certificate(const ApiRequest& request);
   void handle_status_report(const ApiRequest& request);
   void record_status_report(const ApiRequest& request, wire::EdgeStatusReport report, bool refreshed);
-  void append_purge_dead_letters(const ApiRequest& request, const std::vector<wire::WidenedPurge>& widened);
+  void log_widened_purges(const ApiRequest& request, const std::vector<wire::OverAppliedPurge>& widened);
   void list_purge_dead_letters(const ApiRequest& request);
   void list_cluster_cas(const ApiRequest& request);
   void rotate_ca(const ApiRequest& request);

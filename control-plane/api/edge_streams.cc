@@ -14,13 +14,15 @@ constexpr std::int64_t kEncodingPause = 4;
 // Retry interval for encoding a snapshot while too many older snapshots are still being read.
 constexpr std::int64_t kFullPauseMs = 200;
 
-SharedBytes encode_event(const wire::Event& event) { return SharedBytes::copy_of(serialize(event) + "\n"); }
+SharedBytes encode_event(const wire::ControlStreamEvent& event) {
+  return SharedBytes::copy_of(serialize(event) + "\n");
+}
 
 // A snapshot in flight to one follower. Lives until the connection has sent all of it.
 class SnapshotTransfer final : public RefCounted {
  public:
   explicit SnapshotTransfer(std::shared_ptr<const SharedBytes> snapshot) : snapshot_(std::move(snapshot)) {}
-  std::size_t footprint_bytes() const noexcept override { return allocated_bytes(this); }
+  std::size_t footprint_bytes() const noexcept override { return malloc_footprint_bytes(this); }
 
  private:
   void destroy() const noexcept override { delete this; }
@@ -58,19 +60,20 @@ void EdgeEventStreams::on_entries_applied(const std::shared_ptr<const ClusterSta
   for (const LogEntry& entry : entries) {
     if (ClusterState::is_sent_to_edges(entry.kind)) append_event(entry);
   }
-  if (last_seq_ != state->last_seq_sent_to_edges() || last_chain_ != state->chain_checksum()) BUG_COUNT();
+  if (last_seq_ != state->last_seq_sent_to_edges() || last_chain_ != state->edge_entries_running_checksum())
+    BUG_COUNT();
   evict_old_events();
   if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) end_revoked_streams(*state);
   send_pending_to_all();
 }
 
 void EdgeEventStreams::append_event(const LogEntry& entry) {
-  wire::Event event;
-  event.type = wire::Event::Type::kDelta;
+  wire::ControlStreamEvent event;
+  event.type = wire::ControlStreamEvent::Type::kDelta;
   event.epoch = entry.epoch;
   event.seq = entry.seq;
   event.prev = last_seq_;
-  event.chain = wire::next_chain_checksum(last_chain_, entry.seq, entry.time_ms, entry.kind, entry.payload);
+  event.chain = wire::extend_log_checksum(last_chain_, entry.seq, entry.time_ms, entry.kind, entry.payload);
   event.time_ms = entry.time_ms;
   event.kind = entry.kind;
   event.body = entry.payload;
@@ -100,7 +103,7 @@ void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterStat
   lines_.clear();
   kept_bytes_ = 0;
   last_seq_ = floor_seq_ = state->last_seq_sent_to_edges();
-  last_chain_ = floor_chain_ = state->chain_checksum();
+  last_chain_ = floor_chain_ = state->edge_entries_running_checksum();
   positions_.assign(1, {last_seq_, last_chain_});
   replace_cached_snapshot(std::nullopt);
   end_revoked_streams(*state);
@@ -113,7 +116,7 @@ const EdgeEventStreams::EncodedEvent* EdgeEventStreams::get_or_encode_snapshot(s
   const ClusterState& state = *log_.state();
   // Reuse the cached snapshot if an edge can still catch up from it using the retained events. This avoids
   // encoding a new snapshot for every slow edge.
-  if (snapshot_ && snapshot_epoch_ == state.epoch() && snapshot_->seq >= min_seq &&
+  if (snapshot_ && snapshot_epoch_ == state.leader_epoch() && snapshot_->seq >= min_seq &&
       snapshot_number_ >= first_number_ &&
       snapshot_number_ + limits_.kept_events / 4 >= first_number_ + lines_.size()) {
     return &*snapshot_;
@@ -123,14 +126,14 @@ const EdgeEventStreams::EncodedEvent* EdgeEventStreams::get_or_encode_snapshot(s
   const std::int64_t pause_ms =
       replaced_.size() < kMaxOldSnapshots ? next_encoding_ms_ - began_ms : kFullPauseMs;
   if (pause_ms > 0) {
-    if (!encoding_.armed()) encoding_.arm(pause_ms);
+    if (!encoding_.is_armed()) encoding_.arm(pause_ms);
     return nullptr;
   }
-  wire::Event event;
-  event.type = wire::Event::Type::kSnapshot;
-  event.epoch = state.epoch();
+  wire::ControlStreamEvent event;
+  event.type = wire::ControlStreamEvent::Type::kSnapshot;
+  event.epoch = state.leader_epoch();
   event.seq = state.last_seq_sent_to_edges();
-  event.chain = state.chain_checksum();
+  event.chain = state.edge_entries_running_checksum();
   event.time_ms = loop_.wall_ms();
   event.body = state.snapshot_for_edges();
   replace_cached_snapshot(EncodedEvent{event.seq, event.chain, encode_event(event), event.epoch});
@@ -150,7 +153,7 @@ void EdgeEventStreams::replace_cached_snapshot(std::optional<EncodedEvent> by) {
 }
 
 void EdgeEventStreams::release_unused_snapshots() {
-  std::erase_if(replaced_, [](const SharedBytes& snapshot) { return snapshot.owner->unique(); });
+  std::erase_if(replaced_, [](const SharedBytes& snapshot) { return snapshot.owner->has_one_ref(); });
 }
 
 // Disconnects followers that are too slow to read an old snapshot. While kMaxOldSnapshots old snapshots are
@@ -183,9 +186,10 @@ std::optional<std::uint64_t> EdgeEventStreams::event_index_after(std::uint64_t s
 }
 
 // Returns the index of the first event to send to a follower at `from`, or nullopt if it needs a snapshot.
-std::optional<std::uint64_t> EdgeEventStreams::resume_event_index(const Position& from) const {
+std::optional<std::uint64_t> EdgeEventStreams::first_event_index_for_resume(const Position& from) const {
   const ClusterState& state = *log_.state();
-  if (from.wants_snapshot || from.epoch > state.epoch() || from.era.value_or(state.era()) != state.era())
+  if (from.wants_snapshot || from.epoch > state.leader_epoch() ||
+      from.era.value_or(state.era()) != state.era())
     return std::nullopt;
   const auto number = event_index_after(from.seq, from.chain);
   // After a restore from a backup, the next entry may have an older leader epoch (election term) than the
@@ -195,12 +199,12 @@ std::optional<std::uint64_t> EdgeEventStreams::resume_event_index(const Position
   return number;
 }
 
-bool EdgeEventStreams::has_log_lost_entries(const Position& position) const {
+bool EdgeEventStreams::position_reveals_lost_entries(const Position& position) const {
   const ClusterState& state = *log_.state();
   if (!position.chain || !position.era || *position.era < state.era()) return false;
   if (*position.era > state.era())
     return *position.era / 1000 <= static_cast<std::uint64_t>(loop_.wall_ms() + kMaxClockErrorMs);
-  if (position.seq > last_seq_ || position.epoch > state.epoch()) return true;
+  if (position.seq > last_seq_ || position.epoch > state.leader_epoch()) return true;
   const auto place =
       std::lower_bound(positions_.begin(), positions_.end(), position.seq,
                        [](const EventPosition& one, std::uint64_t seq) { return one.seq < seq; });
@@ -213,7 +217,7 @@ void EdgeEventStreams::add_follower(const std::shared_ptr<ApiCall>& call, const 
   Follower& follower = followers_[call.get()];
   follower.call = call;
   follower.may_follow = std::move(may_follow);
-  const auto number = from ? resume_event_index(*from) : std::nullopt;
+  const auto number = from ? first_event_index_for_resume(*from) : std::nullopt;
   follower.number = number.value_or(0);
   follower.wants_snapshot = !number;
   follower.min_seq = from ? std::min(from->seq, last_seq_) : 0;
@@ -230,7 +234,7 @@ void EdgeEventStreams::add_follower(const std::shared_ptr<ApiCall>& call, const 
   if (!follower.was_sent_to && !follower.wants_snapshot) call->send_ndjson_line(encode_heartbeat());
 }
 
-void EdgeEventStreams::send(Follower& follower, const SharedBytes& bytes) {
+void EdgeEventStreams::send_encoded_event(Follower& follower, const SharedBytes& bytes) {
   follower.call->send_ndjson_line(bytes);
   follower.was_sent_to = true;
 }
@@ -239,7 +243,8 @@ void EdgeEventStreams::send_snapshot(Follower& follower, const EncodedEvent& sna
   const auto taken = std::make_shared<const SharedBytes>(snapshot.bytes);
   follower.snapshot_in_flight = taken;
   follower.snapshot_sent_ms = loop_.clock().mono_ms();
-  send(follower, {Ref<const RefCounted>::adopt(new SnapshotTransfer(taken)), taken->data, taken->size});
+  send_encoded_event(follower,
+                     {Ref<const RefCounted>::adopt(new SnapshotTransfer(taken)), taken->data, taken->size});
   follower.number = snapshot_number_;
   follower.wants_snapshot = false;
   ++counts_.snapshots;
@@ -258,7 +263,7 @@ void EdgeEventStreams::send_pending_events(Follower& follower) {
       continue;
     }
     if (follower.number == first_number_ + lines_.size()) return;
-    send(follower, lines_[follower.number - first_number_].bytes);
+    send_encoded_event(follower, lines_[follower.number - first_number_].bytes);
     ++follower.number;
     ++counts_.sent;
   }
@@ -288,13 +293,13 @@ void EdgeEventStreams::end_revoked_streams(const ClusterState& state) {
 }
 
 SharedBytes EdgeEventStreams::encode_heartbeat() const {
-  wire::Event event;
-  event.type = wire::Event::Type::kHeartbeat;
-  event.epoch = log_.state()->epoch();
+  wire::ControlStreamEvent event;
+  event.type = wire::ControlStreamEvent::Type::kHeartbeat;
+  event.epoch = log_.state()->leader_epoch();
   event.seq = last_seq_;
   event.chain = last_chain_;
   event.time_ms = loop_.wall_ms();
-  event.is_current = log_.is_current();
+  event.is_current = log_.is_up_to_date();
   return encode_event(event);
 }
 

@@ -61,7 +61,7 @@ class EdgeEventStreams final : private LogObserver {
   //
   // Such a log reuses sequence numbers. A purge invalidates only objects cached at a lower number, so new
   // purges would miss objects that edges have cached.
-  bool has_log_lost_entries(const Position& position) const;
+  bool position_reveals_lost_entries(const Position& position) const;
   // Responds to `call` with the event stream, resuming after `from`, the last log position that the edge has
   // read. The stream ends when `may_follow` returns false. It starts with a snapshot in these cases:
   // - `from` is nullopt or requests a snapshot.
@@ -73,7 +73,7 @@ class EdgeEventStreams final : private LogObserver {
   void end_all_streams();
 
   std::size_t follower_count() const { return followers_.size(); }
-  const Counts& counts() const { return counts_; }
+  const Counts& stream_counters() const { return counts_; }
 
  private:
   // Maximum number of (seq, checksum) positions remembered for detecting a diverged log. They are retained
@@ -118,14 +118,14 @@ class EdgeEventStreams final : private LogObserver {
   void end_revoked_streams(const ClusterState& state);
   void send_pending_events(Follower& follower);
   void send_pending_to_all();
-  void send(Follower& follower, const SharedBytes& bytes);
+  void send_encoded_event(Follower& follower, const SharedBytes& bytes);
   const EncodedEvent* get_or_encode_snapshot(std::uint64_t min_seq);
   void send_snapshot(Follower& follower, const EncodedEvent& snapshot);
   void replace_cached_snapshot(std::optional<EncodedEvent> by);
   void release_unused_snapshots();
   void disconnect_slow_followers();
   std::optional<std::uint64_t> event_index_after(std::uint64_t seq, std::optional<std::uint64_t> chain) const;
-  std::optional<std::uint64_t> resume_event_index(const Position& from) const;
+  std::optional<std::uint64_t> first_event_index_for_resume(const Position& from) const;
   SharedBytes encode_heartbeat() const;
   void send_heartbeats();
 

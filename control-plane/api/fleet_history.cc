@@ -12,7 +12,7 @@ FleetTrafficHistory::FleetTrafficHistory(EventLoop& loop, const ClusterLog& log,
 }
 
 void FleetTrafficHistory::on_sample_timer() {
-  add_sample(edge_totals_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()),
+  add_sample(edge_totals_by_region(log_.state()->membership().edges(), reports_, loop_.now_ms()),
              loop_.wall_ms());
   timer_.arm(kStepMs);
 }

@@ -53,7 +53,7 @@ struct Silence {
 };
 std::map<std::string, Silence> silences(const ProblemDetectionInput& view) {
   std::map<std::string, Silence> found;
-  for (const auto& [name, edge] : view.state.members().edges()) {
+  for (const auto& [name, edge] : view.state.membership().edges()) {
     if (view.reports.edge_liveness(edge, view.now_ms) != Presence::kUnreachable) continue;
     Silence& silence = found[view.regions.contains(edge.region) ? edge.region : "other"];
     const EdgeReports::EdgeStatus* const known = view.reports.find(name);
@@ -98,22 +98,22 @@ void check_region(const std::string& name, const RegionTotals& sum, const Proble
 }
 
 // Returns the fraction of requests that failed at the edge or the origin. Client errors do not count.
-double error_rate(const wire::SiteCounts& counts) {
+double error_rate(const wire::SiteRequestCounters& counts) {
   return counts.requests == 0 ? 0
                               : static_cast<double>(counts.edge_errors + counts.origin_errors) /
                                     static_cast<double>(counts.requests);
 }
 
 void check_sites(const SiteTrafficHistory& sites, std::vector<FleetProblem>& to) {
-  const double min_requests = kMinRequests * static_cast<double>(sites.recent_window_ms()) / 1000;
-  sites.for_each_recently_active_site([&](const std::string& site, const wire::SiteCounts& counts) {
+  const double min_requests = kMinRequests * static_cast<double>(sites.recent_traffic_window_ms()) / 1000;
+  sites.for_each_recently_active_site([&](const std::string& site, const wire::SiteRequestCounters& counts) {
     const double share = error_rate(counts);
     if (static_cast<double>(counts.requests) < min_requests || share < kMaxSiteErrors) return;
     FleetProblem& problem =
         to.emplace_back(FleetProblem{.kind = Kind::kSiteErrors, .subject = site, .share = share});
     problem.is_caused_by_origin = counts.origin_errors >= counts.edge_errors;
-    problem.began_ms = sites.condition_true_since_ms(
-        site, [](const wire::SiteCounts& step) { return error_rate(step) >= kMaxSiteErrors; });
+    problem.began_ms = sites.condition_streak_start_ms(
+        site, [](const wire::SiteRequestCounters& step) { return error_rate(step) >= kMaxSiteErrors; });
     problem.predates_observation = !problem.began_ms;
   });
 }
@@ -163,7 +163,7 @@ void write_problem_json(const FleetProblem& problem, wire::JsonWriter& to) {
 
 const VerdictRecord* current_region_verdict(const std::string& region, const RegionTotals& sum,
                                             const ClusterState& state, bool has_health) {
-  return has_health && joined_edges(sum) > 0 ? state.verdicts().find(region) : nullptr;
+  return has_health && joined_edges(sum) > 0 ? state.region_health_verdicts().find(region) : nullptr;
 }
 
 std::vector<FleetProblem> detect_fleet_problems(const ProblemDetectionInput& view) {
@@ -171,7 +171,7 @@ std::vector<FleetProblem> detect_fleet_problems(const ProblemDetectionInput& vie
   for (const auto& [name, sum] : view.regions) check_region(name, sum, view, found);
   check_sites(view.sites, found);
   if (!view.is_current) found.push_back({.kind = Kind::kNoCommands});
-  const wire::Rollout* const rollout = view.state.config().fleet().rollout();
+  const wire::Rollout* const rollout = view.state.config_history().current_fleet_config().rollout();
   if (rollout != nullptr && rollout->is_halted) found.push_back({.kind = Kind::kRolloutHalted});
   const bool has_gone = std::any_of(found.begin(), found.end(), [](const FleetProblem& each) {
     return each.kind == Kind::kEdgesUnreachable;

@@ -47,11 +47,11 @@ class Parameters {
     return wrong("`" + name + "` must be a number from 1 to " + std::to_string(max_value) + ".");
   }
   // Returns the remaining parameters as filters.
-  [[nodiscard]] Result<std::vector<live::RawFilter>> filters() const {
-    std::vector<live::RawFilter> texts;
+  [[nodiscard]] Result<std::vector<live::UnparsedRequestFilter>> filters() const {
+    std::vector<live::UnparsedRequestFilter> texts;
     for (const auto& [name, value] : values_) {
       if (!live::is_filter_name(name))
-        return wrong("The query may not have `" + name + "`. Allowed: " + live::filter_names() + names_ +
+        return wrong("The query may not have `" + name + "`. Allowed: " + live::join_filter_names() + names_ +
                      ".");
       texts.push_back({name, value});
     }
@@ -73,11 +73,11 @@ LiveQueryRoutes::LiveQueryRoutes(EventLoop& loop, ClusterLog& log, const EdgeRep
 
 LiveQueryRoutes::~LiveQueryRoutes() {
   log_.remove_observer(*this);
-  for (auto& [id, viewer] : viewers_) viewer.call().set_stream_callbacks(nullptr, nullptr);
+  for (auto& [id, viewer] : viewers_) viewer.client_api_call().set_stream_callbacks(nullptr, nullptr);
 }
 
 void LiveQueryRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kAnswer) return handle_edge_result(request);
+  if (route == RouteId::kAnswer) return handle_query_result_from_edge(request);
   add_viewer(request, route == RouteId::kTop);
 }
 
@@ -96,8 +96,8 @@ Result<LiveRequestViewer::Options> LiveQueryRoutes::parse_viewer_options(const A
   if (follow != "true") options.until_ms = loop_.now_ms() + static_cast<std::int64_t>(*for_ms);
   if (is_top) {
     const std::string by = parameters.text("by");
-    options.query.top = live::parse_top_by(by.empty() ? "url" : by);
-    if (!options.query.top) return wrong("`by` must be one of " + live::top_by_names() + ".");
+    options.query.top = live::parse_ranking_dimension(by.empty() ? "url" : by);
+    if (!options.query.top) return wrong("`by` must be one of " + live::list_ranking_dimensions() + ".");
     const auto shown = parameters.number("limit", kDefaultShownKeys, live::kMaxKeys);
     if (!shown) return Failure(shown.error());
     options.max_shown = static_cast<std::size_t>(*shown);
@@ -106,7 +106,7 @@ Result<LiveRequestViewer::Options> LiveQueryRoutes::parse_viewer_options(const A
   if (!filters) return Failure(filters.error());
   options.query.filter = *std::move(filters);
   if (auto known = validate_query_scope(options.scope); !known) return Failure(known.error());
-  const Membership::Edges& edges = log_.state()->members().edges();
+  const Membership::Edges& edges = log_.state()->membership().edges();
   const auto asked =
       static_cast<std::uint64_t>(std::count_if(edges.begin(), edges.end(), [&](const auto& each) {
         return options.scope.includes_edge(each.second);
@@ -121,7 +121,7 @@ Result<LiveRequestViewer::Options> LiveQueryRoutes::parse_viewer_options(const A
 Result<void> LiveQueryRoutes::validate_query_scope(const LiveQueryScope& scope) const {
   std::set<std::string> names;
   std::set<std::string> regions;
-  for (const auto& [name, edge] : log_.state()->members().edges()) {
+  for (const auto& [name, edge] : log_.state()->membership().edges()) {
     names.insert(name);
     regions.insert(edge.region);
   }
@@ -146,35 +146,37 @@ void LiveQueryRoutes::add_viewer(const ApiRequest& request, bool is_top) {
   const std::string id = options->query.id;
   viewers_.try_emplace(
       id, request.call, *std::move(options),
-      [token = request.token.id](const ClusterState& state) { return state.token(token) != nullptr; },
+      [token = request.token.id](const ClusterState& state) {
+        return state.find_api_token(token) != nullptr;
+      },
       loop_.now_ms());
   request.call->set_stream_callbacks(nullptr, [this, id] { viewers_.erase(id); });
   request.call->begin_ndjson_stream();
-  if (!update_timer_.armed()) update_timer_.arm(kUpdateIntervalMs);
+  if (!update_timer_.is_armed()) update_timer_.arm(kUpdateIntervalMs);
 }
 
 std::string LiveQueryRoutes::queries_for_edge(std::string_view edge) const {
-  const EdgeRecord* const record = viewers_.empty() ? nullptr : log_.state()->members().edge(edge);
+  const EdgeRecord* const record = viewers_.empty() ? nullptr : log_.state()->membership().find_edge(edge);
   if (record == nullptr) return {};
   std::vector<live::LiveQuery> queries;
   for (const auto& [id, viewer] : viewers_) {
-    if (viewer.scope().includes_edge(*record)) queries.push_back(viewer.live_query());
+    if (viewer.query_scope().includes_edge(*record)) queries.push_back(viewer.live_query());
   }
   return queries.empty() ? std::string() : serialize(queries);
 }
 
 bool LiveQueryRoutes::deliver_query_result(std::string_view edge, std::string_view query_id,
-                                           live::QueryResult answer) {
+                                           live::LiveQueryResult answer) {
   const auto found = viewers_.find(query_id);
-  const EdgeRecord* const record = log_.state()->members().edge(edge);
-  if (found == viewers_.end() || record == nullptr || !found->second.scope().includes_edge(*record))
+  const EdgeRecord* const record = log_.state()->membership().find_edge(edge);
+  if (found == viewers_.end() || record == nullptr || !found->second.query_scope().includes_edge(*record))
     return false;
   found->second.on_edge_result(std::string(edge), std::move(answer));
   return true;
 }
 
-void LiveQueryRoutes::handle_edge_result(const ApiRequest& request) {
-  Result<live::QueryResult> answer = live::parse_query_result(request.call->body());
+void LiveQueryRoutes::handle_query_result_from_edge(const ApiRequest& request) {
+  Result<live::LiveQueryResult> answer = live::parse_query_result(request.call->body());
   if (!answer) return request.respond(problem_response(400, "invalid-answer", answer.error().context));
   if (!deliver_query_result(request.edge->name, request.id, *std::move(answer)))
     return request.respond(
@@ -187,7 +189,8 @@ void LiveQueryRoutes::handle_edge_result(const ApiRequest& request) {
 void LiveQueryRoutes::update_viewers() {
   const std::int64_t now_ms = loop_.now_ms();
   const std::int64_t began_ms = loop_.clock().mono_ms();
-  for (auto& [id, viewer] : viewers_) viewer.send_update(log_.state()->members().edges(), reports_, now_ms);
+  for (auto& [id, viewer] : viewers_)
+    viewer.send_update(log_.state()->membership().edges(), reports_, now_ms);
   end_viewers_if([now_ms](const LiveRequestViewer& viewer) { return viewer.is_expired(now_ms); });
   // Update less often in a large fleet, to use at most a tenth of the event loop's time.
   const std::int64_t took_ms = loop_.clock().mono_ms() - began_ms;
@@ -198,8 +201,8 @@ void LiveQueryRoutes::end_viewers_if(const std::function<bool(const LiveRequestV
   std::erase_if(viewers_, [&](const auto& each) {
     const LiveRequestViewer& viewer = each.second;
     if (!should_end(viewer)) return false;
-    viewer.call().set_stream_callbacks(nullptr, nullptr);
-    viewer.call().end_ndjson_stream();
+    viewer.client_api_call().set_stream_callbacks(nullptr, nullptr);
+    viewer.client_api_call().end_ndjson_stream();
     return true;
   });
 }

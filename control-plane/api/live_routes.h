@@ -28,7 +28,7 @@ class LiveQueryRoutes final : public RouteHandler, private LogObserver {
   // Returns the open queries for an edge, serialized for the response to its report, or "" if there are none.
   std::string queries_for_edge(std::string_view edge) const;
   // Passes an edge's query result to its viewer. Returns false if this node has no such query for the edge.
-  bool deliver_query_result(std::string_view edge, std::string_view query_id, live::QueryResult answer);
+  bool deliver_query_result(std::string_view edge, std::string_view query_id, live::LiveQueryResult answer);
   // Returns the number of clients rejected because the viewer limit was reached.
   std::uint64_t rejected_viewer_count() const { return rejected_viewer_count_; }
 
@@ -44,7 +44,7 @@ class LiveQueryRoutes final : public RouteHandler, private LogObserver {
                                                                         bool is_top) const;
   [[nodiscard]] Result<void> validate_query_scope(const LiveQueryScope& scope) const;
   void add_viewer(const ApiRequest& request, bool is_top);
-  void handle_edge_result(const ApiRequest& request);
+  void handle_query_result_from_edge(const ApiRequest& request);
   void update_viewers();
   void end_viewers_if(const std::function<bool(const LiveRequestViewer&)>& should_end);
 

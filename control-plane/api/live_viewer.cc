@@ -20,7 +20,7 @@ LiveRequestViewer::LiveRequestViewer(std::shared_ptr<ApiCall> call, Options opti
       may_follow_(std::move(may_follow)),
       began_ms_(now_ms) {}
 
-void LiveRequestViewer::on_edge_result(const std::string& edge, live::QueryResult answer) {
+void LiveRequestViewer::on_edge_result(const std::string& edge, live::LiveQueryResult answer) {
   if (!answer.problem.empty()) {
     responding_.erase(edge);
     problems_[edge] = std::move(answer.problem);
@@ -98,7 +98,11 @@ void LiveRequestViewer::send_top_keys(const std::string& edges) {
   }
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("by").string(top_by_name(*options_.query.top)).key("requests").number(requests);
+  writer.begin_object()
+      .key("by")
+      .string(ranking_dimension_name(*options_.query.top))
+      .key("requests")
+      .number(requests);
   writer.key("edges").raw_json(edges).key("top").begin_array();
   for (const live::KeyCount& each : live::merge_key_counts(lists, options_.max_shown))
     writer.begin_object().key("key").string(each.key).key("count").number(each.count).end_object();

@@ -12,7 +12,7 @@
 #include "control-plane/cluster/edge_reports.h"
 #include "control-plane/log/membership.h"
 #include "lib/live/live_query.h"
-#include "lib/live/query_result.h"
+#include "lib/live/live_query_result.h"
 
 namespace meridian::control {
 
@@ -42,12 +42,12 @@ class LiveRequestViewer {
                     std::int64_t now_ms);
 
   const live::LiveQuery& live_query() const { return options_.query; }
-  const LiveQueryScope& scope() const { return options_.scope; }
-  ApiCall& call() const { return *call_; }
+  const LiveQueryScope& query_scope() const { return options_.scope; }
+  ApiCall& client_api_call() const { return *call_; }
   bool is_authorized(const ClusterState& state) const { return may_follow_(state); }
   bool is_expired(std::int64_t now_ms) const { return options_.until_ms && *options_.until_ms <= now_ms; }
 
-  void on_edge_result(const std::string& edge, live::QueryResult answer);
+  void on_edge_result(const std::string& edge, live::LiveQueryResult answer);
   // Sends the client new results and the list of unresponsive edges. Call once per second.
   void send_update(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms);
 
@@ -67,7 +67,7 @@ class LiveRequestViewer {
   const std::int64_t began_ms_;
   std::set<std::string, std::less<>> responding_;  // edges that have responded
   std::map<std::string, std::string> problems_;
-  std::map<std::string, live::QueryResult> tops_;
+  std::map<std::string, live::LiveQueryResult> tops_;
   std::uint64_t unsent_ = 0;  // number of requests whose log lines were dropped because the client was slow
   std::string last_status_;   // last JSON sent to the viewer about which edges answer the query
 };

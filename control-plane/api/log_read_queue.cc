@@ -7,7 +7,7 @@ namespace meridian::control {
 void LogReadQueue::read(std::uint64_t after, ReadConsistency freshness, std::function<bool()> is_wanted,
                         Done done) {
   const auto begin = [this, after, freshness](Done finish) {
-    store_.read(after, LogStore::kMaxRead, freshness, std::move(finish));
+    store_.read_entries_after(after, LogStore::kMaxRead, freshness, std::move(finish));
   };
   if (!queue_.submit<Result<std::vector<LogEntry>>>(std::move(is_wanted), begin, done))
     done(fail(ErrorCode::kRefused, ErrorSource::kOperator,

@@ -16,8 +16,8 @@ class LogReadQueue {
   using Done = LogStore::Done<std::vector<LogEntry>>;
   LogReadQueue(LogStore& store, std::size_t max_waiting) : store_(store), queue_(max_waiting) {}
 
-  // Like LogStore::read(), but queued. Skips `done` if `is_wanted` returns false when the read is due. Fails
-  // at once with kRefused if the queue is full.
+  // Like LogStore::read_entries_after(), but queued. Skips `done` if `is_wanted` returns false when the read
+  // is due. Fails at once with kRefused if the queue is full.
   void read(std::uint64_t after, ReadConsistency freshness, std::function<bool()> is_wanted, Done done);
   LogStore& store() { return store_; }
   std::uint64_t rejected_read_count() const { return queue_.rejected_count(); }

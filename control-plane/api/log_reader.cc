@@ -55,13 +55,13 @@ void continue_page_read(const std::shared_ptr<Page>& page) {
 // Writes `json` without token digests and encrypted keys. They are useless to an attacker, but clients do not
 // need them.
 void write_without_secrets(const wire::Json& json, wire::JsonWriter& to) {
-  if (json.is(wire::Json::Kind::kArray)) {
+  if (json.is_kind(wire::Json::Kind::kArray)) {
     to.begin_array();
     for (const wire::Json& item : json.items()) write_without_secrets(item, to);
     to.end_array();
     return;
   }
-  if (!json.is(wire::Json::Kind::kObject)) {
+  if (!json.is_kind(wire::Json::Kind::kObject)) {
     to.raw_json(json.to_text());
     return;
   }
@@ -161,7 +161,7 @@ void LogFollower::on_state_reloaded(const std::shared_ptr<const ClusterState>& s
 void LogFollower::read_next_batch() {
   const bool may_send =
       call_->is_client_connected() && !is_finished_ && call_->queued_bytes() < http::Exchange::kHighWater;
-  if (reading_ || !may_send || after_ >= log_.state()->seq()) return;
+  if (reading_ || !may_send || after_ >= log_.state()->last_applied_seq()) return;
   reading_ = true;
   const auto is_wanted = [weak = weak_from_this()] {
     const auto self = weak.lock();

@@ -20,7 +20,7 @@ void LogRoutes::handle(RouteId route, const ApiRequest& request) {
   handle_event_stream_request(request);
 }
 
-ApiResponse LogRoutes::read_error_response(const Error& error) {
+ApiResponse LogRoutes::response_for_log_read_error(const Error& error) {
   if (error.code == ErrorCode::kIo && error.context != last_logged_error_) {
     last_logged_error_ = error.context;
     parts_.logger.error("cannot read the log for a client: " + last_logged_error_);
@@ -39,7 +39,7 @@ void LogRoutes::handle_get_state(const ApiRequest& request) {
   }
   const auto is_wanted = [call = request.call] { return call->is_client_connected(); };
   past_states_.read(*at.value, is_wanted, [this, request](const Result<ClusterState>& state) {
-    if (!state) return request.respond(read_error_response(state.error()));
+    if (!state) return request.respond(response_for_log_read_error(state.error()));
     ApiResponse answer;
     answer.body = state->summary_json(request.token) + "\n";
     request.respond(answer);
@@ -65,15 +65,15 @@ void LogRoutes::handle_get_log_entries(const ApiRequest& request) {
   LogFilter filter{kind.value.value_or(""), author.value.value_or(""), request.token};
   if (follows && request.call->request().method != http::Method::kHead) {
     LogFollower::start(parts_.loop, reads_, parts_.log, request.call,
-                       after.value.value_or(parts_.log.state()->seq()), std::move(filter),
-                       make_access_check(request));
+                       after.value.value_or(parts_.log.state()->last_applied_seq()), std::move(filter),
+                       make_stream_auth_check(request));
     return;
   }
   read_log_page(
       reads_, after.value, limit.value.value_or(kMaxPage), std::move(filter),
       [call = request.call] { return call->is_client_connected(); },
       [this, request](const Result<LogPage>& page) {
-        if (!page) return request.respond(read_error_response(page.error()));
+        if (!page) return request.respond(response_for_log_read_error(page.error()));
         ApiResponse answer;
         answer.body = page->text;
         if (page->has_more) add_next_page_link("/v1/log", request.query, std::to_string(page->next), answer);
@@ -114,15 +114,15 @@ void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
   // A lagging node must not roll an edge back. The edge may have received newer entries from another node, so
   // re-read the log before concluding that the histories have diverged.
   const ClusterState& state = *parts_.log.state();
-  const bool is_ahead = from && (from->seq > state.last_seq_sent_to_edges() || from->epoch > state.epoch() ||
-                                 from->era.value_or(0) > state.era());
+  const bool is_ahead = from && (from->seq > state.last_seq_sent_to_edges() ||
+                                 from->epoch > state.leader_epoch() || from->era.value_or(0) > state.era());
   if (is_ahead) {
     if (!refreshed) {
-      return parts_.log.refresh([this, request, from] {
+      return parts_.log.poll_for_new_entries([this, request, from] {
         if (request.call->is_client_connected()) subscribe_to_event_stream(request, from, true);
       });
     }
-    if (!parts_.log.is_current())
+    if (!parts_.log.is_up_to_date())
       return request.respond(
           problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
   }
@@ -136,24 +136,24 @@ void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
   // Starting a new era (a new generation of the log, after it has lost entries) invalidates every cache. So
   // the caller must have permission to purge everything.
   const bool may_purge_all = request.token.role >= TokenRole::kPurger && request.token.sites.empty();
-  if (from && may_purge_all && parts_.streams.has_log_lost_entries(*from)) {
-    return begin_new_log_era(parts_.log, make_log_command_for_caller(request, "", ""), *from, parts_.logger,
-                             [this, request, from](const Result<void>& begun) {
-                               if (!begun) return request.respond(response_for_error(begun.error()));
-                               if (request.call->is_client_connected())
-                                 subscribe_to_event_stream(request, from, true);
-                             });
+  if (from && may_purge_all && parts_.streams.position_reveals_lost_entries(*from)) {
+    return begin_new_log_generation(parts_.log, make_log_command_for_caller(request, "", ""), *from,
+                                    parts_.logger, [this, request, from](const Result<void>& begun) {
+                                      if (!begun) return request.respond(response_for_error(begun.error()));
+                                      if (request.call->is_client_connected())
+                                        subscribe_to_event_stream(request, from, true);
+                                    });
   }
-  parts_.streams.add_follower(request.call, from, make_access_check(request));
+  parts_.streams.add_follower(request.call, from, make_stream_auth_check(request));
 }
 
-StreamAuthCheck LogRoutes::make_access_check(const ApiRequest& request) const {
+StreamAuthCheck LogRoutes::make_stream_auth_check(const ApiRequest& request) const {
   if (request.edge) {
     return [edge = *request.edge, &loop = parts_.loop](const ClusterState& state) {
-      return is_edge_authorized(edge, state.members(), loop.wall_ms());
+      return is_edge_authorized(edge, state.membership(), loop.wall_ms());
     };
   }
-  return [id = request.token.id](const ClusterState& state) { return state.token(id) != nullptr; };
+  return [id = request.token.id](const ClusterState& state) { return state.find_api_token(id) != nullptr; };
 }
 
 }  // namespace meridian::control

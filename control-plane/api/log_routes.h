@@ -6,8 +6,8 @@
 
 #include "control-plane/api/api_request.h"
 #include "control-plane/api/edge_streams.h"
+#include "control-plane/api/historical_state_reader.h"
 #include "control-plane/api/log_read_queue.h"
-#include "control-plane/api/past_state_reader.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "lib/base/logger.h"
 
@@ -37,11 +37,11 @@ class LogRoutes final : public RouteHandler {
   // Rejects new followers of the event stream from now on.
   void begin_drain() override { draining_ = true; }
   std::uint64_t rejected_past_state_reads() const { return past_states_.rejected_read_count(); }
-  std::uint64_t refused_log_reads() const { return reads_.rejected_read_count(); }
+  std::uint64_t rejected_log_read_count() const { return reads_.rejected_read_count(); }
 
  private:
   // Returns the error response for a failed log read. Logs each distinct I/O error once.
-  ApiResponse read_error_response(const Error& error);
+  ApiResponse response_for_log_read_error(const Error& error);
   void handle_get_state(const ApiRequest& request);
   void handle_get_log_entries(const ApiRequest& request);
   void handle_event_stream_request(const ApiRequest& request);
@@ -49,10 +49,10 @@ class LogRoutes final : public RouteHandler {
   // already been re-read for this request.
   void subscribe_to_event_stream(const ApiRequest& request,
                                  const std::optional<EdgeEventStreams::Position>& from, bool refreshed);
-  StreamAuthCheck make_access_check(const ApiRequest& request) const;
+  StreamAuthCheck make_stream_auth_check(const ApiRequest& request) const;
 
   const Dependencies parts_;
-  PastStateReader past_states_;
+  HistoricalStateReader past_states_;
   LogReadQueue reads_;
   std::string last_logged_error_;  // the I/O error that was last logged
   bool draining_ = false;

@@ -4,11 +4,12 @@
 
 namespace meridian::control {
 
-void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
-                       const Logger& logger, std::function<void(Result<void>)> done) {
+void begin_new_log_generation(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
+                              const Logger& logger, std::function<void(Result<void>)> done) {
   const std::string name = author.author;
   author.kind = "era";
-  author.payload = ClusterState::new_era_payload(log.state()->era(), from.era.value_or(0), from.seq);
+  author.payload =
+      ClusterState::make_new_log_generation_payload(log.state()->era(), from.era.value_or(0), from.seq);
   log.append(std::move(author), [&log, name, from, logger,
                                  done = std::move(done)](const Result<AppendReceipt>& receipt) {
     if (receipt) {
@@ -19,7 +20,7 @@ void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStream
     }
     // Another edge's request has already started the new log generation (era). Re-read the log to see that
     // entry.
-    if (receipt.error().code == ErrorCode::kInvalid) return log.refresh([done] { done({}); });
+    if (receipt.error().code == ErrorCode::kInvalid) return log.poll_for_new_entries([done] { done({}); });
     done(Failure(receipt.error()));
   });
 }

@@ -14,7 +14,7 @@ namespace meridian::control {
 //
 // The era entry is appended in the name of `author`, the edge that had read the lost entries up to `from`.
 // Calls `done` on failure, or once the era has started, even if another edge's request started it.
-void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
-                       const Logger& logger, std::function<void(Result<void>)> done);
+void begin_new_log_generation(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
+                              const Logger& logger, std::function<void(Result<void>)> done);
 
 }  // namespace meridian::control

@@ -27,7 +27,7 @@ void NodeRoutes::handle(RouteId route, const ApiRequest& request) {
         [call = request.call](const http::MetricsPage& page) { call->respond(page); });
   if (draining_) return request.respond(text_answer(503, "draining\n"));
   // Only readiness depends on the log being current: a failed liveness probe would restart the node.
-  if (route == RouteId::kReady && !log_.is_current())
+  if (route == RouteId::kReady && !log_.is_up_to_date())
     return request.respond(text_answer(503, std::string(unavailability_reason(log_)) + "\n"));
   if (route == RouteId::kReady && !store_.out_of_space_reason().empty()) {
     const StoreFullMessage message = store_.store_full_message();

@@ -15,7 +15,7 @@ std::string_view unavailability_reason(const ClusterLog& log);
 // Serves this node's health, readiness and metrics endpoints.
 class NodeRoutes final : public RouteHandler {
  public:
-  NodeRoutes(EventLoop& loop, const ClusterLog& log, const LogStore& store, stats::Registry& registry)
+  NodeRoutes(EventLoop& loop, const ClusterLog& log, const LogStore& store, stats::MetricsRegistry& registry)
       : log_(log), store_(store), metrics_(loop, registry) {}
 
   void handle(RouteId route, const ApiRequest& request) override;

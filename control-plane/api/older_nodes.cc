@@ -26,26 +26,26 @@ FormatRequirement required_log_format(const config::FleetConfig& document) {
 
 }  // namespace
 
-std::optional<ReportedOlderNode> find_most_outdated_node(const EdgeReports& reports,
-                                                         const Membership::Edges& edges,
-                                                         std::int64_t now_ms) {
-  std::optional<ReportedOlderNode> oldest;
+std::optional<OutdatedControlNodeReport> find_most_outdated_node(const EdgeReports& reports,
+                                                                 const Membership::Edges& edges,
+                                                                 std::int64_t now_ms) {
+  std::optional<OutdatedControlNodeReport> oldest;
   for (const auto& [name, edge] : edges) {
     const EdgeReports::EdgeStatus* const known = reports.find(name);
     if (known == nullptr || reports.has_stopped_reporting(name, now_ms)) continue;
     const std::optional<wire::OutdatedControlNode>& node = known->report.older_node;
     if (node && (!oldest || node->log_format < oldest->node.log_format))
-      oldest = ReportedOlderNode{*node, name};
+      oldest = OutdatedControlNodeReport{*node, name};
   }
   return oldest;
 }
 
 std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& document,
                                                     const ConfigHistory& history,
-                                                    const ReportedOlderNode& oldest) {
+                                                    const OutdatedControlNodeReport& oldest) {
   const FormatRequirement need = required_log_format(document);
   if (need.log_format <= oldest.node.log_format ||
-      need.log_format <= required_log_format(parse_config_of_version(history.newest())).log_format)
+      need.log_format <= required_log_format(parse_stored_fleet_config(history.newest())).log_format)
     return std::nullopt;
   std::string detail = "`" + std::string(need.block) + "` adds log entries at which older nodes stop. ";
   detail += "The control node " + oldest.node.url;

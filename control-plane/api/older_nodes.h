@@ -16,15 +16,16 @@
 // are already enabled are not checked, because failover must not depend on unreachable nodes.
 namespace meridian::control {
 
-struct ReportedOlderNode {
+struct OutdatedControlNodeReport {
   wire::OutdatedControlNode node;
   std::string edge;  // the edge that reported the node
 };
 
 // Edges name outdated control nodes in their status reports. Returns the named node with the oldest log
 // format, or nullopt if there is none. Ignores edges that have stopped reporting.
-std::optional<ReportedOlderNode> find_most_outdated_node(const EdgeReports& reports,
-                                                         const Membership::Edges& edges, std::int64_t now_ms);
+std::optional<OutdatedControlNodeReport> find_most_outdated_node(const EdgeReports& reports,
+                                                                 const Membership::Edges& edges,
+                                                                 std::int64_t now_ms);
 
 // Checks that `oldest`, the control node with the oldest release, can read the log entries that the
 // configuration `document` will cause. Returns an error response if `document` newly enables a block, such as
@@ -33,6 +34,6 @@ std::optional<ReportedOlderNode> find_most_outdated_node(const EdgeReports& repo
 // May parse the newest configuration in `history`, which takes up to a second.
 std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& document,
                                                     const ConfigHistory& history,
-                                                    const ReportedOlderNode& oldest);
+                                                    const OutdatedControlNodeReport& oldest);
 
 }  // namespace meridian::control

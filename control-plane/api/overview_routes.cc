@@ -30,8 +30,8 @@ std::string rounded(double value) {
 }
 
 void write_config(const ClusterState& state, bool with_reason, wire::JsonWriter& to) {
-  const wire::FleetConfig& fleet = state.config().fleet();
-  to.key("config").begin_object().key("version").number(fleet.version());
+  const wire::FleetConfig& fleet = state.config_history().current_fleet_config();
+  to.key("config").begin_object().key("version").number(fleet.latest_version_number());
   to.key("stable").number(fleet.stable_version() == nullptr ? 0 : fleet.stable_version()->version);
   if (const wire::Rollout* const rollout = fleet.rollout()) {
     to.key("rolling_out").number(rollout->config_version.version).key("halted").boolean(rollout->is_halted);
@@ -93,7 +93,8 @@ OverviewRoutes::OverviewRoutes(EventLoop& loop, const ClusterLog& log, const Edg
       settled_ms_(loop.now_ms() + silence_ms),
       history_(loop, log, reports),
       check_timer_(loop, [this] {
-        check_for_problems(edge_totals_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()));
+        check_for_problems(
+            edge_totals_by_region(log_.state()->membership().edges(), reports_, loop_.now_ms()));
         check_timer_.arm(kCheckIntervalMs);
       }) {
   check_timer_.arm(kCheckIntervalMs);
@@ -102,7 +103,7 @@ OverviewRoutes::OverviewRoutes(EventLoop& loop, const ClusterLog& log, const Edg
 std::vector<FleetProblem> OverviewRoutes::check_for_problems(const Regions& regions) {
   if (loop_.now_ms() < settled_ms_ || !log_.has_loaded_state()) return {};
   std::vector<FleetProblem> found =
-      detect_fleet_problems({*log_.state(), log_.is_current(), health_.is_enabled(), regions, reports_,
+      detect_fleet_problems({*log_.state(), log_.is_up_to_date(), health_.is_enabled(), regions, reports_,
                              site_history_, loop_.now_ms()});
   finding_times_.assign_start_times(found, loop_.wall_ms());
   return found;
@@ -133,7 +134,7 @@ void OverviewRoutes::get_traffic_history(const ApiRequest& request) const {
 }
 
 void OverviewRoutes::list_sites(const ApiRequest& request) {
-  const ConfigVersion* const newest = log_.state()->config().newest();
+  const ConfigVersion* const newest = log_.state()->config_history().newest();
   const std::uint64_t version = newest == nullptr || newest->text == nullptr ? 0 : newest->number;
   const auto answer = [request](const std::shared_ptr<const SiteListing>& listing) {
     ApiResponse made;
@@ -144,7 +145,7 @@ void OverviewRoutes::list_sites(const ApiRequest& request) {
     return request.respond(problem_response(404, "no-config", "The fleet has no configuration yet."));
   if (sites_ != nullptr && sites_version_ == version) return answer(sites_);
   const auto read = [state = log_.state(), version] {
-    return std::make_shared<const SiteListing>(site_listing(*state->config().version(version)));
+    return std::make_shared<const SiteListing>(site_listing(*state->config_history().find_version(version)));
   };
   run_in_background(reads_, thread_, request, read,
                     [this, version, answer](const std::shared_ptr<const SiteListing>& listing) {
@@ -161,7 +162,8 @@ void OverviewRoutes::write_region_json(const std::string& name, const RegionTota
   if (const VerdictRecord* const kept = current_region_verdict(name, sum, state, health_.is_enabled())) {
     to.key("health").string(wire::name_of(kept->verdict.state)).key("since_ms").integer(kept->since_ms);
   }
-  if (const auto drain = state.steering().drains().find(name); drain != state.steering().drains().end())
+  if (const auto drain = state.steering_state().drains().find(name);
+      drain != state.steering_state().drains().end())
     to.key("drained_by").string(drain->second.author);
   to.key("edges").begin_object();
   for (std::size_t i = 0; i < sum.edges.size(); ++i)
@@ -179,7 +181,7 @@ void OverviewRoutes::write_region_json(const std::string& name, const RegionTota
 void OverviewRoutes::write_unhealthy_edges_json(wire::JsonWriter& to) const {
   std::size_t left = kMaxTroubled;
   to.key("troubled").begin_array();
-  for (const auto& [name, edge] : log_.state()->members().edges()) {
+  for (const auto& [name, edge] : log_.state()->membership().edges()) {
     const Presence presence = reports_.edge_liveness(edge, loop_.now_ms());
     if (presence != Presence::kUnreachable && presence != Presence::kLate) continue;
     if (left-- == 0) break;
@@ -194,7 +196,7 @@ void OverviewRoutes::write_unhealthy_edges_json(wire::JsonWriter& to) const {
 
 void OverviewRoutes::get_overview(const ApiRequest& request) {
   if (request.token.is_site_scoped()) return request.respond(build_overview(false));
-  const std::uint64_t seq = log_.state()->seq();
+  const std::uint64_t seq = log_.state()->last_applied_seq();
   if (cached_.body.empty() || cached_seq_ != seq || loop_.now_ms() - cached_ms_ >= kOverviewMs) {
     cached_ = build_overview(true);
     cached_seq_ = seq;
@@ -207,12 +209,12 @@ ApiResponse OverviewRoutes::build_overview(bool is_fleet_wide) {
   const ClusterState& state = *log_.state();
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
-  writer.begin_object().key("now_ms").integer(loop_.wall_ms()).key("node").string(log_.node());
-  writer.key("leader").string(state.leader()).key("seq").number(state.seq());
-  writer.key("current").boolean(log_.is_current());
+  writer.begin_object().key("now_ms").integer(loop_.wall_ms()).key("node").string(log_.local_node_name());
+  writer.key("leader").string(state.leader_node_name()).key("seq").number(state.last_applied_seq());
+  writer.key("current").boolean(log_.is_up_to_date());
   write_config(state, is_fleet_wide, writer);
   const Regions regions =
-      is_fleet_wide ? edge_totals_by_region(state.members().edges(), reports_, loop_.now_ms()) : Regions();
+      is_fleet_wide ? edge_totals_by_region(state.membership().edges(), reports_, loop_.now_ms()) : Regions();
   write_problems_json(is_fleet_wide ? check_for_problems(regions) : std::vector<FleetProblem>(), writer);
   writer.key("regions").begin_array();
   for (const auto& [name, sum] : regions) write_region_json(name, sum, writer);

@@ -19,7 +19,7 @@ std::string encoded(std::string_view text) {
     if (is_plain) {
       out += c;
     } else {
-      out.append("%").append(hex(std::string_view(&c, 1)));
+      out.append("%").append(to_hex(std::string_view(&c, 1)));
     }
   }
   return out;

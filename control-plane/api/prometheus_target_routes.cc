@@ -56,7 +56,8 @@ std::optional<ApiResponse> check_region_exists(const std::string& region, const 
 
 }  // namespace
 
-std::optional<MetricsTarget> metrics_target(const std::string& metrics, const std::string& reports_from) {
+std::optional<MetricsTarget> reachable_metrics_target(const std::string& metrics,
+                                                      const std::string& reports_from) {
   const http::UrlParts parts = http::split_url(metrics);
   if (!parts.rest.empty()) return std::nullopt;
   MetricsTarget target{std::string(parts.scheme), std::string(parts.authority)};
@@ -80,7 +81,7 @@ void PrometheusTargetRoutes::handle(RouteId, const ApiRequest& request) {
   if (region.is_malformed)
     return request.respond(
         problem_response(400, "query", "The query may have one region: /v1/targets?region=NAME."));
-  const Membership::Edges& edges = log_.state()->members().edges();
+  const Membership::Edges& edges = log_.state()->membership().edges();
   if (region.value) {
     if (const auto refusal = check_region_exists(*region.value, edges)) return request.respond(*refusal);
   }
@@ -98,7 +99,8 @@ void PrometheusTargetRoutes::handle(RouteId, const ApiRequest& request) {
           problem_response(503, "starting",
                            "This node has just started, and not every edge has reported to it yet. "
                            "Ask again in a few seconds."));
-    const auto target = known == nullptr ? std::nullopt : metrics_target(known->report.metrics, known->from);
+    const auto target =
+        known == nullptr ? std::nullopt : reachable_metrics_target(known->report.metrics, known->from);
     if (target) write_target(edge, *target, writer);
   }
   writer.end_array();

@@ -19,7 +19,8 @@ struct MetricsTarget {
 // Returns an edge's externally reachable metrics endpoint. A wildcard address is replaced by the source
 // address of the edge's reports. Returns nullopt if the edge reports no endpoint, or listens on the loopback
 // address of another machine.
-std::optional<MetricsTarget> metrics_target(const std::string& metrics, const std::string& reports_from);
+std::optional<MetricsTarget> reachable_metrics_target(const std::string& metrics,
+                                                      const std::string& reports_from);
 
 // Lists the edges for Prometheus HTTP service discovery
 // (https://prometheus.io/docs/prometheus/latest/http_sd/). Runs on the cluster log's event loop.

@@ -17,7 +17,8 @@ PurgeLatencyTracker::~PurgeLatencyTracker() {
 void PurgeLatencyTracker::on_entries_applied(const std::shared_ptr<const ClusterState>&,
                                              std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) {
-    if (entry.kind != "purge" || entry.node != log_.node() || waiting_.size() >= kMaxWaiting) continue;
+    if (entry.kind != "purge" || entry.node != log_.local_node_name() || waiting_.size() >= kMaxWaiting)
+      continue;
     if (slowest_edge_.empty() || reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms()))
       record_completed_purges();
     // Measure the purge's latency only if at least one edge is currently reporting.
@@ -41,7 +42,7 @@ void PurgeLatencyTracker::record_completed_purges() {
   const std::int64_t now_ms = loop_.now_ms();
   slowest_edge_.clear();
   std::uint64_t min_applied_seq = 0;
-  for (const auto& [name, edge] : log_.state()->members().edges()) {
+  for (const auto& [name, edge] : log_.state()->membership().edges()) {
     if (!edge.has_joined() || reports_.has_stopped_reporting(name, now_ms)) continue;
     const std::uint64_t applied = reports_.find(name)->report.applied_seq;
     if (!slowest_edge_.empty() && applied >= min_applied_seq) continue;

@@ -10,8 +10,8 @@
 namespace meridian::control {
 namespace {
 
-// Maximum time that update_followers() spends sending purge progress before it yields to the event loop. It
-// then pauses for kUpdatePauseFactor times the time spent: 45 ms after 5 ms.
+// Maximum time that send_progress_to_all_clients() spends sending purge progress before it yields to the
+// event loop. It then pauses for kUpdatePauseFactor times the time spent: 45 ms after 5 ms.
 constexpr std::int64_t kMaxUpdateMs = 5;
 constexpr std::int64_t kUpdatePauseFactor = 9;
 constexpr std::int64_t kMinUpdatePauseMs = 20;
@@ -19,7 +19,7 @@ constexpr std::int64_t kMinUpdatePauseMs = 20;
 }  // namespace
 
 PurgeReceiptRoutes::PurgeReceiptRoutes(EventLoop& loop, ClusterLog& log, EdgeReports& reports)
-    : loop_(loop), log_(log), reports_(reports), timer_(loop, [this] { update_followers(); }) {
+    : loop_(loop), log_(log), reports_(reports), timer_(loop, [this] { send_progress_to_all_clients(); }) {
   reports_.add_observer(*this);
 }
 
@@ -28,7 +28,7 @@ PurgeReceiptRoutes::~PurgeReceiptRoutes() {
   for (auto& [call, follower] : followers_) call->set_stream_callbacks(nullptr, nullptr);
 }
 
-std::string_view PurgeReceiptRoutes::stage_name(Stage stage) {
+std::string_view PurgeReceiptRoutes::purge_stage_name(Stage stage) {
   constexpr std::array<std::string_view, 4> kNames = {"applied", "waiting", "late", "unreachable"};
   return kNames[static_cast<std::size_t>(stage)];
 }
@@ -80,7 +80,7 @@ PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::edge_purge_progress(const E
 void PurgeReceiptRoutes::write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq,
                                                   const EdgeProgress& line, wire::JsonWriter& to) const {
   to.begin_object().key("edge").string(edge.name).key("region").string(edge.region);
-  to.key("state").string(stage_name(line.stage)).key("objects").number(line.objects);
+  to.key("state").string(purge_stage_name(line.stage)).key("objects").number(line.objects);
   if (const EdgeReports::EdgeStatus* const known = reports_.find(edge.name)) {
     to.key("applied_seq").number(known->report.applied_seq);
     if (const auto applied_ms = known->entry_applied_at_ms(seq); applied_ms && line.stage == Stage::kApplied)
@@ -98,7 +98,7 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
     return request.respond(problem_response(
         400, "query",
         "The path must end in the seq of an entry, as in /v1/purges/120; the query may have follow=true."));
-  if (*seq > log_.state()->seq())
+  if (*seq > log_.state()->last_applied_seq())
     return request.respond(problem_response(404, "no-such-entry", "The log has no entry with this seq yet."));
   const wire::RetainedPurge* const purge = log_.state()->find_purge(*seq);
   if (request.token.is_site_scoped() && (purge == nullptr || !request.token.allows_all_sites(purge->sites)))
@@ -114,7 +114,7 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
   writer.begin_object().key("seq").number(*seq).key("edges").begin_array();
   Follower follower{request.call, *seq};
   ReceiptTotals sum;
-  for (const auto& [name, edge] : log_.state()->members().edges()) {
+  for (const auto& [name, edge] : log_.state()->membership().edges()) {
     if (!edge.has_joined()) continue;
     const EdgeProgress line = edge_purge_progress(edge, *seq);
     sum.add(line);
@@ -135,7 +135,7 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
   request.call->begin_ndjson_stream();
   request.call->send_ndjson_line(SharedBytes::copy_of(text));
   Follower& kept = followers_.insert_or_assign(key, std::move(follower)).first->second;
-  if (!timer_.armed()) timer_.arm(kUpdateIntervalMs);
+  if (!timer_.is_armed()) timer_.arm(kUpdateIntervalMs);
   end_stream_if_complete(kept, sum);
 }
 
@@ -155,10 +155,10 @@ PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::send_progress_if_changed(Fo
   return line;
 }
 
-void PurgeReceiptRoutes::update_follower(Follower& follower) {
+void PurgeReceiptRoutes::send_progress_to_client(Follower& follower) {
   if (follower.has_ended) return;
   ReceiptTotals sum;
-  for (const auto& [name, edge] : log_.state()->members().edges()) {
+  for (const auto& [name, edge] : log_.state()->membership().edges()) {
     if (edge.has_joined()) sum.add(send_progress_if_changed(follower, edge));
   }
   end_stream_if_complete(follower, sum);
@@ -177,21 +177,21 @@ void PurgeReceiptRoutes::end_stream_if_complete(Follower& follower, const Receip
 }
 
 void PurgeReceiptRoutes::on_report(const std::string&) {
-  // Only the first edge report since update_followers() last ran rearms the timer. Otherwise a steady flow of
-  // reports would postpone the next run forever.
+  // Only the first edge report since send_progress_to_all_clients() last ran rearms the timer. Otherwise a
+  // steady flow of reports would postpone the next run forever.
   if (followers_.empty() || std::exchange(has_new_report_, true)) return;
   timer_.arm(next_update_ms_ - loop_.clock().mono_ms());
 }
 
 // Sends followers the changes caused by new reports and by timeouts (an edge has become late or unreachable).
-void PurgeReceiptRoutes::update_followers() {
+void PurgeReceiptRoutes::send_progress_to_all_clients() {
   has_new_report_ = false;
   const std::int64_t began_ms = loop_.clock().mono_ms();
   std::int64_t took_ms = 0;
   auto each = followers_.upper_bound(last_);
   for (; each != followers_.end() && took_ms < kMaxUpdateMs; ++each) {
     last_ = each->first;
-    update_follower(each->second);
+    send_progress_to_client(each->second);
     took_ms = loop_.clock().mono_ms() - began_ms;
   }
   const std::int64_t pause_ms = std::max(kMinUpdatePauseMs, kUpdatePauseFactor * took_ms);

@@ -32,7 +32,7 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
 
  private:
   enum class Stage : std::uint8_t { kApplied, kWaiting, kLate, kUnreachable };
-  static std::string_view stage_name(Stage stage);
+  static std::string_view purge_stage_name(Stage stage);
   // One edge's progress in applying a purge's log entry.
   struct EdgeProgress {
     Stage stage = Stage::kWaiting;
@@ -59,17 +59,17 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
   // Sends an edge's progress to a streaming client if it has changed. Returns the progress as the client
   // knows it, which is out of date if a slow client was skipped.
   EdgeProgress send_progress_if_changed(Follower& follower, const EdgeRecord& edge);
-  void update_follower(Follower& follower);
+  void send_progress_to_client(Follower& follower);
   // Sends the totals and ends the stream if all edges have applied the entry.
   void end_stream_if_complete(Follower& follower, const ReceiptTotals& sum);
   void on_report(const std::string& edge) override;
-  void update_followers();
+  void send_progress_to_all_clients();
 
   EventLoop& loop_;
   ClusterLog& log_;
   EdgeReports& reports_;
   std::map<ApiCall*, Follower> followers_;
-  // Where update_followers() resumes: the client that it updated last; nullptr after a full pass.
+  // Where send_progress_to_all_clients() resumes: the client that it updated last; nullptr after a full pass.
   ApiCall* last_ = nullptr;
   std::int64_t next_update_ms_ = 0;  // earliest start of the next update round
   bool has_new_report_ = false;      // true if an edge has reported since the last update round

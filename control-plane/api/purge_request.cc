@@ -32,12 +32,12 @@ Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
   PurgeTarget target;
   target.scope = is_prefix ? PurgeScope::kPrefix : PurgeScope::kUrl;
   const std::string url = fields.read_string(name, 1, wire::kMaxPurgeUrlBytes);
-  if (fields.has("site")) target.site = fields.read_string("site", 1, wire::kMaxSiteBytes);
+  if (fields.has_member("site")) target.site = fields.read_string("site", 1, wire::kMaxSiteBytes);
   Result<std::string> normal = fields.ok() ? normalize_purge_url(url) : std::string();
   if (!normal) fields.report_invalid(name, normal.error().context);
   if (normal && normal->size() > wire::kMaxPurgeUrlBytes)
     fields.report_invalid(name, "is too long in its normal form");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   target.value = *std::move(normal);
   // Validate the normalized target by parsing it as the edges will. A query with a malformed escape is not
   // normalized, and may contain bytes that a purge does not allow.
@@ -62,7 +62,7 @@ Result<std::string> normalize_purge_url(std::string_view url) {
   http::UrlCacheKey key;
   const http::UriError error = http::make_cache_key(scheme, parts.authority, path, {}, key);
   if (error != http::UriError::kNone)
-    return invalid("is not an http(s) URL: " + std::string(bad_message_name(error)));
+    return invalid("is not an http(s) URL: " + std::string(reason_token(error)));
   return key.text;
 }
 
@@ -78,8 +78,8 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
   const std::string mode = fields.read_string_or("mode", "hard", 16);
   if (mode == "soft") purge.mode = wire::PurgeMode::kSoft;
   if (mode != "hard" && mode != "soft") fields.report_invalid("mode", "must be hard or soft");
-  if (!fields.has("targets")) {
-    if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (!fields.has_member("targets")) {
+    if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
     // All members except "mode" form the single target.
     std::string alone;
     wire::JsonWriter writer(alone);
@@ -103,10 +103,11 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
   if (fields.ok() && targets->items().empty())
     fields.report_invalid("targets", "must have at least one member");
   purge.challenge = wire::read_purge_challenge(fields);
-  const std::size_t beside = (fields.has("mode") ? 1U : 0U) + (fields.has("challenge") ? 1U : 0U);
+  const std::size_t beside =
+      (fields.has_member("mode") ? 1U : 0U) + (fields.has_member("challenge") ? 1U : 0U);
   if (fields.ok() && json->member_names().size() > 1 + beside)
     fields.report_invalid("targets", "may be combined only with mode and challenge");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   for (const Json& item : targets->items()) {
     Result<PurgeTarget> target = parse_target(item, "targets[" + std::to_string(purge.targets.size()) + "]");
     if (!target) return Failure(target.error());
@@ -127,8 +128,8 @@ std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge)
   return {};
 }
 
-std::string idempotency_key_for_part(const ApiToken& token, std::string_view key, std::size_t part,
-                                     bool is_last) {
+std::string purge_part_idempotency_key(const ApiToken& token, std::string_view key, std::size_t part,
+                                       bool is_last) {
   if (key.empty()) return {};
   return token.id + ":" + std::string(key) + "/" + std::to_string(part) + (is_last ? "." : "");
 }

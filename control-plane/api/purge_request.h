@@ -27,7 +27,7 @@ std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge)
 // Returns the idempotency key for one log entry of a split purge, from the token, the caller's key and the
 // part number. The last part is marked, so that a request with a different number of parts has different
 // keys.
-std::string idempotency_key_for_part(const ApiToken& token, std::string_view key, std::size_t part,
-                                     bool is_last);
+std::string purge_part_idempotency_key(const ApiToken& token, std::string_view key, std::size_t part,
+                                       bool is_last);
 
 }  // namespace meridian::control

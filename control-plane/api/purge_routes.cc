@@ -70,8 +70,9 @@ bool is_key_reused(const std::vector<LogCommand>& parts, const ApiToken& token, 
   for (std::size_t i = 0; !key.empty() && i < parts.size(); ++i) {
     const bool is_last = i + 1 == parts.size();
     const auto use = state.idempotency_keys().find(parts[i].key);
-    if (use && use->digest != ClusterState::command_digest(parts[i].kind, parts[i].payload)) return true;
-    if (state.idempotency_keys().find(idempotency_key_for_part(token, key, i, !is_last))) return true;
+    if (use && use->digest != ClusterState::hash_command_for_idempotency(parts[i].kind, parts[i].payload))
+      return true;
+    if (state.idempotency_keys().find(purge_part_idempotency_key(token, key, i, !is_last))) return true;
   }
   return false;
 }
@@ -113,7 +114,7 @@ void PurgeRoutes::append_purge(const ApiRequest& request, PurgePayloads purge) {
   std::vector<LogCommand> commands;
   for (std::size_t i = 0; i < purge.entries.size(); ++i) {
     commands.push_back(make_log_command_for_caller(request, "purge", std::move(purge.entries[i])));
-    commands.back().key = idempotency_key_for_part(request.token, *key, i, i + 1 == purge.entries.size());
+    commands.back().key = purge_part_idempotency_key(request.token, *key, i, i + 1 == purge.entries.size());
     commands.back().from = purge_source(*request.call);
   }
   if (is_key_reused(commands, request.token, *key, *log_.state()))

@@ -26,12 +26,12 @@ void write_drain(const DrainRecord& kept, wire::JsonWriter& to) {
 
 void RegionRoutes::write_region_health(const RegionHealth& region, double requests_per_s,
                                        wire::JsonWriter& to) const {
-  const VerdictRecord* const kept = log_.state()->verdicts().find(region.name);
+  const VerdictRecord* const kept = log_.state()->region_health_verdicts().find(region.name);
   // Report the state as unknown for a region without edges: it is not probed, so its last verdict may be
   // stale.
   const bool is_known =
       health_.is_enabled() && region.has_joined && (kept != nullptr || !region.count.votes.empty());
-  const wire::Verdict in_force = kept == nullptr ? wire::Verdict() : kept->verdict;
+  const wire::RegionHealthVerdict in_force = kept == nullptr ? wire::RegionHealthVerdict() : kept->verdict;
   to.begin_object().key("region").string(region.name);
   to.key("state").string(is_known ? name_of(in_force.state) : "unknown");
   if (kept != nullptr && kept->since_ms != 0) to.key("since_ms").integer(kept->since_ms);
@@ -47,7 +47,7 @@ void RegionRoutes::write_region_health(const RegionHealth& region, double reques
   to.end_array().key("edges").number(region.edges).key("reporting").number(region.reporting_edges);
   to.key("requests_per_s").number(static_cast<std::uint64_t>(std::llround(requests_per_s)));
   if (region.reaches_origin) to.key("reaches_origin").boolean(*region.reaches_origin);
-  const auto& drains = log_.state()->steering().drains();
+  const auto& drains = log_.state()->steering_state().drains();
   if (const auto drain = drains.find(region.name); drain != drains.end()) write_drain(drain->second, to);
   to.end_object();
 }
@@ -56,7 +56,7 @@ void RegionRoutes::handle(RouteId route, const ApiRequest& request) {
   const std::vector<RegionHealth> regions = health_.health_by_region();
   std::map<std::string, double> requests_per_s;
   const std::int64_t now_ms = loop_.now_ms();
-  for (const auto& [name, edge] : log_.state()->members().edges()) {
+  for (const auto& [name, edge] : log_.state()->membership().edges()) {
     const EdgeReports::EdgeStatus* const known = reports_.find(name);
     if (known != nullptr && !reports_.has_stopped_reporting(name, now_ms))
       requests_per_s[edge.region] += known->requests_per_s();

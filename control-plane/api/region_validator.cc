@@ -7,17 +7,17 @@
 
 namespace meridian::control {
 
-void RegionValidator::check(const ApiRequest& request, const std::string& region,
-                            std::function<void()> on_valid) {
+void RegionValidator::validate_region(const ApiRequest& request, const std::string& region,
+                                      std::function<void()> on_valid) {
   const QueryParam insists = parse_query_param(request.query, "new_region");
   if (insists.is_malformed || (insists.value && *insists.value != "true"))
     return request.respond(problem_response(400, "query", "The query may have new_region=true, once."));
-  const auto& versions = log_.state()->config().versions();
+  const auto& versions = log_.state()->config_history().versions();
   if (insists.value || versions.empty()) return on_valid();
   if (versions.back()->digest == digest_) return accept_or_reject_region(request, region, on_valid);
   const auto read = [newest = versions.back()] {
     std::set<std::string> names;
-    for (const config::FleetRegionConfig& each : parse_config_of_version(newest.get()).regions)
+    for (const config::FleetRegionConfig& each : parse_stored_fleet_config(newest.get()).regions)
       names.insert(each.name);
     return names;
   };
@@ -34,7 +34,7 @@ void RegionValidator::check(const ApiRequest& request, const std::string& region
 void RegionValidator::accept_or_reject_region(const ApiRequest& request, const std::string& region,
                                               const std::function<void()>& on_valid) const {
   std::set<std::string> known = names_;
-  for (const auto& [name, edge] : log_.state()->members().edges()) known.insert(edge.region);
+  for (const auto& [name, edge] : log_.state()->membership().edges()) known.insert(edge.region);
   if (names_.empty() || known.contains(region)) return on_valid();
   const std::string sentence =
       unknown_name_error("'" + region + "' is not a region of the fleet", known).error().context;

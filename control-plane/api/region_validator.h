@@ -19,7 +19,7 @@ class RegionValidator {
 
   // Calls `on_valid`, possibly asynchronously, if the region exists, the configuration defines no regions, or
   // the request has `new_region=true`. Otherwise responds with an error.
-  void check(const ApiRequest& request, const std::string& region, std::function<void()> on_valid);
+  void validate_region(const ApiRequest& request, const std::string& region, std::function<void()> on_valid);
 
  private:
   static constexpr std::size_t kMaxWaiting = 100;

@@ -22,7 +22,7 @@ RouteHandlers::RouteHandlers(const Dependencies& parts)
       certificates_(parts.certificates),
       observers_(parts.observers) {}
 
-RouteHandlerTable RouteHandlers::table_by_group() {
+RouteHandlerTable RouteHandlers::handlers_by_route_group() {
   RouteHandlerTable table{};
   const auto set = [&table](RouteGroup group, RouteHandler* handler) {
     table[static_cast<std::size_t>(group)] = handler;

@@ -22,7 +22,7 @@ class RouteHandlers {
     LogStore& store;
     ClusterLog& log;
     EdgeEventStreams& streams;
-    stats::Registry& registry;
+    stats::MetricsRegistry& registry;
     ApiRateLimiter& rates;
     RolloutController& rollout;
     BlockingThread* thread = nullptr;  // thread for long computations; if nullptr, they run on the event loop
@@ -54,7 +54,7 @@ class RouteHandlers {
   };
   explicit RouteHandlers(const Dependencies& parts);
 
-  RouteHandlerTable table_by_group();
+  RouteHandlerTable handlers_by_route_group();
   const LogRoutes& log_routes() const { return log_; }
   const ConfigRoutes& config_routes() const { return config_; }
 

@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "lib/http/percent_decoding.h"
-#include "lib/live/query_result.h"
+#include "lib/live/live_query_result.h"
 #include "lib/wire/parameters.h"
 #include "lib/wire/report.h"
 #include "lib/wire/text.h"

@@ -39,23 +39,23 @@ class SiteTrafficHistory final : private EdgeReportObserver {
   std::int64_t last_interval_end_ms() const;
   // Returns a site's counts for each complete interval, oldest first. All counts are zero for a site without
   // requests.
-  std::vector<wire::SiteCounts> counts_per_interval(std::string_view site) const;
+  std::vector<wire::SiteRequestCounters> counts_per_interval(std::string_view site) const;
   // Number of 30-second intervals that for_each_recently_active_site() sums for each site with requests: one
   // minute in total.
   static constexpr std::int64_t kRecentSteps = 2;
   void for_each_recently_active_site(
-      const std::function<void(const std::string&, const wire::SiteCounts&)>& visit) const;
+      const std::function<void(const std::string&, const wire::SiteRequestCounters&)>& visit) const;
   // Returns the period that for_each_recently_active_site() covers: one minute, or less just after startup.
-  std::int64_t recent_window_ms() const;
+  std::int64_t recent_traffic_window_ms() const;
   // Returns the wall-clock start of the latest unbroken run of intervals in which `condition` holds. Returns
   // nullopt if the run covers the whole history, because its start is then unknown.
-  std::optional<std::int64_t> condition_true_since_ms(
-      std::string_view site, const std::function<bool(const wire::SiteCounts&)>& condition) const;
+  std::optional<std::int64_t> condition_streak_start_ms(
+      std::string_view site, const std::function<bool(const wire::SiteRequestCounters&)>& condition) const;
 
  private:
   struct Interval {
     std::int64_t number = -1;
-    wire::SiteCounts counts;
+    wire::SiteRequestCounters counts;
   };
   // Ring buffer, indexed by interval number modulo kMaxSteps.
   using IntervalRing = std::vector<Interval>;
@@ -64,11 +64,11 @@ class SiteTrafficHistory final : private EdgeReportObserver {
   IntervalRing& find_or_add_site(const std::string& site);
   // Evicts sites without traffic in the last hour. Runs at most once per interval.
   void evict_idle_sites();
-  // last_complete_interval() returns the number of the newest complete interval; oldest_interval() returns
-  // that of the oldest available interval.
-  std::int64_t last_complete_interval() const;
-  std::int64_t oldest_interval() const;
-  static wire::SiteCounts counts_in_interval(const IntervalRing& steps, std::int64_t number);
+  // last_complete_interval_index() returns the number of the newest complete interval;
+  // oldest_interval_index() returns that of the oldest available interval.
+  std::int64_t last_complete_interval_index() const;
+  std::int64_t oldest_interval_index() const;
+  static wire::SiteRequestCounters counts_in_interval(const IntervalRing& steps, std::int64_t number);
 
   EventLoop& loop_;
   EdgeReports& reports_;

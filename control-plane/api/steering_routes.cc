@@ -27,15 +27,15 @@ Result<DrainRequest> parse_drain_request(std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  if (fields.has("for_ms")) request.for_ms = fields.read_number("for_ms", kLongestMs);
+  if (fields.has_member("for_ms")) request.for_ms = fields.read_number("for_ms", kLongestMs);
   if (request.for_ms == 0U) fields.report_invalid("for_ms", "must be at least 1");
   request.force = fields.read_bool_or("force", false);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return request;
 }
 
 ApiResponse no_steering(const ClusterState& state) {
-  const wire::Rollout* const rollout = state.config().fleet().rollout();
+  const wire::Rollout* const rollout = state.config_history().current_fleet_config().rollout();
   const std::string what_helps =
       rollout == nullptr ? "Add both to the configuration."
                          : "Version " + std::to_string(rollout->config_version.version) +
@@ -48,7 +48,7 @@ ApiResponse no_steering(const ClusterState& state) {
 }
 
 std::optional<ApiResponse> refusal_to_restore(const std::string& region, const ClusterState& state) {
-  if (state.steering().drains().contains(region)) return std::nullopt;
+  if (state.steering_state().drains().contains(region)) return std::nullopt;
   return problem_response(409, "not-draining",
                           "This region is not being drained. If its edges are, see `meridian edge undrain`.");
 }
@@ -73,18 +73,23 @@ void SteeringRoutes::handle(RouteId route, const ApiRequest& request) {
 
 void SteeringRoutes::get_steering_map(const ApiRequest& request) const {
   const ClusterState& state = *log_.state();
-  const SteeringState& logged = state.steering();
-  if (logged.map().text() == nullptr)
+  const SteeringState& logged = state.steering_state();
+  if (logged.steering_map_assembler().text() == nullptr)
     return request.respond(
         problem_response(503, "no-map", "The leader has not made a map yet. Try again in a few seconds."));
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
-  writer.begin_object().key("seq").number(logged.map_seq()).key("since_ms").integer(logged.map_since_ms());
+  writer.begin_object()
+      .key("seq")
+      .number(logged.map_seq())
+      .key("since_ms")
+      .integer(logged.map_updated_at_ms());
   writer.key("version").number(maps_.config_version()).key("regions").begin_array();
   for (const steering::Region& region : maps_.current_steering_inputs().regions) write_region(region, writer);
   writer.end_array();
-  if (!maps_.load().empty()) writer.key("load").raw_json(maps_.load().to_text());
-  writer.key("map").raw_json(*logged.map().text()).end_object();
+  if (!maps_.measured_client_load().empty())
+    writer.key("load").raw_json(maps_.measured_client_load().to_text());
+  writer.key("map").raw_json(*logged.steering_map_assembler().text()).end_object();
   answer.body += '\n';
   request.respond(answer);
 }
@@ -102,7 +107,8 @@ void SteeringRoutes::drain_region(const ApiRequest& request) {
   wire::RegionDrain drain{request.id, true, std::nullopt};
   if (wanted->for_ms) drain.until_ms = now.now_ms + static_cast<std::int64_t>(*wanted->for_ms);
   if (wanted->force) return append_drain_entry(request, drain);
-  const auto check = [now, text = log_.state()->steering().map().text(), region = request.id] {
+  const auto check = [now, text = log_.state()->steering_state().steering_map_assembler().text(),
+                      region = request.id] {
     return steering::check_drain_capacity(current_steering_map(text, now), now, region);
   };
   run_in_background(checks_, thread_, request, check, [this, request, drain](const Result<void>& carried) {

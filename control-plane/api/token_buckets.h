@@ -38,7 +38,7 @@ class TokenBuckets {
   std::size_t caller_count() const { return buckets_.size(); }
   std::uint64_t rejected_count() const { return rejected_count_; }
   // Returns how often a new caller had to use the shared bucket because the table was full.
-  std::uint64_t shared_bucket_uses() const { return shared_count_; }
+  std::uint64_t overflow_bucket_use_count() const { return shared_count_; }
 
  private:
   struct Bucket {

@@ -26,11 +26,11 @@ Result<TokenRequest> parse_token_request(std::string_view body) {
   } else {
     fields.report_invalid("role", "must be viewer, purger, operator or admin");
   }
-  if (fields.has("sites")) {
+  if (fields.has_member("sites")) {
     request.sites = parse_token_sites(fields);
     if (request.role != TokenRole::kPurger) fields.report_invalid("sites", "apply to the role purger only");
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return request;
 }
 
@@ -46,7 +46,8 @@ std::optional<ApiResponse> refusal_to_make(const ApiToken& token, const ClusterS
 }
 
 std::optional<ApiResponse> refusal_to_revoke(const std::string& id, const ClusterState& state) {
-  if (state.token(id) == nullptr) return problem_response(404, "no-such-token", "No token has this id.");
+  if (state.find_api_token(id) == nullptr)
+    return problem_response(404, "no-such-token", "No token has this id.");
   if (!state.is_last_admin_token(id)) return std::nullopt;
   return problem_response(409, "last-admin",
                           "This is the last admin token. Make another one before you revoke it.");
@@ -72,7 +73,7 @@ void TokenRoutes::list_tokens(const ApiRequest& request) {
   for (std::size_t listed = 0; each != all.end() && listed < paging.limit; ++each, ++listed) {
     last = each->first;
     writer.begin_object();
-    write_edge_json_fields(each->second, writer);
+    write_public_json_fields(each->second, writer);
     writer.key("seq").number(each->second.seq).end_object();
   }
   writer.end_array();
@@ -85,7 +86,8 @@ void TokenRoutes::list_tokens(const ApiRequest& request) {
 void TokenRoutes::create_token(const ApiRequest& request) {
   Result<TokenRequest> wanted = parse_token_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-token", wanted.error().context));
-  const NewToken made = make_api_token(std::move(wanted->name), wanted->role, std::move(wanted->sites));
+  const ApiTokenWithSecret made =
+      make_api_token(std::move(wanted->name), wanted->role, std::move(wanted->sites));
   if (const auto refusal = refusal_to_make(made.token, *log_.state())) return request.respond(*refusal);
   log_.append(make_log_command_for_caller(request, "token", serialize(made.token)),
               [this, request, made](const Result<AppendReceipt>& receipt) {
@@ -99,7 +101,7 @@ void TokenRoutes::create_token(const ApiRequest& request) {
                 answer.status = 201;
                 wire::JsonWriter writer(answer.body);
                 writer.begin_object();
-                write_edge_json_fields(made.token, writer);
+                write_public_json_fields(made.token, writer);
                 writer.key("seq").number(receipt->seq).key("token").string(made.text).end_object();
                 answer.body += '\n';
                 request.respond(answer);

@@ -11,15 +11,17 @@ namespace meridian::control {
 namespace {
 
 using wire::FirstByteHistogram;
-using wire::SiteCounts;
+using wire::SiteRequestCounters;
 
-constexpr std::pair<std::string_view, std::uint64_t SiteCounts::*> kRates[] = {
-    {"requests_per_s", &SiteCounts::requests},           {"hits_per_s", &SiteCounts::hits},
-    {"client_errors_per_s", &SiteCounts::client_errors}, {"edge_errors_per_s", &SiteCounts::edge_errors},
-    {"origin_errors_per_s", &SiteCounts::origin_errors},
+constexpr std::pair<std::string_view, std::uint64_t SiteRequestCounters::*> kRates[] = {
+    {"requests_per_s", &SiteRequestCounters::requests},
+    {"hits_per_s", &SiteRequestCounters::hits},
+    {"client_errors_per_s", &SiteRequestCounters::client_errors},
+    {"edge_errors_per_s", &SiteRequestCounters::edge_errors},
+    {"origin_errors_per_s", &SiteRequestCounters::origin_errors},
 };
-constexpr std::pair<std::string_view, FirstByteHistogram SiteCounts::*> kFirstBytes[] = {
-    {"from_cache", &SiteCounts::from_cache}, {"from_origin", &SiteCounts::from_origin}};
+constexpr std::pair<std::string_view, FirstByteHistogram SiteRequestCounters::*> kFirstBytes[] = {
+    {"from_cache", &SiteRequestCounters::from_cache}, {"from_origin", &SiteRequestCounters::from_origin}};
 constexpr std::pair<std::string_view, double> kShares[] = {{"p50_ms", 0.5}, {"p99_ms", 0.99}};
 
 void write_number(double value, wire::JsonWriter& to) {
@@ -59,7 +61,7 @@ void TrafficRoutes::handle(RouteId route, const ApiRequest& request) {
 }
 
 void TrafficRoutes::list_site_traffic(const ApiRequest& request) const {
-  const std::int64_t span_ms = history_.recent_window_ms();
+  const std::int64_t span_ms = history_.recent_traffic_window_ms();
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object()
@@ -68,7 +70,7 @@ void TrafficRoutes::list_site_traffic(const ApiRequest& request) const {
       .key("span_ms")
       .integer(span_ms);
   writer.key("sites").begin_array();
-  history_.for_each_recently_active_site([&](const std::string& site, const SiteCounts& counts) {
+  history_.for_each_recently_active_site([&](const std::string& site, const SiteRequestCounters& counts) {
     if (!request.token.allows_site(site)) return;
     writer.begin_object().key("site").string(site);
     for (const auto& [name, number] : kRates) write_rate(counts.*number, span_ms, writer.key(name));
@@ -80,21 +82,22 @@ void TrafficRoutes::list_site_traffic(const ApiRequest& request) const {
 }
 
 void TrafficRoutes::get_site_traffic(const ApiRequest& request) const {
-  const std::vector<SiteCounts> steps = history_.counts_per_interval(request.id);
+  const std::vector<SiteRequestCounters> steps = history_.counts_per_interval(request.id);
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("site").string(request.id).key("step_ms").integer(SiteTrafficHistory::kStepMs);
   writer.key("until_ms").integer(history_.last_interval_end_ms());
   for (const auto& [name, number] : kRates) {
     writer.key(name).begin_array();
-    for (const SiteCounts& step : steps) write_rate(step.*number, SiteTrafficHistory::kStepMs, writer);
+    for (const SiteRequestCounters& step : steps)
+      write_rate(step.*number, SiteTrafficHistory::kStepMs, writer);
     writer.end_array();
   }
   for (const auto& [name, counts] : kFirstBytes) {
     writer.key(name).begin_object();
     for (const auto& [percentile, share] : kShares) {
       writer.key(percentile).begin_array();
-      for (const SiteCounts& step : steps) {
+      for (const SiteRequestCounters& step : steps) {
         const std::optional<double> ms = ttfb_quantile_ms(step.*counts, share);
         if (ms) {
           write_number(*ms, writer);

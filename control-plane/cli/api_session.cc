@@ -88,7 +88,7 @@ ApiSession::ApiSession(std::unique_ptr<EventLoop> loop, std::unique_ptr<Resolver
                        std::vector<http::ServerEndpoint> servers, std::string token)
     : loop_(std::move(loop)), resolver_(std::move(resolver)), token_(std::move(token)) {
   for (http::ServerEndpoint& server : servers)
-    nodes_.push_back(std::make_unique<http::Client>(*loop_, *resolver_, std::move(server)));
+    nodes_.push_back(std::make_unique<http::HttpClient>(*loop_, *resolver_, std::move(server)));
 }
 
 http::ClientRequest ApiSession::build_request(const std::string& method, const std::string& target) const {
@@ -126,7 +126,7 @@ Result<wire::Json> ApiSession::request_json(const std::string& method, const std
 
 Result<http::ClientResponse> ApiSession::send(const http::ClientRequest& request) {
   std::optional<Result<http::ClientResponse>> answer;
-  const auto operation = current_node().send(request, [&](Result<http::ClientResponse> response) {
+  const auto operation = current_node_client().send(request, [&](Result<http::ClientResponse> response) {
     answer.emplace(std::move(response));
     loop_->stop();
   });
@@ -187,7 +187,7 @@ void ApiSession::set_timeout(std::int64_t ms) { deadline_ms_ = loop_->clock().mo
 
 bool ApiSession::is_past_deadline() const { return loop_->clock().mono_ms() >= deadline_ms_; }
 
-void ApiSession::pause(std::int64_t ms) {
+void ApiSession::sleep_ms(std::int64_t ms) {
   bool is_over = false;
   Timer timer(*loop_, [&] {
     is_over = true;
@@ -202,7 +202,7 @@ Result<void> ApiSession::stream_lines(const std::string& target,
   int status = 0;
   std::string unread;
   std::optional<Result<void>> end;
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [&](const http::ResponseHead& head) { status = head.status; };
   handlers.on_bytes = [&](std::string_view bytes) {
     unread.append(bytes);
@@ -222,7 +222,8 @@ Result<void> ApiSession::stream_lines(const std::string& target,
     loop_->stop();
   };
   select_ready_node();
-  const auto operation = current_node().send_streaming(build_request("GET", target), std::move(handlers));
+  const auto operation =
+      current_node_client().send_streaming(build_request("GET", target), std::move(handlers));
   while (!end) loop_->run();
   if (status != 0 && status != 200) return refused(status, unread);
   return *std::move(end);
@@ -237,7 +238,7 @@ Result<void> ApiSession::stream_body(const std::string& target,
     end.emplace(std::move(result));
     loop_->stop();
   };
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [&](const http::ResponseHead& head) { status = head.status; };
   handlers.on_bytes = [&](std::string_view piece) {
     if (status != 200) {
@@ -251,7 +252,7 @@ Result<void> ApiSession::stream_body(const std::string& target,
   http_request.timeout_ms = kPrepareTimeoutMs;
   http_request.idle_timeout_ms = kMaxSilenceMs;
   select_ready_node();
-  const auto operation = current_node().send_streaming(std::move(http_request), std::move(handlers));
+  const auto operation = current_node_client().send_streaming(std::move(http_request), std::move(handlers));
   while (!end) loop_->run();
   if (status != 0 && status != 200) return refused(status, problem);
   return *std::move(end);

@@ -42,7 +42,7 @@ class ApiSession {
   // Derives a deterministic secret from `name` and the API token.
   std::string derive_secret(std::string_view name) const;
   // Blocks for `ms` milliseconds.
-  void pause(std::int64_t ms);
+  void sleep_ms(std::int64_t ms);
   // Sets a deadline for all following requests together. Each request still gets a minimum timeout, so that
   // its outcome can be learned.
   void set_timeout(std::int64_t ms);
@@ -62,13 +62,13 @@ class ApiSession {
              std::vector<http::ServerEndpoint> servers, std::string token);
   http::ClientRequest build_request(const std::string& method, const std::string& target) const;
   Result<http::ClientResponse> send(const http::ClientRequest& request);
-  http::Client& current_node() { return *nodes_[node_]; }
+  http::HttpClient& current_node_client() { return *nodes_[node_]; }
   void select_ready_node();
   void switch_to_next_node() { node_ = (node_ + 1) % nodes_.size(); }
 
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
-  std::vector<std::unique_ptr<http::Client>> nodes_;
+  std::vector<std::unique_ptr<http::HttpClient>> nodes_;
   std::size_t node_ = 0;
   bool has_chosen_ = false;
   const std::string token_;

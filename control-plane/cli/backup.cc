@@ -52,10 +52,10 @@ class TemporaryFile {
 
 }  // namespace
 
-Result<void> save_backup(ApiSession& session, const Options& options) {
+Result<void> save_backup(ApiSession& session, const CliOptions& options) {
   TemporaryFile file(options.file + ".new");
   const auto cannot_write = [&] {
-    return user_error("cannot write " + options.file + ": " + std::strerror(errno));
+    return make_user_error("cannot write " + options.file + ": " + std::strerror(errno));
   };
   if (!file.is_open()) return cannot_write();
   Result<void> written;
@@ -66,7 +66,8 @@ Result<void> save_backup(ApiSession& session, const Options& options) {
   if (!written) return written;
   if (!got) return got;
   const Result<std::uint64_t> seq = control::verify_log_backup(file.path());
-  if (!seq) return user_error("the received backup is damaged, and was not saved: " + seq.error().context);
+  if (!seq)
+    return make_user_error("the received backup is damaged, and was not saved: " + seq.error().context);
   if (!file.move_to(options.file)) return cannot_write();
   print("saved the log up to entry " + std::to_string(*seq) + " in " + options.file + "\n");
   return {};

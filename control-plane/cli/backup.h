@@ -6,6 +6,6 @@
 namespace meridian::cli {
 
 // Downloads a backup of the log. Replaces the target file only after the backup is complete and verified.
-[[nodiscard]] Result<void> save_backup(ApiSession& session, const Options& options);
+[[nodiscard]] Result<void> save_backup(ApiSession& session, const CliOptions& options);
 
 }  // namespace meridian::cli

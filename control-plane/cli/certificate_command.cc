@@ -12,13 +12,13 @@ namespace {
 
 using Certificates = std::vector<wire::Json>;
 
-Result<Certificates> certificates_of_fleet(const Options& options) {
+Result<Certificates> certificates_of_fleet(const CliOptions& options) {
   const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
   return (*session)->fetch_all_pages("/v1/certificates", "certificates");
 }
 
-Result<Certificates> certificates_of_edge(const Options& options) {
+Result<Certificates> certificates_of_edge(const CliOptions& options) {
   // With a CA file, verify the certificate against wire::kAnyEdge, a fixed name in every edge's cluster
   // certificate. The admin listener uses that certificate, which lacks the machine's host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
@@ -34,7 +34,7 @@ Result<Certificates> certificates_of_edge(const Options& options) {
   const Result<wire::Json> answer = wire::Json::parse(body, limits);
   const wire::Json* const list = answer ? answer->find("certificates") : nullptr;
   if (list == nullptr)
-    return user_error(options.edge + " is not the admin address of an edge; see `admin.address`");
+    return make_user_error(options.edge + " is not the admin address of an edge; see `admin.address`");
   return list->items();
 }
 
@@ -52,7 +52,7 @@ std::string issuer_host(const wire::Json& certificate) {
 
 }  // namespace
 
-Result<void> show_certificates(const Options& options) {
+Result<void> show_certificates(const CliOptions& options) {
   const Result<Certificates> all =
       options.edge.empty() ? certificates_of_fleet(options) : certificates_of_edge(options);
   if (!all) return Failure(all.error());

@@ -62,7 +62,7 @@ Result<void> try_login(SavedLogin login, const std::string& server) {
 }
 
 // Saves the credentials if at least one node accepts them; the other nodes may be down.
-Result<void> login(const Options& options, const std::string& path) {
+Result<void> login(const CliOptions& options, const std::string& path) {
   Result<std::string> token = read_token(options.token_file);
   if (!token) return Failure(token.error());
   SavedLogin login{options.servers, *std::move(token), options.ca_file, ""};
@@ -88,7 +88,7 @@ Result<void> login(const Options& options, const std::string& path) {
   return {};
 }
 
-Result<void> show_state(ApiSession& session, const Options& options) {
+Result<void> show_state(ApiSession& session, const CliOptions& options) {
   const auto state =
       session.request_json("GET", "/v1/state" + (options.at ? "?at=" + std::to_string(*options.at) : ""));
   if (!state) return Failure(state.error());
@@ -100,7 +100,7 @@ Result<void> show_state(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> list_tokens(ApiSession& session, const Options& options) {
+Result<void> list_tokens(ApiSession& session, const CliOptions& options) {
   const auto tokens = session.fetch_all_pages("/v1/tokens", "tokens");
   if (!tokens) return Failure(tokens.error());
   if (options.json) return print_list("tokens", *tokens);
@@ -109,7 +109,7 @@ Result<void> list_tokens(ApiSession& session, const Options& options) {
     std::vector<std::string>& row = rows.emplace_back();
     for (const std::string_view name : {"id", "name", "role", "sites", "seq"}) {
       const wire::Json* const value = token.find(name);
-      const bool is_list = value != nullptr && value->is(wire::Json::Kind::kArray);
+      const bool is_list = value != nullptr && value->is_kind(wire::Json::Kind::kArray);
       row.push_back(value == nullptr ? "" : is_list ? value->to_text() : value->text());
     }
   }
@@ -117,7 +117,7 @@ Result<void> list_tokens(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> make_token(ApiSession& session, const Options& options) {
+Result<void> make_token(ApiSession& session, const CliOptions& options) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object().key("name").string(options.name).key("role").string(options.role);
@@ -147,10 +147,10 @@ Result<std::string> resolve_token_id(ApiSession& session, const std::string& tex
       if (json_member_text(token, member) == text) return json_member_text(token, "id");
     }
   }
-  return user_error("no token has the id or name '" + text + "'; see `meridian token list`");
+  return make_user_error("no token has the id or name '" + text + "'; see `meridian token list`");
 }
 
-Result<void> revoke_token(ApiSession& session, const Options& options) {
+Result<void> revoke_token(ApiSession& session, const CliOptions& options) {
   const auto id = resolve_token_id(session, options.id);
   if (!id) return Failure(id.error());
   const auto revoked = session.request_json("DELETE", "/v1/tokens/" + url_encode(*id));
@@ -167,7 +167,7 @@ Result<void> revoke_token(ApiSession& session, const Options& options) {
 
 int exit_status_for_error(const Error& error) {
   if (is_drill_over_budget(error)) return 6;
-  if (is_unconfirmed_drill(error)) return 7;
+  if (is_drill_not_confirmed_error(error)) return 7;
   switch (error.code) {
     case ErrorCode::kInvalid:
       return 1;
@@ -180,60 +180,60 @@ int exit_status_for_error(const Error& error) {
   }
 }
 
-Result<void> run(const Options& options) {
+Result<void> run_cli_command(const CliOptions& options) {
   const std::string path = options.login_file.empty() ? default_login_path() : options.login_file;
-  if (options.command == Options::Command::kCompletion) {
+  if (options.command == CliOptions::Command::kCompletion) {
     print(completion_script(options.shell, describe_commands()));
     return {};
   }
-  if (options.command == Options::Command::kLogin) return login(options, path);
-  if (options.command == Options::Command::kConsole) return open_console(options);
-  if (options.command == Options::Command::kStoreMigrate) return migrate_store(options);
-  if (options.command == Options::Command::kConfigCheck) return run_config_check(options);
+  if (options.command == CliOptions::Command::kLogin) return login(options, path);
+  if (options.command == CliOptions::Command::kConsole) return open_console(options);
+  if (options.command == CliOptions::Command::kStoreMigrate) return migrate_store(options);
+  if (options.command == CliOptions::Command::kConfigCheck) return run_config_check(options);
   if (is_geo_command(options.command)) return run_geo_command(options);
-  if (options.command == Options::Command::kMapShow) return show_steering_map(options);
-  if (options.command == Options::Command::kMapDiff) return diff_steering_maps(options);
-  if (options.command == Options::Command::kExplain) return explain_steering(options);
-  if (options.command == Options::Command::kDrillRegion) return run_drill(options);
-  if (options.command == Options::Command::kBird) return print_bird_config(options);
-  if (options.command == Options::Command::kDoctor) return run_doctor(options);
-  if (options.command == Options::Command::kDnsExport) return export_dns(options);
-  if (options.command == Options::Command::kSign) return run_sign(options);
-  if (options.command == Options::Command::kCertificates) return show_certificates(options);
+  if (options.command == CliOptions::Command::kMapShow) return show_steering_map(options);
+  if (options.command == CliOptions::Command::kMapDiff) return diff_steering_maps(options);
+  if (options.command == CliOptions::Command::kExplain) return explain_steering(options);
+  if (options.command == CliOptions::Command::kDrillRegion) return run_drill(options);
+  if (options.command == CliOptions::Command::kBird) return print_bird_config(options);
+  if (options.command == CliOptions::Command::kDoctor) return run_doctor(options);
+  if (options.command == CliOptions::Command::kDnsExport) return export_dns(options);
+  if (options.command == CliOptions::Command::kSign) return run_sign(options);
+  if (options.command == CliOptions::Command::kCertificates) return show_certificates(options);
   const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
   switch (options.command) {
-    case Options::Command::kState:
+    case CliOptions::Command::kState:
       return show_state(**session, options);
-    case Options::Command::kLog:
+    case CliOptions::Command::kLog:
       return show_log(**session, options);
-    case Options::Command::kRequests:
+    case CliOptions::Command::kRequests:
       return show_live_requests(**session, options);
-    case Options::Command::kTop:
-      return show_top_list(**session, options);
-    case Options::Command::kPurge:
+    case CliOptions::Command::kTop:
+      return show_top_n_requests(**session, options);
+    case CliOptions::Command::kPurge:
       return run_purge(**session, options);
-    case Options::Command::kTokenList:
+    case CliOptions::Command::kTokenList:
       return list_tokens(**session, options);
-    case Options::Command::kTokenMake:
+    case CliOptions::Command::kTokenMake:
       return make_token(**session, options);
-    case Options::Command::kTokenRevoke:
+    case CliOptions::Command::kTokenRevoke:
       return revoke_token(**session, options);
-    case Options::Command::kBackup:
+    case CliOptions::Command::kBackup:
       return save_backup(**session, options);
-    case Options::Command::kDeadLetters:
+    case CliOptions::Command::kDeadLetters:
       return show_purge_dead_letters(**session, options);
-    case Options::Command::kPurgeStatus:
+    case CliOptions::Command::kPurgeStatus:
       return show_purge_status(**session, options);
-    case Options::Command::kRegionList:
+    case CliOptions::Command::kRegionList:
       return list_regions(**session, options);
-    case Options::Command::kRegionDrain:
+    case CliOptions::Command::kRegionDrain:
       return drain_region(**session, options);
-    case Options::Command::kRegionRestore:
+    case CliOptions::Command::kRegionRestore:
       return restore_region(**session, options);
-    case Options::Command::kWhy:
+    case CliOptions::Command::kWhy:
       return explain_region_health(**session, options);
-    case Options::Command::kNames:
+    case CliOptions::Command::kNames:
       return print_resource_names(**session, options);
     default:
       if (is_edge_command(options.command)) return run_edge_command(**session, options);

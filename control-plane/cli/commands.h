@@ -21,7 +21,7 @@ struct DnsExportOptions {
 };
 
 // The command and its options, as parsed by parse_command_line().
-struct Options {
+struct CliOptions {
   enum class Command : std::uint8_t {
     kNone,
     kLogin,
@@ -158,7 +158,7 @@ struct Options {
 
 // Runs the command and prints its result to standard output. The caller prints errors and sets the exit
 // status.
-[[nodiscard]] Result<void> run(const Options& options);
+[[nodiscard]] Result<void> run_cli_command(const CliOptions& options);
 
 // Returns the exit status for an error, as listed in `meridian --help`.
 int exit_status_for_error(const Error& error);
@@ -173,11 +173,11 @@ inline bool is_drill_over_budget(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kClient;
 }
 // Returns true if a failover drill only printed its forecast, because the user did not confirm it.
-inline bool is_unconfirmed_drill(const Error& error) {
+inline bool is_drill_not_confirmed_error(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kOperator;
 }
 
 // Copies a whole log to another, empty store, and prints the number of the last entry.
-[[nodiscard]] Result<void> migrate_store(const Options& options);
+[[nodiscard]] Result<void> migrate_store(const CliOptions& options);
 
 }  // namespace meridian::cli

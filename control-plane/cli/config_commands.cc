@@ -19,7 +19,7 @@ namespace {
 constexpr std::int64_t kRolloutPollMs = 300;
 
 // Reads and validates the configuration locally, so that errors name the file.
-Result<std::string> checked_document(const Options& options) {
+Result<std::string> checked_document(const CliOptions& options) {
   Result<std::string> text = read_config_file(options.file);
   if (!text) return text;
   config::Warnings warnings;
@@ -29,7 +29,7 @@ Result<std::string> checked_document(const Options& options) {
   return text;
 }
 
-Result<std::string> request_body(const Options& options, const std::string& document) {
+Result<std::string> request_body(const CliOptions& options, const std::string& document) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object().key("document").string(document);
@@ -41,7 +41,7 @@ Result<std::string> request_body(const Options& options, const std::string& docu
     writer.key("stages").begin_array();
     for (const std::string& text : options.stages) {
       const Result<wire::RolloutStage> stage = wire::parse_rollout_stage_option(text);
-      if (!stage) return user_error("--stage " + text + ": " + stage.error().context);
+      if (!stage) return make_user_error("--stage " + text + ": " + stage.error().context);
       write(*stage, writer);
     }
     writer.end_array();
@@ -55,7 +55,7 @@ struct PlannedChange {
   std::string body;
   wire::Json plan;
 };
-Result<PlannedChange> fetch_plan(ApiSession& session, const Options& options) {
+Result<PlannedChange> fetch_plan(ApiSession& session, const CliOptions& options) {
   const Result<std::string> document = checked_document(options);
   if (!document) return Failure(document.error());
   Result<std::string> body = request_body(options, *document);
@@ -65,7 +65,7 @@ Result<PlannedChange> fetch_plan(ApiSession& session, const Options& options) {
   return PlannedChange{*std::move(body), *std::move(plan)};
 }
 
-Result<void> diff(ApiSession& session, const Options& options) {
+Result<void> diff(ApiSession& session, const CliOptions& options) {
   const Result<PlannedChange> planned = fetch_plan(session, options);
   if (!planned) return Failure(planned.error());
   print(options.json ? planned->plan.to_text() + "\n" : format_config_plan(planned->plan));
@@ -75,12 +75,13 @@ Result<void> diff(ApiSession& session, const Options& options) {
 // Prompts the user for confirmation. Fails without a terminal.
 Result<void> prompt_for_confirmation(const std::string& question) {
   if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDOUT_FILENO) == 0)
-    return user_error(
+    return make_user_error(
         "confirmation needs a terminal: give --yes, or see the changes with `meridian config diff`");
   print(question + " [y/N] ");
   std::string answer;
   std::getline(std::cin, answer);
-  return answer == "y" || answer == "yes" ? Result<void>() : user_error("not confirmed; nothing was changed");
+  return answer == "y" || answer == "yes" ? Result<void>()
+                                          : make_user_error("not confirmed; nothing was changed");
 }
 
 bool is_rollout_in_progress(const wire::Json& status, std::uint64_t version) {
@@ -114,7 +115,7 @@ std::string refusing_edge(const wire::Json& status) {
 }
 
 // Polls until every edge runs `version` or the rollout fails, and prints each status change.
-Result<void> wait_for_rollout(ApiSession& session, const Options& options, std::uint64_t version) {
+Result<void> wait_for_rollout(ApiSession& session, const CliOptions& options, std::uint64_t version) {
   std::string said;
   for (;;) {
     const Result<wire::Json> status = session.request_json("GET", "/v1/rollout");
@@ -131,14 +132,14 @@ Result<void> wait_for_rollout(ApiSession& session, const Options& options, std::
         const std::string state = json_member_text(*status, "state");
         const bool is_it = json_member_text(*status, "version") == std::to_string(version);
         if (state == "halted")
-          return user_error(
+          return make_user_error(
               "the roll-out is halted; `meridian config resume` resumes it, `meridian config rollback` "
               "restores the "
               "previous version");
-        if (!is_it) return user_error("version " + std::to_string(version) + " was rolled back");
+        if (!is_it) return make_user_error("version " + std::to_string(version) + " was rolled back");
         if (const std::string edge = refusing_edge(*status); !edge.empty())
-          return user_error(edge + " has refused version " + std::to_string(version) +
-                            ", and still runs an older one");
+          return make_user_error(edge + " has refused version " + std::to_string(version) +
+                                 ", and still runs an older one");
         return {};
       }
     }
@@ -148,14 +149,14 @@ Result<void> wait_for_rollout(ApiSession& session, const Options& options, std::
                       " is in the log, but some edges have not reported in time that they run it; `meridian "
                       "config status` lists them");
     }
-    session.pause(kRolloutPollMs);
+    session.sleep_ms(kRolloutPollMs);
   }
 }
 
-Result<void> finish(ApiSession& session, const Options& options, const wire::Json& receipt) {
+Result<void> finish(ApiSession& session, const CliOptions& options, const wire::Json& receipt) {
   const wire::Json* const version = receipt.find("version");
   if (version == nullptr)
-    return user_error("the server's answer is not a receipt: the server may have another version");
+    return make_user_error("the server's answer is not a receipt: the server may have another version");
   if (!options.json) print("version " + version->text() + " is in the log\n");
   if (options.wait) return wait_for_rollout(session, options, version->number().value_or(0));
   if (options.json) print(receipt.to_text() + "\n");
@@ -164,7 +165,7 @@ Result<void> finish(ApiSession& session, const Options& options, const wire::Jso
 
 // Posts a configuration change with an idempotency key. If-Match makes the server reject the change unless
 // `newest` is still the latest version. So exactly the change that the user saw is applied.
-Result<wire::Json> post_config_change(ApiSession& session, const Options& options, const std::string& path,
+Result<wire::Json> post_config_change(ApiSession& session, const CliOptions& options, const std::string& path,
                                       const std::string& body, const std::string& newest) {
   // Restart the timeout, to exclude the time spent at the confirmation prompt.
   session.set_timeout(options.rollout_timeout_ms);
@@ -174,7 +175,7 @@ Result<wire::Json> post_config_change(ApiSession& session, const Options& option
                                  fields);
 }
 
-Result<void> apply(ApiSession& session, const Options& options) {
+Result<void> apply(ApiSession& session, const CliOptions& options) {
   const Result<PlannedChange> planned = fetch_plan(session, options);
   if (!planned) return Failure(planned.error());
   const wire::Json* const next = planned->plan.find("version");
@@ -189,7 +190,7 @@ Result<void> apply(ApiSession& session, const Options& options) {
   return finish(session, options, *receipt);
 }
 
-Result<void> history(ApiSession& session, const Options& options) {
+Result<void> history(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json("GET", "/v1/config/versions");
   if (!answer) return Failure(answer.error());
   if (options.json) {
@@ -212,7 +213,7 @@ Result<void> history(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> show(ApiSession& session, const Options& options) {
+Result<void> show(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json(
       "GET", options.version ? "/v1/config/versions/" + std::to_string(*options.version) : "/v1/config");
   if (!answer) return Failure(answer.error());
@@ -220,7 +221,7 @@ Result<void> show(ApiSession& session, const Options& options) {
   return {};
 }
 
-std::string rollback_body(const Options& options, const std::string& to) {
+std::string rollback_body(const CliOptions& options, const std::string& to) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object();
@@ -229,7 +230,7 @@ std::string rollback_body(const Options& options, const std::string& to) {
   return body;
 }
 
-Result<void> rollback(ApiSession& session, const Options& options) {
+Result<void> rollback(ApiSession& session, const CliOptions& options) {
   const std::string path = "/v1/config/rollback";
   const std::string named = options.version ? std::to_string(*options.version) : "";
   if (!options.key.empty()) {
@@ -244,16 +245,18 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   if (!answer) return Failure(answer.error());
   const wire::Json* const all = answer->find("versions");
   if (all == nullptr || all->items().empty())
-    return user_error("the fleet has no configuration yet; `meridian config apply` makes the first version");
+    return make_user_error(
+        "the fleet has no configuration yet; `meridian config apply` makes the first version");
   const wire::Json& newest = all->items().back();
   const std::string number = json_member_text(newest, "version");
   const std::string restores = json_member_text(newest, "restores");
   // Refuse to undo a rollback unless a version is given, because a second rollback is rarely intended.
   if (!options.version && !restores.empty())
-    return user_error("version " + number + " is already a rollback to version " + restores + ", made by " +
-                      json_member_text(newest, "author") + "; name the version to restore with --to");
+    return make_user_error("version " + number + " is already a rollback to version " + restores +
+                           ", made by " + json_member_text(newest, "author") +
+                           "; name the version to restore with --to");
   const std::string to = options.version ? named : json_member_text(*answer, "before");
-  if (to.empty()) return user_error("there is no earlier version to restore");
+  if (to.empty()) return make_user_error("there is no earlier version to restore");
   if (!options.yes) {
     const std::string question = "Replace version " + number + " by version " + to + " on all edges at once?";
     if (auto said = prompt_for_confirmation(question); !said) return said;
@@ -263,7 +266,7 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   return finish(session, options, *receipt);
 }
 
-Result<void> status(ApiSession& session, const Options& options) {
+Result<void> status(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json("GET", "/v1/rollout");
   if (!answer) return Failure(answer.error());
   const wire::Json* const version = answer->find("version");
@@ -273,7 +276,7 @@ Result<void> status(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> step(ApiSession& session, const Options& options, const std::string& name) {
+Result<void> step(ApiSession& session, const CliOptions& options, const std::string& name) {
   const auto receipt = session.request_json("POST", "/v1/rollout/" + name, "{}");
   if (!receipt) return Failure(receipt.error());
   print(options.json     ? receipt->to_text() + "\n"
@@ -284,7 +287,7 @@ Result<void> step(ApiSession& session, const Options& options, const std::string
 
 }  // namespace
 
-Result<void> run_config_check(const Options& options) {
+Result<void> run_config_check(const CliOptions& options) {
   const Result<std::string> document = checked_document(options);
   if (!document) return Failure(document.error());
   const Result<config::FleetConfig> fleet = parse_fleet_config(*document, options.file);
@@ -294,22 +297,22 @@ Result<void> run_config_check(const Options& options) {
   return {};
 }
 
-Result<void> run_config_command(ApiSession& session, const Options& options) {
+Result<void> run_config_command(ApiSession& session, const CliOptions& options) {
   session.set_timeout(options.rollout_timeout_ms);
   switch (options.command) {
-    case Options::Command::kConfigDiff:
+    case CliOptions::Command::kConfigDiff:
       return diff(session, options);
-    case Options::Command::kConfigApply:
+    case CliOptions::Command::kConfigApply:
       return apply(session, options);
-    case Options::Command::kConfigHistory:
+    case CliOptions::Command::kConfigHistory:
       return history(session, options);
-    case Options::Command::kConfigShow:
+    case CliOptions::Command::kConfigShow:
       return show(session, options);
-    case Options::Command::kConfigRollback:
+    case CliOptions::Command::kConfigRollback:
       return rollback(session, options);
-    case Options::Command::kConfigHalt:
+    case CliOptions::Command::kConfigHalt:
       return step(session, options, "halt");
-    case Options::Command::kConfigResume:
+    case CliOptions::Command::kConfigResume:
       return step(session, options, "resume");
     default:
       return status(session, options);

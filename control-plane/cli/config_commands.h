@@ -9,8 +9,8 @@ namespace meridian::cli {
 
 // run_config_check() runs `meridian config check`, which needs no server. run_config_command() runs the other
 // `meridian config` subcommands.
-[[nodiscard]] Result<void> run_config_check(const Options& options);
-[[nodiscard]] Result<void> run_config_command(ApiSession& session, const Options& options);
+[[nodiscard]] Result<void> run_config_check(const CliOptions& options);
+[[nodiscard]] Result<void> run_config_command(ApiSession& session, const CliOptions& options);
 
 // Formats a configuration plan from the API: the changes and the affected edges.
 std::string format_config_plan(const wire::Json& plan);

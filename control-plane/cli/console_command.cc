@@ -58,7 +58,7 @@ void open_in_browser(const std::string& link, const std::string& file) {
 
 }  // namespace
 
-Result<void> open_console(const Options& options) {
+Result<void> open_console(const CliOptions& options) {
   const std::string path = options.login_file.empty() ? default_login_path() : options.login_file;
   const Result<SavedLogin> login = read_login(path);
   if (!login) return Failure(login.error());

@@ -6,6 +6,6 @@
 namespace meridian::cli {
 
 // Runs `meridian console`: prints a single-use sign-in link, and opens it if a browser is available.
-[[nodiscard]] Result<void> open_console(const Options& options);
+[[nodiscard]] Result<void> open_console(const CliOptions& options);
 
 }  // namespace meridian::cli

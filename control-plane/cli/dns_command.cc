@@ -27,17 +27,17 @@ std::string canonical_host_name(const std::string& text) {
   return name && !SocketAddress::from_ip(*name, 0) ? *name : "";
 }
 
-Result<dns_export::ExportSettings> export_settings(const Options& options) {
+Result<dns_export::DnsExportSettings> export_settings(const CliOptions& options) {
   const DnsExportOptions& given = options.dns_export;
   if (given.format == "route53" && options.to.empty())
-    return user_error("--format route53 needs --to FOLDER");
+    return make_user_error("--format route53 needs --to FOLDER");
   if (given.format != "route53" &&
       !(given.current_file.empty() && given.aliases.empty() && given.reference.empty()))
-    return user_error("--current, --alias and --reference need --format route53");
-  dns_export::ExportSettings settings;
+    return make_user_error("--current, --alias and --reference need --format route53");
+  dns_export::DnsExportSettings settings;
   settings.zone = canonical_host_name(given.zone);
   if (settings.zone.empty())
-    return user_error("--zone " + given.zone + " is not a domain name such as example.com");
+    return make_user_error("--zone " + given.zone + " is not a domain name such as example.com");
   settings.site = options.site;
   settings.uses_https = given.protocol == "https";
   settings.port = static_cast<std::uint16_t>(given.port.value_or(settings.uses_https ? 443 : 80));
@@ -54,13 +54,13 @@ Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::Dn
     const std::string id = mark == std::string::npos ? "" : alias.substr(mark + 1);
     if (id.empty() || id.size() > 32 ||
         id.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != std::string::npos)
-      return user_error("--alias " + alias +
-                        ": expected HOST=ID with a hosted zone ID such as Z32O12XQLNTSW2");
+      return make_user_error("--alias " + alias +
+                             ": expected HOST=ID with a hosted zone ID such as Z32O12XQLNTSW2");
     const auto has_host = [&](const auto& region) {
       return std::count(region.second.host_names.begin(), region.second.host_names.end(), host) > 0;
     };
     if (std::none_of(plan.regions.begin(), plan.regions.end(), has_host))
-      return user_error("--alias " + alias + ": no region has this host name in `addresses`");
+      return make_user_error("--alias " + alias + ": no region has this host name in `addresses`");
     settings.alias_zones[host] = id;
   }
   const auto records = dns_export::build_route53_records(plan, settings);
@@ -71,9 +71,9 @@ Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::Dn
     return dns_export::generate_route53_files(*records, {});
   }
   const Result<std::string> text = read_bounded_file(given.current_file, kMaxListBytes);
-  if (!text) return user_error(text.error().context);
+  if (!text) return make_user_error(text.error().context);
   const auto current = dns_export::parse_existing_dns_records(*text, plan.settings.zone);
-  if (!current) return user_error(given.current_file + ": " + current.error().context);
+  if (!current) return make_user_error(given.current_file + ": " + current.error().context);
   return dns_export::generate_route53_files(*records, *current);
 }
 
@@ -94,20 +94,22 @@ Result<void> write_export(const std::filesystem::path& folder, const ExportFiles
       std::ifstream old(path);
       std::getline(old, first);
       if (first != text.substr(0, text.find('\n')))
-        return user_error(path.string() + " was not written by this command; export to a folder of its own");
+        return make_user_error(path.string() +
+                               " was not written by this command; export to a folder of its own");
     }
     std::filesystem::create_directories(path.parent_path(), error);
     std::ofstream file(path, std::ios::binary);
     file << text;
     file.close();
-    if (!file) return user_error("cannot write " + path.string() + (error ? ": " + error.message() : ""));
+    if (!file)
+      return make_user_error("cannot write " + path.string() + (error ? ": " + error.message() : ""));
   }
   return {};
 }
 
 }  // namespace
 
-Result<void> export_dns(const Options& options) {
+Result<void> export_dns(const CliOptions& options) {
   const auto settings = export_settings(options);
   if (!settings) return Failure(settings.error());
   const Result<FleetSteeringMap> fleet = load_steering_map(options, options.file);
@@ -119,7 +121,7 @@ Result<void> export_dns(const Options& options) {
   healthy.now_ms = fleet->snapshot.now_ms;
   fleet->load.apply_to_snapshot(healthy);
   auto plan = dns_export::build_dns_export_plan(fleet->fleet, std::move(healthy), *settings);
-  if (!plan) return user_error(file_display_name(fleet->source) + ": " + plan.error().context);
+  if (!plan) return make_user_error(file_display_name(fleet->source) + ": " + plan.error().context);
   const bool is_route53 = options.dns_export.format == "route53";
   const Result<ExportFiles> files =
       is_route53 ? export_route53(options.dns_export, *plan) : export_octodns(*plan);

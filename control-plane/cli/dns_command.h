@@ -6,6 +6,6 @@
 namespace meridian::cli {
 
 // Runs `meridian dns export`. Warnings go to standard error.
-[[nodiscard]] Result<void> export_dns(const Options& options);
+[[nodiscard]] Result<void> export_dns(const CliOptions& options);
 
 }  // namespace meridian::cli

@@ -4,7 +4,7 @@
 
 namespace meridian::cli {
 
-void add_dns_commands(CLI::App& app, Options& options) {
+void add_dns_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const dns = app.add_subcommand("dns", "steer clients with your own DNS provider");
   dns->require_subcommand(1);
   CLI::App* const command =
@@ -39,7 +39,7 @@ void add_dns_commands(CLI::App& app, Options& options) {
       ->allow_extra_args(false);
   command->add_option("--reference", to.reference,
                       "route53: any new text makes new health checks, in place of deleted ones");
-  command->callback([&] { options.command = Options::Command::kDnsExport; });
+  command->callback([&] { options.command = CliOptions::Command::kDnsExport; });
 }
 
 }  // namespace meridian::cli

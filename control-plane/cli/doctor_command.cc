@@ -28,15 +28,15 @@ Result<void> examine_fleet(const std::string& login_path, doctor::DoctorReport& 
       [&](const std::string& target, std::string_view name) {
         return (*session)->fetch_all_pages(target, name);
       }};
-  return doctor::examine_fleet(login->servers, trust, calls, to);
+  return doctor::diagnose_fleet(login->servers, trust, calls, to);
 }
 
-Result<void> examine(const Options& options, doctor::DoctorReport& to) {
+Result<void> examine(const CliOptions& options, doctor::DoctorReport& to) {
   for (const std::string& file : options.files) {
-    if (auto examined = doctor::examine_file(file, to); !examined) return examined;
+    if (auto examined = doctor::diagnose_config_file(file, to); !examined) return examined;
   }
   if (!options.files.empty()) return {};
-  if (auto examined = doctor::examine_machine(to); !examined) return examined;
+  if (auto examined = doctor::diagnose_local_machine(to); !examined) return examined;
   const std::string login = options.login_file.empty() ? default_login_path() : options.login_file;
   std::error_code failed;
   const bool has_login = !options.login_file.empty() || std::filesystem::exists(login, failed);
@@ -44,12 +44,12 @@ Result<void> examine(const Options& options, doctor::DoctorReport& to) {
   if (has_login && (fleet || to.examined.empty())) return fleet;
   if (!fleet) {
     // Record the failure as a finding, so that the local results are still reported.
-    to.findings.begin_check("login", doctor::kFleetLocation);
+    to.findings.set_current_check("login", doctor::kFleetLocation);
     to.findings.add_error(fleet.error().context, "The fleet cannot be checked.",
                           "Correct that, or log in again with `meridian login`.");
   }
   if (!to.examined.empty()) return {};
-  return user_error(
+  return make_user_error(
       "there is nothing to look at: no program of Meridian runs on this machine, and you are not logged in "
       "to a fleet. "
       "Name a configuration: meridian doctor --file edge.yaml");
@@ -69,14 +69,14 @@ std::string sanitize_for_terminal(const std::string& text) {
 
 }  // namespace
 
-Result<void> run_doctor(const Options& options) {
+Result<void> run_doctor(const CliOptions& options) {
   doctor::DoctorReport found;
   if (auto examined = examine(options, found); !examined) return examined;
   const std::string end =
-      sanitize_for_terminal(doctor::summary_line(found.findings, found.examined, options.verbose));
+      sanitize_for_terminal(doctor::format_findings_summary(found.findings, found.examined, options.verbose));
   print(options.json ? doctor::to_json(found.findings, found.examined)
                      : sanitize_for_terminal(doctor::to_text(found.findings, options.verbose)));
-  if (found.findings.count(doctor::Severity::kError) > 0) return user_error(end);
+  if (found.findings.count(doctor::Severity::kError) > 0) return make_user_error(end);
   if (!options.json) print(end + "\n");
   return {};
 }

@@ -10,7 +10,7 @@ class App;
 namespace meridian::cli {
 
 // Registers the `meridian doctor` subcommand.
-void add_doctor_command(CLI::App& app, Options& options);
-[[nodiscard]] Result<void> run_doctor(const Options& options);
+void add_doctor_command(CLI::App& app, CliOptions& options);
+[[nodiscard]] Result<void> run_doctor(const CliOptions& options);
 
 }  // namespace meridian::cli

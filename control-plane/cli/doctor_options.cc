@@ -4,7 +4,7 @@
 
 namespace meridian::cli {
 
-void add_doctor_command(CLI::App& app, Options& options) {
+void add_doctor_command(CLI::App& app, CliOptions& options) {
   CLI::App* const doctor = app.add_subcommand("doctor",
                                               "find out what is wrong with this machine and the fleet, what "
                                               "that means, and what to do; exit status 1: "
@@ -15,7 +15,7 @@ void add_doctor_command(CLI::App& app, Options& options) {
       ->type_name("FILE")
       ->allow_extra_args(false);
   doctor->add_flag("--verbose", options.verbose, "also list what could not be checked, and why");
-  doctor->callback([&] { options.command = Options::Command::kDoctor; });
+  doctor->callback([&] { options.command = CliOptions::Command::kDoctor; });
 }
 
 }  // namespace meridian::cli

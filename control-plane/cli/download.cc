@@ -43,9 +43,9 @@ Result<http::ClientRequest> request_for_url(const std::string& url) {
   request.target = url.substr(origin_length(url));
   if (!request.target.starts_with('/')) request.target.insert(0, "/");
   if (std::any_of(url.begin(), url.end(), [](char c) { return c <= ' ' || c > '~'; }))
-    return user_error("the URL has spaces or characters that are not ASCII");
+    return make_user_error("the URL has spaces or characters that are not ASCII");
   request.timeout_ms = request.idle_timeout_ms = kDownloadSilenceMs;
-  http::append_field(request.fields, "User-Agent", user_agent("meridian"));
+  http::append_field(request.fields, "User-Agent", make_user_agent("meridian"));
   return request;
 }
 
@@ -58,14 +58,14 @@ Result<Downloaded> download_once(const std::string& url, const std::string& ca_f
   if (!made) return Failure(made.error());
   EventLoop& loop = **made;
   const std::unique_ptr<Resolver> resolver = Resolver::create(loop, {});
-  http::Client client(loop, *resolver, *std::move(server));
+  http::HttpClient client(loop, *resolver, *std::move(server));
   Downloaded response;
   std::optional<Result<void>> end;
   const auto finish = [&](Result<void> result) {
     if (!end) end.emplace(std::move(result));
     loop.stop();
   };
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [&](const http::ResponseHead& head) {
     response.status = head.status;
     if (const http::Field* const location = head.fields.find("Location")) response.location = location->value;
@@ -73,7 +73,7 @@ Result<Downloaded> download_once(const std::string& url, const std::string& ca_f
   };
   handlers.on_bytes = [&](std::string_view piece) {
     if (response.body.size() + piece.size() > max_bytes)
-      finish(user_error("the response has more than " + std::to_string(max_bytes) + " bytes"));
+      finish(make_user_error("the response has more than " + std::to_string(max_bytes) + " bytes"));
     else if (!end)
       response.body.append(piece);
   };
@@ -95,17 +95,17 @@ Result<std::string> follow_redirects(std::string url, const std::string& ca_file
       return fail(status >= 500 ? ErrorCode::kUnavailable : ErrorCode::kInvalid, ErrorSource::kOperator,
                   "the server answered " + std::to_string(status));
     }
-    std::string next = resolve_location(url, response->location);
+    std::string next = resolve_redirect_url(url, response->location);
     if (url.starts_with("https://") && !next.starts_with("https://"))
-      return user_error("the server redirects from https to a URL without TLS");
+      return make_user_error("the server redirects from https to a URL without TLS");
     url = std::move(next);
   }
-  return user_error("more than " + std::to_string(kMaxRedirects) + " redirects");
+  return make_user_error("more than " + std::to_string(kMaxRedirects) + " redirects");
 }
 
 }  // namespace
 
-std::string resolve_location(std::string_view url, std::string_view location) {
+std::string resolve_redirect_url(std::string_view url, std::string_view location) {
   location = location.substr(0, location.find('#'));
   const std::size_t delimiter = location.find_first_of(":/?");
   if (delimiter != std::string_view::npos && location[delimiter] == ':') return std::string(location);

@@ -14,6 +14,6 @@ namespace meridian::cli {
                                            std::size_t max_bytes);
 
 // Returns the absolute URL of a Location header in the response to `url`, without a fragment.
-std::string resolve_location(std::string_view url, std::string_view location);
+std::string resolve_redirect_url(std::string_view url, std::string_view location);
 
 }  // namespace meridian::cli

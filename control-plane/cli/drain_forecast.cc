@@ -24,14 +24,15 @@ Result<void> check(const FleetSteeringMap& fleet, const std::vector<drill::Drill
   for (const auto& each : fleet.snapshot.regions) names.append(names.empty() ? "" : ", ").append(each.name);
   const auto has_name = [&](const auto& each) { return each.name == region; };
   if (std::none_of(fleet.snapshot.regions.begin(), fleet.snapshot.regions.end(), has_name))
-    return user_error("the fleet has no region '" + region + "'; it has " + names);
+    return make_user_error("the fleet has no region '" + region + "'; it has " + names);
   if (const std::string danger = why_drain_is_unsafe(views, region); !danger.empty())
-    return user_error(danger + "; a drill needs a healthy fleet (see `meridian region list`)");
+    return make_user_error(danger + "; a drill needs a healthy fleet (see `meridian region list`)");
   const auto drained = std::find_if(views.begin(), views.end(), has_name);
   if (drained != views.end() && drained->drain_seq != 0)
-    return user_error(region + " is already being drained by " + drained->drained_by);
+    return make_user_error(region + " is already being drained by " + drained->drained_by);
   for (const auto& each : fleet.snapshot.regions) {
-    if (each.draining) return user_error("all edges of " + each.name + " drain (see `meridian edge list`)");
+    if (each.draining)
+      return make_user_error("all edges of " + each.name + " drain (see `meridian edge list`)");
   }
   return check_drain_capacity(fleet.map, fleet.snapshot, region);
 }
@@ -64,15 +65,15 @@ std::vector<std::string> forecast_caveats(const FleetSteeringMap& fleet,
 // Adds the load that moves between regions to the forecast.
 void add_moves(const SteeringMap& before, const SteeringMap& after, const SteeringModel& world,
                DrainForecast& to) {
-  for (std::size_t i = 0; i < world.classes().size(); ++i) {
+  for (std::size_t i = 0; i < world.site_classes().size(); ++i) {
     const auto of = static_cast<SteeringMap::ClassId>(i);
     for (const auto& move : control::steering::list_client_moves(before, of, after, of)) {
-      const double load = world.classes()[i].demand[move.area] * move.parts;
+      const double load = world.site_classes()[i].demand[move.area] * move.parts;
       (move.from == to.region ? to.moved : to.moved_elsewhere) += load;
       const auto region = std::find_if(to.regions.begin(), to.regions.end(),
                                        [&](const auto& each) { return each.name == move.to; });
       if (region != to.regions.end() && load > 0)
-        region->gained_by_country[geo::all_areas()[move.area].country.text()] += load;
+        region->gained_by_country[geo::all_areas()[move.area].country.iso_code()] += load;
     }
   }
 }

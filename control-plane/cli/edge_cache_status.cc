@@ -22,7 +22,7 @@ std::string describe_cache_response(const http::ResponseHead& head) {
 
 std::string query_edge_cache(EventLoop& loop, Resolver& resolver, const http::ServerEndpoint& server,
                              const std::string& url) {
-  http::Client client(loop, resolver, server);
+  http::HttpClient client(loop, resolver, server);
   http::ClientRequest request;
   request.method = "HEAD";
   request.target = url_request_target(url);
@@ -33,7 +33,7 @@ std::string query_edge_cache(EventLoop& loop, Resolver& resolver, const http::Se
     if (copy.empty()) copy = std::move(text);
     loop.stop();
   };
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [&](const http::ResponseHead& head) {
     if (head.status >= 200) end(describe_cache_response(head));
   };
@@ -56,8 +56,8 @@ Result<std::vector<EdgeCacheStatus>> probe_edge_caches(const std::vector<wire::J
   const std::unique_ptr<Resolver> resolver = Resolver::create(**loop, {});
   std::vector<EdgeCacheStatus> copies;
   for (const wire::Json& edge : edges) {
-    const std::string address = edge_address_for_url(edge, url);
-    const Result<http::ServerEndpoint> server = edge_server_for_url(address, url, *tls);
+    const std::string address = edge_address_for_url_scheme(edge, url);
+    const Result<http::ServerEndpoint> server = make_edge_endpoint_for_url(address, url, *tls);
     copies.push_back(
         {json_member_text(edge, "name"), address.empty() ? "was added without an --address for this scheme"
                                          : server        ? query_edge_cache(**loop, *resolver, *server, url)

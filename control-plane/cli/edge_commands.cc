@@ -17,14 +17,16 @@ std::string join_json_array(const wire::Json& json, std::string_view name) {
   return words;
 }
 
-std::string edge_api_path(const Options& options, std::string_view behind = "") {
+std::string edge_api_path(const CliOptions& options, std::string_view behind = "") {
   return "/v1/edges/" + url_encode(options.name) + std::string(behind);
 }
 
-std::string region_query(const Options& options) { return options.is_new_region ? "?new_region=true" : ""; }
+std::string region_query(const CliOptions& options) {
+  return options.is_new_region ? "?new_region=true" : "";
+}
 
 // Prints the response as JSON if requested, otherwise the message `meaning`.
-Result<void> show(const Options& options, const Result<wire::Json>& answer, const std::string& meaning) {
+Result<void> show(const CliOptions& options, const Result<wire::Json>& answer, const std::string& meaning) {
   if (!answer) return Failure(answer.error());
   print(options.json ? answer->to_text() + "\n" : meaning);
   return {};
@@ -32,7 +34,7 @@ Result<void> show(const Options& options, const Result<wire::Json>& answer, cons
 
 // Builds the request body that adds (`is_new`) or changes an edge. In a change, labels with an empty value
 // are removed.
-Result<std::string> edge_body(const Options& options, bool is_new) {
+Result<std::string> edge_body(const CliOptions& options, bool is_new) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object();
@@ -48,7 +50,7 @@ Result<std::string> edge_body(const Options& options, bool is_new) {
     writer.key("labels").begin_object();
     for (const std::string& label : options.labels) {
       const std::size_t equals = label.find('=');
-      if (equals == std::string::npos) return user_error("--label " + label + ": must be name=value");
+      if (equals == std::string::npos) return make_user_error("--label " + label + ": must be name=value");
       writer.key(label.substr(0, equals));
       if (!is_new && equals + 1 == label.size()) {
         writer.raw_json("null");
@@ -63,7 +65,7 @@ Result<std::string> edge_body(const Options& options, bool is_new) {
   return body;
 }
 
-Result<void> show_token(const Options& options, const Result<wire::Json>& made) {
+Result<void> show_token(const CliOptions& options, const Result<wire::Json>& made) {
   if (!made) return Failure(made.error());
   if (options.json) {
     print(made->to_text() + "\n");
@@ -78,22 +80,22 @@ Result<void> show_token(const Options& options, const Result<wire::Json>& made) 
   return {};
 }
 
-Result<void> add_edge(ApiSession& session, const Options& options) {
+Result<void> add_edge(ApiSession& session, const CliOptions& options) {
   const auto body = edge_body(options, true);
   if (!body) return Failure(body.error());
   return show_token(options, session.request_json("POST", "/v1/edges" + region_query(options), *body));
 }
 
-Result<void> set_edge(ApiSession& session, const Options& options) {
+Result<void> set_edge(ApiSession& session, const CliOptions& options) {
   const auto body = edge_body(options, false);
   if (!body) return Failure(body.error());
   if (*body == "{}")
-    return user_error("name what to change: --region, --address, --peer, --label or --weight");
+    return make_user_error("name what to change: --region, --address, --peer, --label or --weight");
   return show(options, session.request_json("PATCH", edge_api_path(options, region_query(options)), *body),
               options.name + " was changed\n");
 }
 
-Result<void> show_edge(ApiSession& session, const Options& options) {
+Result<void> show_edge(ApiSession& session, const CliOptions& options) {
   const auto edge = session.request_json("GET", edge_api_path(options));
   if (!edge || options.json) return show(options, edge, "");
   std::vector<std::vector<std::string>> rows;
@@ -123,7 +125,7 @@ Result<void> show_edge(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> list_edges(ApiSession& session, const Options& options) {
+Result<void> list_edges(ApiSession& session, const CliOptions& options) {
   const std::string query = options.region.empty() ? "" : "?region=" + url_encode(options.region);
   const auto edges = session.fetch_all_pages("/v1/edges" + query, "edges");
   if (!edges) return Failure(edges.error());
@@ -154,7 +156,7 @@ Result<void> list_edges(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> show_cluster_cas(ApiSession& session, const Options& options) {
+Result<void> show_cluster_cas(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json("GET", "/v1/authority");
   if (!answer || options.json) return show(options, answer, "");
   std::vector<std::vector<std::string>> rows = {{"NUMBER", "STATE", "UNTIL (UTC)", "FINGERPRINT"}};
@@ -177,11 +179,11 @@ Result<void> show_cluster_cas(ApiSession& session, const Options& options) {
 
 }  // namespace
 
-bool is_edge_command(Options::Command command) {
-  return command >= Options::Command::kEdgeAdd && command <= Options::Command::kAuthorityRotate;
+bool is_edge_command(CliOptions::Command command) {
+  return command >= CliOptions::Command::kEdgeAdd && command <= CliOptions::Command::kAuthorityRotate;
 }
 
-Result<void> show_purge_dead_letters(ApiSession& session, const Options& options) {
+Result<void> show_purge_dead_letters(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json("GET", "/v1/dead-letters");
   if (!answer || options.json) return show(options, answer, "");
   std::vector<std::vector<std::string>> rows = {{"TIME (UTC)", "PURGE", "EDGE", "APPLIED AS", "WHY"}};
@@ -197,8 +199,8 @@ Result<void> show_purge_dead_letters(ApiSession& session, const Options& options
   return {};
 }
 
-Result<void> run_edge_command(ApiSession& session, const Options& options) {
-  using Command = Options::Command;
+Result<void> run_edge_command(ApiSession& session, const CliOptions& options) {
+  using Command = CliOptions::Command;
   switch (options.command) {
     case Command::kEdgeAdd:
       return add_edge(session, options);

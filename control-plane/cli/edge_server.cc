@@ -15,7 +15,7 @@ std::size_t path_in(std::string_view url) { return std::min(url.find('/', url.fi
 
 }  // namespace
 
-std::string edge_address_for_url(const wire::Json& edge, std::string_view url) {
+std::string edge_address_for_url_scheme(const wire::Json& edge, std::string_view url) {
   const std::string scheme(url.substr(0, url.find("//") + 2));
   const wire::Json* const addresses = edge.find("addresses");
   for (std::size_t i = 0; addresses != nullptr && i < addresses->items().size(); ++i) {
@@ -29,8 +29,8 @@ std::string url_request_target(std::string_view url) {
   return target.empty() ? "/" : std::string(target.substr(0, target.find('#')));
 }
 
-Result<http::ServerEndpoint> edge_server_for_url(const std::string& address, std::string_view url,
-                                                 const std::shared_ptr<TlsClientContext>& tls) {
+Result<http::ServerEndpoint> make_edge_endpoint_for_url(const std::string& address, std::string_view url,
+                                                        const std::shared_ptr<TlsClientContext>& tls) {
   Result<http::ServerEndpoint> server = http::parse_server_url(address, tls);
   if (!server) return server;
   const std::size_t host = url.find("//") + 2;

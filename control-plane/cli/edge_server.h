@@ -12,12 +12,11 @@ namespace meridian::cli {
 
 // Returns the edge's client-facing address for the URL's scheme, or "" if it has none. `edge` is an item of
 // GET /v1/edges.
-std::string edge_address_for_url(const wire::Json& edge, std::string_view url);
+std::string edge_address_for_url_scheme(const wire::Json& edge, std::string_view url);
 // Returns the request target of a URL, such as "/a?b".
 std::string url_request_target(std::string_view url);
 // Returns a server that connects to `address` but uses the URL's host for the Host header and SNI.
-[[nodiscard]] Result<http::ServerEndpoint> edge_server_for_url(const std::string& address,
-                                                               std::string_view url,
-                                                               const std::shared_ptr<TlsClientContext>& tls);
+[[nodiscard]] Result<http::ServerEndpoint> make_edge_endpoint_for_url(
+    const std::string& address, std::string_view url, const std::shared_ptr<TlsClientContext>& tls);
 
 }  // namespace meridian::cli

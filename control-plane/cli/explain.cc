@@ -28,17 +28,17 @@ Result<std::string> host_in(const std::string& url) {
   const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashQueryOrFragment);
   std::string host;
   if (!http::extract_host(parts.authority, host) || host.empty())
-    return user_error("'" + url +
-                      "' has no host; allowed: a URL such as https://www.example.test/shop, or a host");
+    return make_user_error("'" + url +
+                           "' has no host; allowed: a URL such as https://www.example.test/shop, or a host");
   return host;
 }
 
 using Lines = std::vector<std::pair<std::string, std::string>>;
 
-std::string place_text(const geo::LocatedNetwork& found, const geo::Area& area) {
+std::string place_text(const geo::LocatedNetwork& found, const geo::GeoArea& area) {
   if (found.place.country.is_unknown() && !found.place.coordinates)
     return "unknown; --geo FILE names a database file that may know it";
-  return found.place.country.text() + ", area " + std::string(area.name) + ", as all of " +
+  return found.place.country.iso_code() + ", area " + std::string(area.name) + ", as all of " +
          found.network.to_string();
 }
 
@@ -95,11 +95,11 @@ void print_lines(const Lines& lines, bool as_json) {
 
 }  // namespace
 
-Result<void> explain_steering(const Options& options) {
+Result<void> explain_steering(const CliOptions& options) {
   const Result<SocketAddress> client = SocketAddress::from_ip(options.address, 0);
   if (!client)
-    return user_error("--client: '" + options.address +
-                      "' is not an address; allowed: one such as 192.0.2.7");
+    return make_user_error("--client: '" + options.address +
+                           "' is not an address; allowed: one such as 192.0.2.7");
   const Result<std::string> host = host_in(options.url);
   if (!host) return Failure(host.error());
   std::unique_ptr<ApiSession> session;
@@ -115,10 +115,10 @@ Result<void> explain_steering(const Options& options) {
   std::vector<std::string> regions;
   for (const config::FleetRegionConfig& each : fleet.regions) regions.push_back(each.name);
   const config::RegionalHostNames region_hosts(fleet.sites, regions);
-  const auto named = region_hosts.find(*host);
+  const auto named = region_hosts.split_regional_name(*host);
   const config::SiteConfig* const site = find_site_by_host(fleet, named ? std::string(named->host) : *host);
-  if (site == nullptr) return user_error("no site in " + served->source + " has the host " + *host);
-  const Result<geo::Locator> locator = build_geo_locator(fleet, options.databases);
+  if (site == nullptr) return make_user_error("no site in " + served->source + " has the host " + *host);
+  const Result<geo::GeoLocator> locator = build_geo_locator(fleet, options.databases);
   if (!locator) return Failure(locator.error());
 
   const SteeringSnapshot& now = served->snapshot;

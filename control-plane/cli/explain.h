@@ -6,6 +6,6 @@
 namespace meridian::cli {
 
 // Runs `meridian explain`: shows the region to which a client is steered, and why.
-[[nodiscard]] Result<void> explain_steering(const Options& options);
+[[nodiscard]] Result<void> explain_steering(const CliOptions& options);
 
 }  // namespace meridian::cli

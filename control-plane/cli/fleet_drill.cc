@@ -35,12 +35,12 @@ std::string default_drill_url(const config::FleetConfig& fleet) {
 Result<drill::DrillTopology> build_drill_topology(const FleetSteeringMap& fleet,
                                                   const DrainForecast& forecast,
                                                   const drill::ApiRequestFn& api_request,
-                                                  const Options& options) {
+                                                  const CliOptions& options) {
   const Result<std::vector<wire::Json>> edges = drill::fetch_edges(api_request);
   if (!edges) return Failure(edges.error());
-  std::vector<drill::Region> regions;
+  std::vector<drill::DrillRegion> regions;
   for (const DrainForecast::Region& each : forecast.regions) {
-    drill::Region& region = regions.emplace_back();
+    drill::DrillRegion& region = regions.emplace_back();
     region.name = each.name;
     region.capacity = each.capacity;
     region.expected = each.load_after;
@@ -59,13 +59,13 @@ Result<drill::DrillTopology> build_drill_topology(const FleetSteeringMap& fleet,
 
 }  // namespace
 
-Result<drill::DrillResult> run_fleet_drill(const Options& options, const drill::ApiClientFactory& open_fleet,
-                                           bool has_colours) {
+Result<drill::DrillResult> run_fleet_drill(const CliOptions& options,
+                                           const drill::ApiClientFactory& open_fleet, bool has_colours) {
   drill::DrillOptions plan = options.drill;
-  if (const std::string why = why_only_in_labs(plan.kind); !why.empty()) return user_error(why);
+  if (const std::string why = why_only_in_labs(plan.kind); !why.empty()) return make_user_error(why);
   if (plan.schedule().rate > drill::kMaxFleetRate)
-    return user_error("--rate " + std::to_string(plan.schedule().rate) + ": a real fleet gets at most " +
-                      std::to_string(drill::kMaxFleetRate) + " requests per second from each client");
+    return make_user_error("--rate " + std::to_string(plan.schedule().rate) + ": a real fleet gets at most " +
+                           std::to_string(drill::kMaxFleetRate) + " requests per second from each client");
   const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
   const drill::ApiRequestFn api_request = [&](const std::string& method, const std::string& target,
@@ -82,7 +82,7 @@ Result<drill::DrillResult> run_fleet_drill(const Options& options, const drill::
   if (plan.schedule().for_ms < forecast->min_duration_ms)
     forecast->caveats.emplace_back("The drill ends before all clients have moved: use a longer --for.");
   if (plan.url.empty()) plan.url = default_drill_url(fleet->fleet);
-  if (plan.url.empty()) return user_error("no site of the fleet names a host: name one with --url");
+  if (plan.url.empty()) return make_user_error("no site of the fleet names a host: name one with --url");
   const std::string drain =
       "drain " + plan.region + " for " + drill::format_duration_us(plan.schedule().for_ms * 1000);
   if (!plan.is_confirmed) {

@@ -30,7 +30,7 @@ Result<std::string> read_config_file(const std::string& file) {
   constexpr std::size_t kMaxBytes = 8 * config::kMiB;
   Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
                                          : read_bounded_file(file, kMaxBytes);
-  if (!text) return user_error(text.error().context);
+  if (!text) return make_user_error(text.error().context);
   return text;
 }
 
@@ -67,21 +67,21 @@ Result<const config::SiteConfig*> find_site_by_name(const config::FleetConfig& f
     if (&site - fleet.sites.data() < static_cast<std::ptrdiff_t>(kMaxNamed))
       names.append(names.empty() ? "" : ", ").append(site.name);
   }
-  return user_error("the document has no site '" + name + "'; it has " + names +
-                    (fleet.sites.size() > kMaxNamed ? " and others" : ""));
+  return make_user_error("the document has no site '" + name + "'; it has " + names +
+                         (fleet.sites.size() > kMaxNamed ? " and others" : ""));
 }
 
-Result<geo::Locator> build_geo_locator(const config::FleetConfig& fleet,
-                                       const std::vector<std::string>& databases) {
-  const geo::DatabaseReloader::Sources sources = config::geo_sources({}, fleet.places);
+Result<geo::GeoLocator> build_geo_locator(const config::FleetConfig& fleet,
+                                          const std::vector<std::string>& databases) {
+  const geo::DatabaseReloader::Sources sources = config::to_geo_database_sources({}, fleet.places);
   std::vector<std::shared_ptr<const geo::LocationTable>> layers = {
       geo::build_location_table(sources.configured_networks)};
   for (const std::string& file : databases) {
-    const Result<geo::Database> read = geo::read_database(file, UINT64_MAX);
+    const Result<geo::GeoDatabase> read = geo::read_database(file, UINT64_MAX);
     if (!read) return Failure(read.error());
     layers.push_back(read->table);
   }
-  return geo::Locator(std::move(layers));
+  return geo::GeoLocator(std::move(layers));
 }
 
 }  // namespace meridian::cli

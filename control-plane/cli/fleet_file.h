@@ -26,7 +26,7 @@ const config::SiteConfig* find_site_by_host(const config::FleetConfig& fleet, co
                                                                   const std::string& name);
 
 // Builds a geolocation lookup from the configuration's `places` and the given database files.
-[[nodiscard]] Result<geo::Locator> build_geo_locator(const config::FleetConfig& fleet,
-                                                     const std::vector<std::string>& databases);
+[[nodiscard]] Result<geo::GeoLocator> build_geo_locator(const config::FleetConfig& fleet,
+                                                        const std::vector<std::string>& databases);
 
 }  // namespace meridian::cli

@@ -13,7 +13,9 @@
 namespace meridian::cli {
 namespace {
 
-Failure not_a_map(const std::string& why) { return user_error("the server's answer is not a map: " + why); }
+Failure not_a_map(const std::string& why) {
+  return make_user_error("the server's answer is not a map: " + why);
+}
 
 // Copies region health and drains from the control plane's response into the snapshot.
 Result<void> apply_region_states(const wire::Json& answer, control::steering::SteeringSnapshot& to) {
@@ -21,7 +23,7 @@ Result<void> apply_region_states(const wire::Json& answer, control::steering::St
   if (regions == nullptr) return not_a_map("`regions` is missing");
   std::vector<std::string> draining;
   for (const wire::Json& region : regions->items()) {
-    const Result<wire::Verdict> verdict = wire::parse_verdict(region);
+    const Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(region);
     if (!verdict) return not_a_map(verdict.error().context);
     apply_health_verdict(*verdict, to);
     if (json_member_text(region, "draining") == "true") draining.push_back(verdict->region);
@@ -36,7 +38,7 @@ Result<FleetSteeringMap> steering_map_from_file(const std::string& file) {
   Result<config::FleetConfig> fleet = read_fleet_config(file);
   if (!fleet) return Failure(fleet.error());
   if (fleet->regions.empty())
-    return user_error(file + " has no `regions`, so that any edge serves every client");
+    return make_user_error(file + " has no `regions`, so that any edge serves every client");
   FleetSteeringMap made{file, *std::move(fleet), {}, {}};
   made.snapshot = control::steering::make_steering_snapshot(made.fleet);
   made.snapshot.now_ms = system_clock().wall_ms();
@@ -76,21 +78,21 @@ Result<FleetSteeringMap> fetch_steering_map(ApiSession& session) {
   return made;
 }
 
-FleetSteeringMap with_fleet_config(FleetSteeringMap map, config::FleetConfig document) {
+FleetSteeringMap replace_fleet_config(FleetSteeringMap map, config::FleetConfig document) {
   map.fleet = std::move(document);
-  map.snapshot = control::steering::copy_health_and_drains(
+  map.snapshot = control::steering::with_region_health_and_drains(
       map.snapshot, control::steering::make_steering_snapshot(map.fleet));
   map.load.apply_to_snapshot(map.snapshot);
   return map;
 }
 
-Result<std::unique_ptr<ApiSession>> open_api_session(const Options& options) {
+Result<std::unique_ptr<ApiSession>> open_api_session(const CliOptions& options) {
   const auto kept = read_login(options.login_file.empty() ? default_login_path() : options.login_file);
   if (!kept) return Failure(kept.error());
   return ApiSession::open(*kept);
 }
 
-Result<FleetSteeringMap> load_steering_map(const Options& options, const std::string& file) {
+Result<FleetSteeringMap> load_steering_map(const CliOptions& options, const std::string& file) {
   if (!file.empty()) return steering_map_from_file(file);
   const auto session = open_api_session(options);
   if (!session) return Failure(session.error());

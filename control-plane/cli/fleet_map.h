@@ -33,10 +33,10 @@ struct FleetSteeringMap {
 [[nodiscard]] Result<FleetSteeringMap> fetch_steering_map(ApiSession& session);
 // Returns `map` with its fleet configuration replaced. The region health, client load and steering map are
 // preserved.
-FleetSteeringMap with_fleet_config(FleetSteeringMap map, config::FleetConfig document);
+FleetSteeringMap replace_fleet_config(FleetSteeringMap map, config::FleetConfig document);
 // Opens an API session with the saved credentials.
-[[nodiscard]] Result<std::unique_ptr<ApiSession>> open_api_session(const Options& options);
+[[nodiscard]] Result<std::unique_ptr<ApiSession>> open_api_session(const CliOptions& options);
 // Loads the steering map from `file`, or from the control plane if `file` is empty.
-[[nodiscard]] Result<FleetSteeringMap> load_steering_map(const Options& options, const std::string& file);
+[[nodiscard]] Result<FleetSteeringMap> load_steering_map(const CliOptions& options, const std::string& file);
 
 }  // namespace meridian::cli

@@ -7,15 +7,15 @@
 namespace meridian::cli {
 namespace {
 
-using Command = Options::Command;
+using Command = CliOptions::Command;
 
-void add_waiting(CLI::App& command, Options& options) {
+void add_waiting(CLI::App& command, CliOptions& options) {
   command.add_flag("--wait", options.wait,
                    "wait until every edge runs the version, or the roll-out has halted or was rolled back");
   add_timeout_option(command, options.rollout_timeout_ms, "1h");
 }
 
-void add_config_changes(CLI::App& config, Options& options) {
+void add_config_changes(CLI::App& config, CliOptions& options) {
   CLI::App* const diff =
       config.add_subcommand("diff", "show what a document would change, and on which edges");
   CLI::App* const apply =
@@ -48,7 +48,7 @@ void add_config_changes(CLI::App& config, Options& options) {
   }
 }
 
-CLI::Option* add_databases(CLI::App& command, Options& options) {
+CLI::Option* add_databases(CLI::App& command, CliOptions& options) {
   return command
       .add_option("--geo", options.databases,
                   "database file (MMDB or geofeed) that says where clients are; repeatable: each file fills "
@@ -65,7 +65,7 @@ void add_timeout_option(CLI::App& command, std::int64_t& timeout_ms, const std::
       ->transform(CLI::Validator(convert_duration_to_ms, ""));
 }
 
-void add_config_commands(CLI::App& app, Options& options) {
+void add_config_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const config = app.add_subcommand(
       "config", "manage the configuration that all edges share: sites, regions and policy");
   config->require_subcommand(1);
@@ -93,7 +93,7 @@ void add_config_commands(CLI::App& app, Options& options) {
   });
 }
 
-void add_edge_commands(CLI::App& app, Options& options) {
+void add_edge_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const edge = app.add_subcommand("edge", "manage the edges of the cluster");
   edge->require_subcommand(1);
   const auto named = [&](const std::string& name, const std::string& what, Command command) {
@@ -157,7 +157,7 @@ void add_edge_commands(CLI::App& app, Options& options) {
   certificates->callback([&] { options.command = Command::kCertificates; });
 }
 
-void add_region_commands(CLI::App& app, Options& options) {
+void add_region_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const region = app.add_subcommand("region", "look at the regions of the fleet, and drain them");
   region->require_subcommand(1);
   region->add_subcommand("list", "list the regions with their health, as the others observe it")
@@ -179,7 +179,7 @@ void add_region_commands(CLI::App& app, Options& options) {
   why->callback([&] { options.command = Command::kWhy; });
 }
 
-void add_geo_commands(CLI::App& app, Options& options) {
+void add_geo_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const geo = app.add_subcommand("geo", "manage the databases by which edges locate clients");
   geo->require_subcommand(1);
   CLI::App* const fetch = geo->add_subcommand(
@@ -225,7 +225,7 @@ void add_geo_commands(CLI::App& app, Options& options) {
   lookup->callback([&] { options.command = Command::kGeoLookup; });
 }
 
-void add_map_commands(CLI::App& app, Options& options) {
+void add_map_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const map = app.add_subcommand("map", "show which region serves which clients");
   map->require_subcommand(1);
   CLI::App* const show =
@@ -270,7 +270,7 @@ void add_map_commands(CLI::App& app, Options& options) {
   explain->callback([&] { options.command = Command::kExplain; });
 }
 
-void add_bird_command(CLI::App& app, Options& options) {
+void add_bird_command(CLI::App& app, CliOptions& options) {
   CLI::App* const bird = app.add_subcommand(
       "bird", "print the configuration by which BIRD 2 announces the addresses of an edge to its routers");
   bird->add_option("file", options.files,

@@ -21,7 +21,7 @@ Result<void> check_geo_data(const config::FleetConfig& fleet, const std::vector<
   geo.databases = databases;
   geo.file_limit_bytes = UINT64_MAX;
   const config::GeoFileInspection files = config::inspect_geo_files(geo, system_clock().wall_ms());
-  if (!files.errors.empty()) return user_error(files.errors.front());
+  if (!files.errors.empty()) return make_user_error(files.errors.front());
   warn(files.all_messages());
   warn(config::missing_geo_field_warnings(fleet.sites, fleet.places, files.coverage));
   warn(config::steering_geo_warnings(fleet, geo, files.coverage));

@@ -23,22 +23,22 @@ std::string degrees_text(float degrees) {
   return {text, std::to_chars(text, text + sizeof text, degrees, std::chars_format::fixed, 2).ptr};
 }
 
-Result<void> look_up(const Options& options) {
+Result<void> look_up(const CliOptions& options) {
   const Result<SocketAddress> address = SocketAddress::from_ip(options.address, 0);
   if (!address) return Failure(address.error());
   std::vector<std::shared_ptr<const geo::LocationTable>> layers;
   for (const std::string& file : options.databases) {
-    const Result<geo::Database> read = geo::read_database(file, UINT64_MAX);
+    const Result<geo::GeoDatabase> read = geo::read_database(file, UINT64_MAX);
     if (!read) return Failure(read.error());
     if (!read->warning.empty()) std::cerr << "meridian: " << read->warning << '\n';
     if (const auto old = geo::outdated_database_warning(*read, file, system_clock().wall_ms()))
       std::cerr << "meridian: " << *old << '\n';
     layers.push_back(read->table);
   }
-  const geo::LocatedNetwork found = geo::Locator(std::move(layers)).find(*address);
-  const geo::Place& place = found.place;
+  const geo::LocatedNetwork found = geo::GeoLocator(std::move(layers)).find(*address);
+  const geo::GeoLocation& place = found.place;
   std::vector<std::pair<std::string, std::string>> lines = {
-      {"country", place.country.text()},
+      {"country", place.country.iso_code()},
       {"continent", std::string(place.continent)},
       {"location", place.coordinates ? degrees_text(place.coordinates->latitude) + " " +
                                            degrees_text(place.coordinates->longitude)
@@ -65,7 +65,7 @@ Result<void> look_up(const Options& options) {
 }
 
 // Adds a hint to a connection error that a wrong option probably caused, and reclassifies it as kInvalid.
-Error with_advice(Error error, const Options& options) {
+Error with_advice(Error error, const CliOptions& options) {
   const bool is_https = options.edge.starts_with("https://");
   const bool is_distrusted = error.context.find("certificate") != std::string::npos;
   if (is_https ? !is_distrusted || !options.ca_file.empty() : error.code != ErrorCode::kClosed) return error;
@@ -76,7 +76,7 @@ Error with_advice(Error error, const Options& options) {
 }
 
 // Prints the status of an edge's geolocation databases, from its /readyz response.
-Result<void> show_status(const Options& options) {
+Result<void> show_status(const CliOptions& options) {
   // With a CA file, expect the name shared by all edges: the admin listener's cluster certificate contains no
   // host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
@@ -91,8 +91,8 @@ Result<void> show_status(const Options& options) {
   const Result<wire::Json> answer = wire::Json::parse(body);
   const wire::Json* const files = answer ? answer->find("geo") : nullptr;
   if (files == nullptr)
-    return user_error(options.edge +
-                      " is not the admin address of an edge with geo support; see `admin.address`");
+    return make_user_error(options.edge +
+                           " is not the admin address of an edge with geo support; see `admin.address`");
   if (options.json) {
     print(files->to_text() + "\n");
     return {};
@@ -116,14 +116,14 @@ Result<void> show_status(const Options& options) {
 
 }  // namespace
 
-bool is_geo_command(Options::Command command) {
-  return command == Options::Command::kGeoFetch || command == Options::Command::kGeoStatus ||
-         command == Options::Command::kGeoLookup;
+bool is_geo_command(CliOptions::Command command) {
+  return command == CliOptions::Command::kGeoFetch || command == CliOptions::Command::kGeoStatus ||
+         command == CliOptions::Command::kGeoLookup;
 }
 
-Result<void> run_geo_command(const Options& options) {
-  if (options.command == Options::Command::kGeoLookup) return look_up(options);
-  if (options.command == Options::Command::kGeoStatus) return show_status(options);
+Result<void> run_geo_command(const CliOptions& options) {
+  if (options.command == CliOptions::Command::kGeoLookup) return look_up(options);
+  if (options.command == CliOptions::Command::kGeoStatus) return show_status(options);
   return fetch_geo_databases(options);
 }
 

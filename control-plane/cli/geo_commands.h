@@ -6,7 +6,7 @@
 namespace meridian::cli {
 
 // Runs the `meridian geo` subcommands, which need no control plane.
-[[nodiscard]] Result<void> run_geo_command(const Options& options);
-bool is_geo_command(Options::Command command);
+[[nodiscard]] Result<void> run_geo_command(const CliOptions& options);
+bool is_geo_command(CliOptions::Command command);
 
 }  // namespace meridian::cli

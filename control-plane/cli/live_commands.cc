@@ -21,7 +21,7 @@ constexpr std::string_view kWrap = "\x1b[?7h";
 
 constexpr std::array<std::size_t, 7> kRequestWidths = {12, 12, 15, 6, 12, 7, 10};
 
-std::string live_query_string(const Options& options, bool is_endless) {
+std::string live_query_string(const CliOptions& options, bool is_endless) {
   std::string query = is_endless ? "?follow=true" : "?follow=false";
   for (const auto& [name, value] : options.live) {
     if (!value.empty()) query.append("&").append(name).append("=").append(url_encode(value));
@@ -93,7 +93,7 @@ std::string format_request_row(const wire::Json& request) {
       kRequestWidths);
 }
 
-Result<void> show_live_requests(ApiSession& session, const Options& options) {
+Result<void> show_live_requests(ApiSession& session, const CliOptions& options) {
   if (const std::string& site = options.live.at("site"); !site.empty()) warn_if_unknown_site(session, site);
   EdgeStatusPrinter edge_status;
   bool has_head = options.json;
@@ -114,7 +114,7 @@ Result<void> show_live_requests(ApiSession& session, const Options& options) {
   return end;
 }
 
-std::string format_top_table(const wire::Json& top) {
+std::string format_top_n_table(const wire::Json& top) {
   const bool is_bytes = json_member_text(top, "by") == "bytes";
   std::vector<std::vector<std::string>> rows = {
       {is_bytes ? "BYTES" : "REQUESTS", json_member_text(top, "by")}};
@@ -129,7 +129,7 @@ std::string format_top_table(const wire::Json& top) {
          (missing.empty() ? "" : "; " + replace_control_chars(missing, '?')) + "\n";
 }
 
-Result<void> show_top_list(ApiSession& session, const Options& options) {
+Result<void> show_top_n_requests(ApiSession& session, const CliOptions& options) {
   if (const std::string& site = options.live.at("site"); !site.empty()) warn_if_unknown_site(session, site);
   const bool is_live = !options.json && ::isatty(STDOUT_FILENO) == 1;
   const bool is_endless = is_live && options.live.at("for_ms").empty();
@@ -138,7 +138,7 @@ Result<void> show_top_list(ApiSession& session, const Options& options) {
       session.stream_lines("/v1/top" + live_query_string(options, is_endless), [&](std::string_view line) {
         last = line;
         const auto json = wire::Json::parse(line);
-        if (json && is_live) print(std::string(kClear).append(format_top_table(*json)).append(kWrap));
+        if (json && is_live) print(std::string(kClear).append(format_top_n_table(*json)).append(kWrap));
         return true;
       });
   if (!end) return end;
@@ -146,7 +146,7 @@ Result<void> show_top_list(ApiSession& session, const Options& options) {
   if (is_live) return {};
   const auto json = wire::Json::parse(last);
   if (!json) return ended_by_server();
-  print(options.json ? last + "\n" : format_top_table(*json));
+  print(options.json ? last + "\n" : format_top_n_table(*json));
   return {};
 }
 

@@ -6,9 +6,9 @@
 namespace meridian::cli {
 namespace {
 
-using Command = Options::Command;
+using Command = CliOptions::Command;
 
-void add_filters(CLI::App& command, Options& options) {
+void add_filters(CLI::App& command, CliOptions& options) {
   const auto add = [&](const std::string& flag, const std::string& name, const std::string& about) {
     return command.add_option(flag, options.live[name], about);
   };
@@ -25,7 +25,7 @@ void add_filters(CLI::App& command, Options& options) {
   add("--region", "region", "only requests at edges of this region")->type_name("REGION");
 }
 
-CLI::Option* add_for(CLI::App& command, Options& options, const std::string& about) {
+CLI::Option* add_for(CLI::App& command, CliOptions& options, const std::string& about) {
   return command.add_option("--for", options.live["for_ms"], about)
       ->type_name("DURATION")
       ->transform(CLI::Validator(convert_duration_to_ms, ""));
@@ -33,7 +33,7 @@ CLI::Option* add_for(CLI::App& command, Options& options, const std::string& abo
 
 }  // namespace
 
-void add_live_request_commands(CLI::App& app, Options& options) {
+void add_live_request_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const logs = app.add_subcommand(
       "logs", "show requests as the edges answer them, or a fair sample if there are many");
   add_filters(*logs, options);

@@ -9,14 +9,14 @@ namespace meridian::cli {
 namespace {
 
 // Returns the --kind and --author filters as a query string suffix.
-std::string log_filter_query(const Options& options) {
+std::string log_filter_query(const CliOptions& options) {
   std::string filter;
   if (!options.kind.empty()) filter += "&kind=" + url_encode(options.kind);
   if (!options.author.empty()) filter += "&author=" + url_encode(options.author);
   return filter;
 }
 
-Result<void> follow_log(ApiSession& session, const Options& options) {
+Result<void> follow_log(ApiSession& session, const CliOptions& options) {
   std::string target = "/v1/log?follow=true";
   if (options.after) target += "&after=" + std::to_string(*options.after);
   target += log_filter_query(options);
@@ -48,7 +48,8 @@ Result<EntryTime> first_entry(ApiSession& session, const std::string& query) {
   if (entries == nullptr || entries->items().empty()) return EntryTime{};
   const wire::Json* const seq = entries->items()[0].find("seq");
   const wire::Json* const time = entries->items()[0].find("time_ms");
-  if (seq == nullptr || time == nullptr) return user_error("the server's answer is not a page of the log");
+  if (seq == nullptr || time == nullptr)
+    return make_user_error("the server's answer is not a page of the log");
   return EntryTime{seq->number().value_or(0), static_cast<std::int64_t>(time->number(INT64_MAX).value_or(0))};
 }
 
@@ -72,7 +73,7 @@ Result<std::uint64_t> entry_before(ApiSession& session, std::int64_t time_ms) {
   return older;
 }
 
-Result<void> list_log(ApiSession& session, const Options& options) {
+Result<void> list_log(ApiSession& session, const CliOptions& options) {
   // Without --after, the first page starts at the oldest retained entry.
   std::string after = options.after ? "after=" + std::to_string(*options.after) : "";
   std::vector<std::vector<std::string>> rows = {log_table_header()};
@@ -83,7 +84,8 @@ Result<void> list_log(ApiSession& session, const Options& options) {
     const wire::Json* const next = page->find("next");
     const wire::Json* const more = page->find("more");
     if (entries == nullptr || next == nullptr || more == nullptr)
-      return user_error("the server's answer is not a page of the log: the server may have another version");
+      return make_user_error(
+          "the server's answer is not a page of the log: the server may have another version");
     for (const wire::Json& entry : entries->items()) {
       if (options.json) print(entry.to_text() + "\n");
       rows.push_back(format_log_entry_row(entry));
@@ -99,8 +101,8 @@ Result<void> list_log(ApiSession& session, const Options& options) {
 
 }  // namespace
 
-Result<void> show_log(ApiSession& session, const Options& options) {
-  Options wanted = options;
+Result<void> show_log(ApiSession& session, const CliOptions& options) {
+  CliOptions wanted = options;
   if (options.since_ms) {
     const Result<std::uint64_t> before = entry_before(session, *options.since_ms);
     if (!before) return Failure(before.error());

@@ -7,6 +7,6 @@
 namespace meridian::cli {
 
 // Runs `meridian log`: lists the cluster log's entries, or streams new ones with --follow.
-[[nodiscard]] Result<void> show_log(ApiSession& session, const Options& options);
+[[nodiscard]] Result<void> show_log(ApiSession& session, const CliOptions& options);
 
 }  // namespace meridian::cli

@@ -23,9 +23,9 @@ constexpr std::size_t kMaxServers = 32;
 // Reads the additional servers. The first stays in `server`, for compatibility with older releases.
 void read_more_servers(wire::JsonObjectReader& fields, SavedLogin& login) {
   const wire::Json* const more =
-      fields.has("more_servers") ? fields.read_array("more_servers", kMaxServers) : nullptr;
+      fields.has_member("more_servers") ? fields.read_array("more_servers", kMaxServers) : nullptr;
   for (std::size_t i = 0; more != nullptr && i < more->items().size(); ++i) {
-    if (!more->items()[i].is(wire::Json::Kind::kString))
+    if (!more->items()[i].is_kind(wire::Json::Kind::kString))
       fields.report_invalid("more_servers", "must be strings");
     login.servers.push_back(more->items()[i].text());
   }
@@ -42,15 +42,16 @@ std::string default_login_path() {
 Result<SavedLogin> read_login(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0)
-    return user_error("not logged in; run: meridian login --server http://127.0.0.1:7400 --token-file FILE");
+    return make_user_error(
+        "not logged in; run: meridian login --server http://127.0.0.1:7400 --token-file FILE");
   if ((info.st_mode & 077U) != 0)
-    return user_error(path + ": other users can read this file; run: chmod 600 " + path);
+    return make_user_error(path + ": other users can read this file; run: chmod 600 " + path);
   const Result<std::string> text = read_bounded_file(path, kMaxBytes);
-  if (!text) return user_error(text.error().context);
+  if (!text) return make_user_error(text.error().context);
   wire::JsonLimits limits;
   limits.bytes = kMaxBytes;
   const Result<wire::Json> json = wire::Json::parse(*text, limits);
-  if (!json) return user_error(path + ": " + json.error().context);
+  if (!json) return make_user_error(path + ": " + json.error().context);
   wire::JsonObjectReader fields(*json, path);
   SavedLogin login;
   login.servers = {fields.read_string("server", 1, 1024)};
@@ -58,7 +59,7 @@ Result<SavedLogin> read_login(const std::string& path) {
   login.token = fields.read_string("token", 1, 1024);
   login.ca_file = fields.read_string_or("ca", "", 4096);
   login.pin = fields.read_string_or("pin", "", 64);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return login;
 }
 
@@ -101,11 +102,11 @@ std::string explain_login_failure(const SavedLogin& login, const std::string& se
 
 Result<std::string> read_token(const std::string& path) {
   const Result<std::string> first_line =
-      path == "-" ? read_first_line_fd(STDIN_FILENO, "standard input") : read_first_line(path);
-  if (!first_line) return user_error(first_line.error().context);
+      path == "-" ? read_first_line_from_fd(STDIN_FILENO, "standard input") : read_first_line(path);
+  if (!first_line) return make_user_error(first_line.error().context);
   std::string line = *first_line;
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
-  if (line.empty()) return user_error(path + ": the first line holds no token");
+  if (line.empty()) return make_user_error(path + ": the first line holds no token");
   return line;
 }
 

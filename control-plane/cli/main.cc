@@ -6,13 +6,13 @@
 
 int main(int argc, char** argv) {
   meridian::install_crash_report("meridian");
-  using meridian::cli::Options;
-  const meridian::cli::CommandLine line = meridian::cli::parse_command_line(argc, argv);
-  if (line.options.command == Options::Command::kNone) {
+  using meridian::cli::CliOptions;
+  const meridian::cli::ParsedCommandLine line = meridian::cli::parse_command_line(argc, argv);
+  if (line.options.command == CliOptions::Command::kNone) {
     std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
     return line.exit_status;
   }
-  auto done = meridian::cli::run(line.options);
+  auto done = meridian::cli::run_cli_command(line.options);
   if (done) done = meridian::cli::check_stdout_errors();
   if (done) return 0;
   std::fprintf(stderr, "meridian: %s\n", done.error().context.c_str());

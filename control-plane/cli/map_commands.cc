@@ -18,9 +18,9 @@ namespace meridian::cli {
 namespace {
 
 using control::steering::Region;
+using control::steering::RegionTrafficShare;
 using control::steering::SteeringMap;
 using control::steering::SteeringModel;
-using control::steering::SteeringShare;
 using control::steering::SteeringSnapshot;
 
 Result<Region*> region_named(SteeringSnapshot& now, const std::string& name) {
@@ -29,11 +29,11 @@ Result<Region*> region_named(SteeringSnapshot& now, const std::string& name) {
     if (region.name == name) return &region;
     names.append(names.empty() ? "" : ", ").append(region.name);
   }
-  return user_error("the document has no region '" + name + "'; it has " + names);
+  return make_user_error("the document has no region '" + name + "'; it has " + names);
 }
 
 // Returns the map that would result from the hypothetical --drain and --dead options.
-Result<SteeringMap> simulate_outages(const Options& options, SteeringMap map, SteeringSnapshot& now) {
+Result<SteeringMap> simulate_outages(const CliOptions& options, SteeringMap map, SteeringSnapshot& now) {
   for (const std::string& name : options.drained) {
     const auto region = region_named(now, name);
     if (!region) return Failure(region.error());
@@ -79,7 +79,7 @@ std::string regions_text(const SteeringMap& map, const SteeringModel& world,
 std::string shares_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of,
                         geo::AreaId area) {
   std::map<std::uint16_t, unsigned> parts;
-  for (const SteeringShare& share : map.region_shares(of, area)) parts[share.region] += share.parts;
+  for (const RegionTrafficShare& share : map.region_shares(of, area)) parts[share.region] += share.parts;
   std::string text;
   for (const auto& [id, part] : parts) {
     const Region& region = *world.regions()[id];
@@ -95,7 +95,7 @@ std::string shares_text(const SteeringMap& map, const SteeringModel& world, Stee
 std::string areas_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of) {
   std::vector<std::vector<std::string>> rows = {{"AREA", "PEOPLE", "SERVED BY"}};
   for (std::size_t i = 0; i < world.area_count(); ++i) {
-    const geo::Area& area = geo::all_areas()[i];
+    const geo::GeoArea& area = geo::all_areas()[i];
     rows.push_back({std::string(area.name), format_population(area.users_thousands),
                     shares_text(map, world, of, static_cast<geo::AreaId>(i))});
   }
@@ -116,13 +116,13 @@ std::string as_json(const SteeringMap& map, const SteeringModel& world,
     to.key("kilometres").number(round_to_uint(all[i].clients > 0 ? all[i].kilometres / all[i].clients : 0));
     to.end_object();
   }
-  to.end_array().key("map").raw_json(to_text(map)).end_object();
+  to.end_array().key("map").raw_json(serialize_steering_map(map)).end_object();
   return text + "\n";
 }
 
 }  // namespace
 
-Result<void> show_steering_map(const Options& options) {
+Result<void> show_steering_map(const CliOptions& options) {
   Result<FleetSteeringMap> shown = load_steering_map(options, options.file);
   if (!shown) return Failure(shown.error());
   SteeringSnapshot& now = shown->snapshot;

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "config/values.h"
-#include "control-plane/cli/access_log_clients.h"
+#include "control-plane/cli/access_log_client_counts.h"
 #include "control-plane/cli/figures.h"
 #include "control-plane/cli/fleet_file.h"
 #include "control-plane/cli/fleet_map.h"
@@ -24,7 +24,7 @@ using control::steering::SteeringSnapshot;
 
 // One side of the comparison: a fleet configuration and its steering map.
 struct MapDiffSide : FleetSteeringMap {
-  geo::Locator locator;
+  geo::GeoLocator locator;
   std::map<std::string, RegionConstraint> region_constraints = {};  // region constraints by site name
 
   SteeringMap::ClassId site_class(const std::string& site) const {
@@ -34,8 +34,8 @@ struct MapDiffSide : FleetSteeringMap {
   }
 };
 
-Result<MapDiffSide> make_diff_side(const Options& options, FleetSteeringMap map) {
-  Result<geo::Locator> locator = build_geo_locator(map.fleet, options.databases);
+Result<MapDiffSide> make_diff_side(const CliOptions& options, FleetSteeringMap map) {
+  Result<geo::GeoLocator> locator = build_geo_locator(map.fleet, options.databases);
   if (!locator) return Failure(locator.error());
   MapDiffSide side{std::move(map), *std::move(locator)};
   for (const config::SiteConfig& site : side.fleet.sites)
@@ -44,7 +44,7 @@ Result<MapDiffSide> make_diff_side(const Options& options, FleetSteeringMap map)
 }
 
 // Distributes the fleet's total load according to the access log's clients instead of the world population.
-void apply_logged_demand(const AccessLogClients& log, MapDiffSide& side) {
+void apply_logged_demand(const AccessLogClientCounts& log, MapDiffSide& side) {
   double load = 0, requests = 0;
   for (control::steering::SiteClass& each : side.snapshot.classes) {
     for (double& demand : each.demand) load += demand, demand = 0;
@@ -59,14 +59,14 @@ void apply_logged_demand(const AccessLogClients& log, MapDiffSide& side) {
                            [&](const auto& each) { return each.region_constraint == constraint; });
     if (of == side.snapshot.classes.end())
       of = side.snapshot.classes.insert(of, {constraint, std::vector<double>(geo::all_areas().size())});
-    const geo::Place place = side.locator.find(*SocketAddress::from_ip(client, 0)).place;
+    const geo::GeoLocation place = side.locator.find(*SocketAddress::from_ip(client, 0)).place;
     of->demand[geo::nearest_area(place.country, place.coordinates)] +=
         load * static_cast<double>(count) / requests;
   }
 }
 
 std::string region_for(const MapDiffSide& side, const SocketAddress& client, const std::string& site) {
-  const geo::Place place = side.locator.find(client).place;
+  const geo::GeoLocation place = side.locator.find(client).place;
   const SteeringMap::ClassId of = side.site_class(site);
   if (const auto* by_hand = find_pinned_region(side.snapshot, side.map.site_classes()[of], place.region))
     return by_hand->name;
@@ -86,7 +86,7 @@ using Moves = std::map<std::pair<std::string, std::string>, Moved>;
 
 double all_people() {
   double people = 0;
-  for (const geo::Area& area : geo::all_areas()) people += area.users_thousands;
+  for (const geo::GeoArea& area : geo::all_areas()) people += area.users_thousands;
   return people;
 }
 
@@ -103,17 +103,19 @@ Moves moves_of_people(const MapDiffSide& before, const MapDiffSide& after) {
   for (const auto& [classes, count] : sites) {
     for (const auto& move :
          control::steering::list_client_moves(before.map, classes.first, after.map, classes.second)) {
-      const geo::Area& area = geo::all_areas()[move.area];
+      const geo::GeoArea& area = geo::all_areas()[move.area];
       Moved& moved = all[{move.from, move.to}];
       moved.clients +=
           count / all_sites * area.users_thousands / all_people() * move.parts / SteeringMap::kParts;
-      moved.countries.insert(area.country.is_unknown() ? std::string(config::kUnknown) : area.country.text());
+      moved.countries.insert(area.country.is_unknown() ? std::string(config::kUnknown)
+                                                       : area.country.iso_code());
     }
   }
   return all;
 }
 
-Moves moves_of_clients(const MapDiffSide& before, const MapDiffSide& after, const AccessLogClients& log) {
+Moves moves_of_clients(const MapDiffSide& before, const MapDiffSide& after,
+                       const AccessLogClientCounts& log) {
   Moves all;
   for (const auto& [key, requests] : log.requests_by_client()) {
     const SocketAddress client = *SocketAddress::from_ip(key.first, 0);
@@ -146,7 +148,7 @@ std::string text_of_people(const Moves& moves) {
   return text + "\n\n" + format_table(rows);
 }
 
-std::string text_of_clients(const Moves& moves, const AccessLogClients& log) {
+std::string text_of_clients(const Moves& moves, const AccessLogClientCounts& log) {
   double requests = 0;
   for (const auto& [key, count] : log.requests_by_client()) requests += static_cast<double>(count);
   const auto clients = static_cast<double>(log.requests_by_client().size());
@@ -193,15 +195,15 @@ Result<void> set_weights(const std::vector<std::string>& weights, config::FleetC
     const auto weight =
         config::parse(config::Count{}, std::string_view(text).substr(std::min(equals + 1, text.size())));
     if (region == fleet.regions.end() || !weight || *weight > SteeringMap::kParts)
-      return user_error("--weights " + text +
-                        ": must be a region of the document and 0 to 100, as in eu-west=50");
+      return make_user_error("--weights " + text +
+                             ": must be a region of the document and 0 to 100, as in eu-west=50");
     region->weight = *weight;
   }
   return {};
 }
 
 // Returns the fleet with the new configuration or weights, keeping its health and load.
-Result<FleetSteeringMap> new_fleet(const Options& options, const FleetSteeringMap& old) {
+Result<FleetSteeringMap> new_fleet(const CliOptions& options, const FleetSteeringMap& old) {
   FleetSteeringMap made = old;
   if (!options.to.empty()) {
     Result<config::FleetConfig> fleet = read_fleet_config(options.to);
@@ -210,17 +212,17 @@ Result<FleetSteeringMap> new_fleet(const Options& options, const FleetSteeringMa
     made.fleet = *std::move(fleet);
   }
   if (made.fleet.regions.empty())
-    return user_error(made.source + " has no `regions`, so that there is no map");
+    return make_user_error(made.source + " has no `regions`, so that there is no map");
   if (auto set = set_weights(options.weights, made.fleet); !set) return Failure(set.error());
   config::FleetConfig document = made.fleet;
-  return with_fleet_config(std::move(made), std::move(document));
+  return replace_fleet_config(std::move(made), std::move(document));
 }
 
 }  // namespace
 
-Result<void> diff_steering_maps(const Options& options) {
+Result<void> diff_steering_maps(const CliOptions& options) {
   if (options.to.empty() && options.weights.empty())
-    return user_error("there is nothing to compare with: name a second document, or give --weights");
+    return make_user_error("there is nothing to compare with: name a second document, or give --weights");
   Result<FleetSteeringMap> old = load_steering_map(options, options.from);
   if (!old) return Failure(old.error());
   Result<FleetSteeringMap> fleet = new_fleet(options, *old);
@@ -230,11 +232,11 @@ Result<void> diff_steering_maps(const Options& options) {
   Result<MapDiffSide> after = make_diff_side(options, *std::move(fleet));
   if (!after) return Failure(after.error());
 
-  std::optional<AccessLogClients> log;
+  std::optional<AccessLogClientCounts> log;
   if (!options.access_log.empty()) {
     if (options.databases.empty() && before->fleet.places.empty() && after->fleet.places.empty())
-      return user_error("--log needs --geo FILE: a database file that says where the clients are");
-    Result<AccessLogClients> read = AccessLogClients::read(options.access_log);
+      return make_user_error("--log needs --geo FILE: a database file that says where the clients are");
+    Result<AccessLogClientCounts> read = AccessLogClientCounts::read(options.access_log);
     if (!read) return Failure(read.error());
     log = *std::move(read);
     apply_logged_demand(*log, *before);

@@ -34,7 +34,7 @@ class StoreMigrator {
   Result<std::unique_ptr<LogStore>> open(const std::string& place, bool may_create) {
     if (place.starts_with("sqlite:")) return open_sqlite(place.substr(7), may_create);
     if (place.starts_with("etcd:")) return open_etcd(place.substr(5));
-    return user_error(
+    return make_user_error(
         "'" + place +
         "' does not name a store; allowed: sqlite:FILE, or etcd:http://host:2379,...[/prefix/]");
   }
@@ -43,17 +43,17 @@ class StoreMigrator {
     const auto head =
         wait<Result<LogHead>>([&](auto done) { from.read_log_head(ReadConsistency::kLatest, done); });
     if (!head) return Failure(head.error());
-    if (*head == LogHead()) return user_error("no log found in " + from.description());
+    if (*head == LogHead()) return make_user_error("no log found in " + from.description());
     // Report a non-empty target here as a user error, because a retry would not help.
     const auto there =
         wait<Result<LogHead>>([&](auto done) { to.read_log_head(ReadConsistency::kLatest, done); });
     if (!there) return Failure(there.error());
     if (*there != LogHead())
-      return user_error(to.description() + " is not empty; name a new store with --to");
+      return make_user_error(to.description() + " is not empty; name a new store with --to");
     auto base = wait<Result<std::optional<LogSnapshot>>>(
         [&](auto done) { from.load_snapshot(ReadConsistency::kLatest, done); });
     if (!base) return Failure(base.error());
-    auto at = wait<Result<LogHead>>([&](auto done) { to.restore(*base, head->epoch, done); });
+    auto at = wait<Result<LogHead>>([&](auto done) { to.initialize_for_import(*base, head->epoch, done); });
     if (!at) return Failure(at.error());
     while (at->seq < head->seq) {
       const auto copied = copy_next_batch(from, to, *at);
@@ -80,7 +80,7 @@ class StoreMigrator {
       const std::size_t slash = url.find('/', std::min(url.find("//") + 2, url.size()));
       if (slash != std::string_view::npos && slash + 1 < url.size()) {
         if (!text.empty())
-          return user_error(
+          return make_user_error(
               "write the prefix after the last server: etcd:http://a:2379,http://b:2379/prefix/");
         options.prefix = url.substr(slash);
         url = url.substr(0, slash);
@@ -92,7 +92,7 @@ class StoreMigrator {
       options.endpoints.push_back(*std::move(server));
     }
     if (options.endpoints.empty())
-      return user_error("no server after 'etcd:'; allowed: etcd:http://host:2379,...[/prefix/]");
+      return make_user_error("no server after 'etcd:'; allowed: etcd:http://host:2379,...[/prefix/]");
     return std::unique_ptr<LogStore>(std::make_unique<control::EtcdStore>(*loop_, *resolver_, options));
   }
 
@@ -105,8 +105,9 @@ class StoreMigrator {
   }
 
   Result<LogHead> copy_next_batch(LogStore& from, LogStore& to, const LogHead& at) {
-    auto entries = wait<Result<std::vector<LogEntry>>>(
-        [&](auto done) { from.read(at.seq, LogStore::kMaxAppend, ReadConsistency::kLatest, done); });
+    auto entries = wait<Result<std::vector<LogEntry>>>([&](auto done) {
+      from.read_entries_after(at.seq, LogStore::kMaxAppend, ReadConsistency::kLatest, done);
+    });
     if (!entries) return Failure(entries.error());
     // Truncate the batch to stay within the store's size limit per append.
     std::size_t bytes = 0;
@@ -115,13 +116,13 @@ class StoreMigrator {
       bytes += (*entries)[count++].payload.size() + 512;
     entries->resize(count);
     if (entries->empty())
-      return user_error("entry " + std::to_string(at.seq + 1) +
-                        " is missing from the log; restore it from a backup");
+      return make_user_error("entry " + std::to_string(at.seq + 1) +
+                             " is missing from the log; restore it from a backup");
     const auto appended = wait<AppendResult>([&](auto done) { to.append(at, *entries, done); });
     if (appended.status == AppendStatus::kAppended) return appended.head;
     if (appended.status == AppendStatus::kUnavailable || appended.status == AppendStatus::kFull)
       return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, appended.why);
-    return user_error(
+    return make_user_error(
         "another program writes to the new store; stop it, and start again with an empty store");
   }
 
@@ -143,7 +144,7 @@ class StoreMigrator {
 
 }  // namespace
 
-Result<void> migrate_store(const Options& options) {
+Result<void> migrate_store(const CliOptions& options) {
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   StoreMigrator mover(*std::move(loop), options.ca_file);

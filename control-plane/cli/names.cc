@@ -61,7 +61,7 @@ void warn_if_unknown_site(ApiSession& session, const std::string& site) {
                names.empty() ? "" : ("; there are: " + format_abbreviated_list(names)).c_str());
 }
 
-Result<void> print_resource_names(ApiSession& session, const Options& options) {
+Result<void> print_resource_names(ApiSession& session, const CliOptions& options) {
   session.set_timeout(kPromptMs);
   auto names = fetch_names(session, options.kind);
   if (!names) return Failure(names.error());

@@ -34,9 +34,9 @@ constexpr std::string_view kFooter =
     "  6  the drill has finished, and the impact on users exceeded its budget\n"
     "  7  the drill is possible, but did not run: add --i-mean-it\n";
 
-using Command = Options::Command;
+using Command = CliOptions::Command;
 
-void add_login(CLI::App& app, Options& options) {
+void add_login(CLI::App& app, CliOptions& options) {
   CLI::App* const login =
       app.add_subcommand("login", "save the addresses of the control plane and a token for it");
   login
@@ -81,7 +81,7 @@ std::string convert_since_to_ms(std::string& text) {
   return {};
 }
 
-void add_state_and_log(CLI::App& app, Options& options) {
+void add_state_and_log(CLI::App& app, CliOptions& options) {
   CLI::App* const state =
       app.add_subcommand("state", "show the state of the cluster, now or at an earlier entry of the log");
   state->add_option("--at", options.at, "show the state at this entry of the log");
@@ -104,7 +104,7 @@ void add_state_and_log(CLI::App& app, Options& options) {
   log->callback([&] { options.command = Command::kLog; });
 }
 
-void add_purge(CLI::App& app, Options& options) {
+void add_purge(CLI::App& app, CliOptions& options) {
   CLI::App* const purge =
       app.add_subcommand("purge", "remove stored responses from all edges, or mark them stale");
   purge->add_option("--url", options.urls, "purge exactly this URL with its query, in all variants");
@@ -138,7 +138,7 @@ void add_purge(CLI::App& app, Options& options) {
       ->callback([&] { options.command = Command::kDeadLetters; });
 }
 
-void add_tokens(CLI::App& app, Options& options) {
+void add_tokens(CLI::App& app, CliOptions& options) {
   CLI::App* const token = app.add_subcommand("token", "manage the tokens that open the API");
   token->require_subcommand(1);
   token->add_subcommand("list", "list the tokens without their secrets")->callback([&] {
@@ -160,7 +160,7 @@ void add_tokens(CLI::App& app, Options& options) {
   revoke->callback([&] { options.command = Command::kTokenRevoke; });
 }
 
-void add_store(CLI::App& app, Options& options) {
+void add_store(CLI::App& app, CliOptions& options) {
   CLI::App* const store = app.add_subcommand("store", "manage the store of the log");
   store->require_subcommand(1);
   CLI::App* const migrate =
@@ -173,7 +173,7 @@ void add_store(CLI::App& app, Options& options) {
   migrate->callback([&] { options.command = Command::kStoreMigrate; });
 }
 
-void add_backup(CLI::App& app, Options& options) {
+void add_backup(CLI::App& app, CliOptions& options) {
   CLI::App* const backup =
       app.add_subcommand("backup", "save a backup of the log while the node runs; needs an admin's token");
   backup->add_option("file", options.file, "file for the backup, which `meridian-control --restore` restores")
@@ -181,7 +181,7 @@ void add_backup(CLI::App& app, Options& options) {
   backup->callback([&] { options.command = Command::kBackup; });
 }
 
-void add_completion(CLI::App& app, Options& options) {
+void add_completion(CLI::App& app, CliOptions& options) {
   CLI::App* const completion = app.add_subcommand(
       "completion", "print a script that completes the command lines of meridian in a shell");
   completion->add_option("shell", options.shell, "the shell: bash, zsh or fish")
@@ -197,13 +197,13 @@ void add_completion(CLI::App& app, Options& options) {
 }
 
 // Registers all subcommands and global options. `output` receives the value of --output.
-void add_all(CLI::App& app, std::string& output, Options& options) {
+void add_all(CLI::App& app, std::string& output, CliOptions& options) {
   app.footer(std::string(kFooter));
   app.require_subcommand(1);
   app.fallthrough();
   app.add_option("--output", output, "output format: json or table")->check(CLI::IsMember({"json", "table"}));
   app.add_option("--login", options.login_file, "file with the login, in place of the default one");
-  app.set_version_flag("--version", version_line("meridian"));
+  app.set_version_flag("--version", format_version_line("meridian"));
   add_login(app, options);
   add_state_and_log(app, options);
   add_live_request_commands(app, options);
@@ -226,8 +226,8 @@ void add_all(CLI::App& app, std::string& output, Options& options) {
 
 }  // namespace
 
-CommandLine parse_command_line(int argc, const char* const* argv) {
-  CommandLine line;
+ParsedCommandLine parse_command_line(int argc, const char* const* argv) {
+  ParsedCommandLine line;
   std::string output = "table";
   CLI::App app{std::string(kDescription), "meridian"};
   add_all(app, output, line.options);
@@ -238,11 +238,11 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
 }
 
 config::CommandDescription describe_commands() {
-  Options options;
+  CliOptions options;
   std::string output;
   CLI::App app{std::string(kDescription), "meridian"};
   add_all(app, output, options);
-  return config::describe(app);
+  return config::describe_cli_command(app);
 }
 
 }  // namespace meridian::cli

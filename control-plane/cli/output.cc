@@ -23,7 +23,7 @@ Result<void> check_stdout_errors() {
               "written; is the disk full?");
 }
 
-Failure user_error(std::string sentence) {
+Failure make_user_error(std::string sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(sentence));
 }
 
@@ -42,7 +42,8 @@ std::string replace_control_chars(std::string_view text, char by) {
 std::string json_member_text(const wire::Json& json, std::string_view name) {
   const wire::Json* const value = json.find(name);
   if (value == nullptr) return {};
-  const bool is_plain = value->is(wire::Json::Kind::kString) || value->is(wire::Json::Kind::kNumber);
+  const bool is_plain =
+      value->is_kind(wire::Json::Kind::kString) || value->is_kind(wire::Json::Kind::kNumber);
   return is_plain ? value->text() : value->to_text();
 }
 

@@ -17,7 +17,7 @@ bool is_stdout_ok();
 // Returns an error if the output did not reach its file, as on a full disk. A closed pipe is not an error.
 [[nodiscard]] Result<void> check_stdout_errors();
 
-Failure user_error(std::string sentence);
+Failure make_user_error(std::string sentence);
 
 // Replaces each terminal control character (C0, DEL and C1) with `by`.
 std::string replace_control_chars(std::string_view text, char by);

@@ -14,24 +14,24 @@ namespace meridian::cli {
 namespace {
 
 // Returns the URLs to verify, normalized as cache keys.
-Result<std::vector<std::string>> urls_to_verify(const Options& options) {
+Result<std::vector<std::string>> urls_to_verify(const CliOptions& options) {
   std::vector<std::string> urls;
   for (const auto* const given : {&options.urls, &options.verify_urls}) {
     for (const std::string& url : *given) {
       Result<std::string> normal = control::normalize_purge_url(url);
-      if (!normal) return user_error(url + ": " + normal.error().context);
+      if (!normal) return make_user_error(url + ": " + normal.error().context);
       urls.push_back(*std::move(normal));
     }
   }
   if (urls.empty())
-    return user_error(
+    return make_user_error(
         "--verify checks the URLs of --url; to verify another purge, name a URL that it covers with "
         "--verify-url");
   return urls;
 }
 
 // Merges the receipt and the verification results into one JSON object.
-std::string as_json(const wire::Json& receipt, const std::vector<PurgeCheck>& checks) {
+std::string as_json(const wire::Json& receipt, const std::vector<PurgeVerificationResult>& checks) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
@@ -47,17 +47,17 @@ Failure not_proven(const std::string& why) {
               "the purge is in the log, but it is not proven to be in force" + why);
 }
 
-Result<void> verify(ApiSession& session, const Options& options, const PurgeToVerify& purge,
+Result<void> verify(ApiSession& session, const CliOptions& options, const PurgeToVerify& purge,
                     const wire::Json& receipt) {
   const auto edges = session.fetch_all_pages("/v1/edges", "edges");
   const auto checks = edges ? verify_purge_on_edges(purge, *edges) : Failure(edges.error());
-  if (options.json) print(as_json(receipt, checks ? *checks : std::vector<PurgeCheck>()));
+  if (options.json) print(as_json(receipt, checks ? *checks : std::vector<PurgeVerificationResult>()));
   if (!checks) return not_proven(": " + checks.error().context);
   if (!options.json) print("\n" + format_purge_checks(*checks));
   if (checks->empty()) return not_proven(": no edge has joined the cluster yet");
   std::string names;
-  for (const PurgeCheck& check : *checks) {
-    if (!confirms_purge(check.served))
+  for (const PurgeVerificationResult& check : *checks) {
+    if (!is_purge_confirmed(check.served))
       names.append(names.empty() ? "" : ", ")
           .append(check.edge + " (" + std::string(name_of(check.served)) + ")");
   }
@@ -67,12 +67,12 @@ Result<void> verify(ApiSession& session, const Options& options, const PurgeToVe
 
 }  // namespace
 
-Result<std::string> build_purge_request_body(const Options& options, const std::string& challenge) {
+Result<std::string> build_purge_request_body(const CliOptions& options, const std::string& challenge) {
   const bool has_some = !options.urls.empty() || !options.prefixes.empty() || !options.tags.empty();
   if (options.all && (has_some || !options.site.empty()))
-    return user_error("--all cannot be combined with --url, --prefix, --tag or --site");
+    return make_user_error("--all cannot be combined with --url, --prefix, --tag or --site");
   if (!has_some && options.site.empty() && !options.all)
-    return user_error("name what to purge: --url, --prefix, --tag, --site or --all");
+    return make_user_error("name what to purge: --url, --prefix, --tag, --site or --all");
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object().key("mode").string(options.soft ? "soft" : "hard").key("targets").begin_array();
@@ -94,7 +94,7 @@ Result<std::string> build_purge_request_body(const Options& options, const std::
   return body;
 }
 
-Result<void> show_purge_status(ApiSession& session, const Options& options) {
+Result<void> show_purge_status(ApiSession& session, const CliOptions& options) {
   const auto receipt = session.request_json("GET", "/v1/purges/" + std::to_string(options.seq));
   if (!receipt) return Failure(receipt.error());
   print(options.json ? receipt->to_text() + "\n" : format_purge_receipt(*receipt, false));
@@ -103,7 +103,7 @@ Result<void> show_purge_status(ApiSession& session, const Options& options) {
               "these edges have not applied the entry: " + format_pending_edges(*receipt));
 }
 
-Result<void> run_purge(ApiSession& session, const Options& options) {
+Result<void> run_purge(ApiSession& session, const CliOptions& options) {
   const bool verifies = options.verify || !options.verify_urls.empty();
   const std::string key = options.key.empty() ? random_idempotency_key() : options.key;
   PurgeToVerify wanted;
@@ -123,7 +123,7 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
   const wire::Json* const seq = receipt->find("seq");
   const wire::Json* const targets = receipt->find("targets");
   if (seq == nullptr || targets == nullptr)
-    return user_error("the server's answer is not a receipt: the server may have another version");
+    return make_user_error("the server's answer is not a receipt: the server may have another version");
   const bool waits = options.wait || verifies;
   if (options.json && !waits) print(receipt->to_text() + "\n");
   if (!options.json)

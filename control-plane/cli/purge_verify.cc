@@ -21,7 +21,7 @@ constexpr std::size_t kMaxConcurrent = 64;
 class PurgeCheckRunner {
  public:
   PurgeCheckRunner(EventLoop& loop, const PurgeToVerify& purge, std::shared_ptr<TlsClientContext> tls,
-                   std::vector<PurgeCheck>& checks)
+                   std::vector<PurgeVerificationResult>& checks)
       : loop_(loop),
         resolver_(Resolver::create(loop, {})),
         purge_(purge),
@@ -32,8 +32,9 @@ class PurgeCheckRunner {
   }
 
   void run() {
-    left_ = static_cast<std::size_t>(std::count_if(
-        checks_.begin(), checks_.end(), [](const PurgeCheck& check) { return !check.address.empty(); }));
+    left_ = static_cast<std::size_t>(
+        std::count_if(checks_.begin(), checks_.end(),
+                      [](const PurgeVerificationResult& check) { return !check.address.empty(); }));
     requests_.resize(checks_.size());
     for (std::size_t i = 0; i < kMaxConcurrent; ++i) send_next_request();
     while (left_ > 0) loop_.run();
@@ -41,24 +42,24 @@ class PurgeCheckRunner {
 
  private:
   struct PendingRequest {
-    std::unique_ptr<http::Client> client;
-    std::unique_ptr<Operation> operation;
+    std::unique_ptr<http::HttpClient> client;
+    std::unique_ptr<AsyncOperation> operation;
   };
 
   void send_next_request() {
     while (next_ < checks_.size() && checks_[next_].address.empty()) ++next_;
     if (next_ == checks_.size()) return;
     const std::size_t at = next_++;
-    const PurgeCheck& check = checks_[at];
-    Result<http::ServerEndpoint> server = edge_server_for_url(check.address, check.url, tls_);
+    const PurgeVerificationResult& check = checks_[at];
+    Result<http::ServerEndpoint> server = make_edge_endpoint_for_url(check.address, check.url, tls_);
     if (!server) return end(at, server.error().context);
     PendingRequest& pending = requests_[at];
-    pending.client = std::make_unique<http::Client>(loop_, *resolver_, *std::move(server));
+    pending.client = std::make_unique<http::HttpClient>(loop_, *resolver_, *std::move(server));
     http::ClientRequest request;
     request.target = url_request_target(check.url);
     request.fields = fields_;
     request.timeout_ms = kAnswerMs;
-    http::Client::StreamHandlers handlers;
+    http::HttpClient::StreamHandlers handlers;
     // Stop after the response head; the body is not needed and may be large.
     handlers.on_head = [this, at](const http::ResponseHead& head) { on_response_head(at, head); };
     handlers.on_end = [this, at](const Result<void>& result) {
@@ -69,7 +70,7 @@ class PurgeCheckRunner {
 
   void on_response_head(std::size_t at, const http::ResponseHead& head) {
     if (head.status < 200) return;
-    PurgeCheck& check = checks_[at];
+    PurgeVerificationResult& check = checks_[at];
     const auto fill = wire::parse_peer_response_header(head.fields.value(http::FieldId::kMeridianFill));
     check.status = head.status;
     check.served = classify_purge_response(purge_, fill);
@@ -92,7 +93,7 @@ class PurgeCheckRunner {
   const std::unique_ptr<Resolver> resolver_;
   const PurgeToVerify& purge_;
   const std::shared_ptr<TlsClientContext> tls_;
-  std::vector<PurgeCheck>& checks_;
+  std::vector<PurgeVerificationResult>& checks_;
   std::string fields_;
   std::vector<PendingRequest> requests_;  // one request per entry of `checks_`, at the same index
   std::size_t next_ = 0;
@@ -114,15 +115,15 @@ PurgeCheckOutcome classify_purge_response(const PurgeToVerify& purge,
                                                           : PurgeCheckOutcome::kNotPurged;
 }
 
-Result<std::vector<PurgeCheck>> verify_purge_on_edges(const PurgeToVerify& purge,
-                                                      const std::vector<wire::Json>& edges) {
-  std::vector<PurgeCheck> checks;
+Result<std::vector<PurgeVerificationResult>> verify_purge_on_edges(const PurgeToVerify& purge,
+                                                                   const std::vector<wire::Json>& edges) {
+  std::vector<PurgeVerificationResult> checks;
   for (const wire::Json& edge : edges) {
     if (json_member_text(edge, "state") == "not-joined") continue;
     for (const std::string& url : purge.urls) {
-      PurgeCheck& check =
-          checks.emplace_back(PurgeCheck{json_member_text(edge, "name"), json_member_text(edge, "region"),
-                                         url, edge_address_for_url(edge, url)});
+      PurgeVerificationResult& check = checks.emplace_back(
+          PurgeVerificationResult{json_member_text(edge, "name"), json_member_text(edge, "region"), url,
+                                  edge_address_for_url_scheme(edge, url)});
       if (check.address.empty()) check.why = "the edge was added without an --address for this scheme";
     }
   }
@@ -134,11 +135,11 @@ Result<std::vector<PurgeCheck>> verify_purge_on_edges(const PurgeToVerify& purge
   return checks;
 }
 
-std::string format_purge_checks(const std::vector<PurgeCheck>& checks) {
+std::string format_purge_checks(const std::vector<PurgeVerificationResult>& checks) {
   std::vector<std::vector<std::string>> rows = {{"EDGE", "REGION", "URL", "FETCHED AT", "SERVES"}};
   std::size_t proofs = 0;
-  for (const PurgeCheck& check : checks) {
-    proofs += confirms_purge(check.served) ? 1 : 0;
+  for (const PurgeVerificationResult& check : checks) {
+    proofs += is_purge_confirmed(check.served) ? 1 : 0;
     const bool says = check.served <= PurgeCheckOutcome::kNotPurged;
     rows.push_back({check.edge, check.region, check.url, says ? "seq " + std::to_string(check.fill_seq) : "-",
                     std::string(name_of(check.served)) + (check.why.empty() ? "" : ": " + check.why)});
@@ -147,9 +148,9 @@ std::string format_purge_checks(const std::vector<PurgeCheck>& checks) {
          " answers show that the purge is in force\n";
 }
 
-void write_purge_checks_json(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to) {
+void write_purge_checks_json(const std::vector<PurgeVerificationResult>& checks, wire::JsonWriter& to) {
   to.begin_array();
-  for (const PurgeCheck& check : checks) {
+  for (const PurgeVerificationResult& check : checks) {
     to.begin_object().key("edge").string(check.edge).key("region").string(check.region);
     to.key("url").string(check.url).key("address").string(check.address);
     to.key("serves").string(name_of(check.served));

@@ -33,12 +33,12 @@ enum class PurgeCheckOutcome : std::uint8_t {
 };
 std::string_view name_of(PurgeCheckOutcome served);
 // Returns true if this outcome proves that the purge is in effect.
-constexpr bool confirms_purge(PurgeCheckOutcome served) {
+constexpr bool is_purge_confirmed(PurgeCheckOutcome served) {
   return served == PurgeCheckOutcome::kRefetched || served == PurgeCheckOutcome::kStale;
 }
 
 // The result of requesting one URL from one edge.
-struct PurgeCheck {
+struct PurgeVerificationResult {
   std::string edge, region, url;
   std::string address = {};  // edge address to connect to; "" if the edge has none for the URL's scheme
   PurgeCheckOutcome served = PurgeCheckOutcome::kUnreachable;
@@ -54,11 +54,11 @@ PurgeCheckOutcome classify_purge_response(const PurgeToVerify& purge,
 
 // Requests the URLs concurrently from all joined `edges` (items of GET /v1/edges). Blocks, using a private
 // event loop.
-[[nodiscard]] Result<std::vector<PurgeCheck>> verify_purge_on_edges(const PurgeToVerify& purge,
-                                                                    const std::vector<wire::Json>& edges);
+[[nodiscard]] Result<std::vector<PurgeVerificationResult>> verify_purge_on_edges(
+    const PurgeToVerify& purge, const std::vector<wire::Json>& edges);
 
 // Formats the results as a table, followed by a summary line.
-std::string format_purge_checks(const std::vector<PurgeCheck>& checks);
-void write_purge_checks_json(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to);
+std::string format_purge_checks(const std::vector<PurgeVerificationResult>& checks);
+void write_purge_checks_json(const std::vector<PurgeVerificationResult>& checks, wire::JsonWriter& to);
 
 }  // namespace meridian::cli

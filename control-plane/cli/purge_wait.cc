@@ -126,7 +126,7 @@ std::string format_purge_receipt(const wire::Json& receipt, bool is_soft) {
          format_count(json_member_number(receipt, "total"), "edge") + ", " + hits;
 }
 
-Result<wire::Json> wait_for_purge_receipt(ApiSession& session, const Options& options, std::uint64_t seq) {
+Result<wire::Json> wait_for_purge_receipt(ApiSession& session, const CliOptions& options, std::uint64_t seq) {
   const std::string target = "/v1/purges/" + std::to_string(seq);
   const bool is_terminal = !options.json && ::isatty(STDOUT_FILENO) == 1;
   ProgressBars bars;
@@ -144,7 +144,7 @@ Result<wire::Json> wait_for_purge_receipt(ApiSession& session, const Options& op
       const bool is_enough = options.soft || (!is_terminal && have_all_counted(*latest));
       if (is_enough || now_ms >= counted_by_ms) return latest;
     }
-    session.pause(kPollIntervalMs);
+    session.sleep_ms(kPollIntervalMs);
     Result<wire::Json> next = session.request_json("GET", target);
     // Keep the previous receipt if this poll failed.
     if (next || !latest) latest = std::move(next);

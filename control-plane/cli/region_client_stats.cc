@@ -7,23 +7,23 @@
 namespace meridian::cli {
 
 using control::steering::SteeringModel;
+using steering::RegionTrafficShare;
 using steering::SteeringMap;
-using steering::SteeringShare;
 
 std::vector<RegionClientStats> client_stats_by_region(const SteeringMap& map, const SteeringModel& world,
                                                       std::optional<SteeringMap::ClassId> only) {
   std::vector<RegionClientStats> regions(world.regions().size());
-  for (std::size_t of = 0; of < world.classes().size(); ++of) {
+  for (std::size_t of = 0; of < world.site_classes().size(); ++of) {
     for (std::size_t i = 0; i < world.area_count(); ++i) {
-      const geo::Area& area = geo::all_areas()[i];
-      for (const SteeringShare& share :
+      const geo::GeoArea& area = geo::all_areas()[i];
+      for (const RegionTrafficShare& share :
            map.region_shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(i))) {
         RegionClientStats& region = regions[share.region];
-        const double clients = world.classes()[of].demand[i] * share.parts;
+        const double clients = world.site_classes()[of].demand[i] * share.parts;
         region.load += clients;
         if ((only && *only != of) || clients <= 0) continue;
         region.clients += clients;
-        region.countries[area.country.text()] += clients;
+        region.countries[area.country.iso_code()] += clients;
         if (const auto place = region_coordinates(*world.regions()[share.region]))
           region.kilometres += geo::distance_km(*place, area.centre) * clients;
       }

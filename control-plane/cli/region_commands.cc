@@ -80,7 +80,7 @@ std::string drain_text(const wire::Json& region) {
   return "by " + json_member_text(*drain, "by") + (until.empty() ? "" : " until " + until);
 }
 
-std::string drain_path(const Options& options) {
+std::string drain_path(const CliOptions& options) {
   return "/v1/regions/" + url_encode(options.region) + "/drain";
 }
 
@@ -97,7 +97,7 @@ std::string votes_table(const wire::Json& from, std::string_view name) {
 
 // Returns the failed addresses listed in a region's or a verdict's JSON.
 std::vector<wire::AddressFault> parse_address_faults(const wire::Json& json) {
-  Result<wire::Verdict> verdict = wire::parse_verdict(json);
+  Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(json);
   return verdict ? std::move(verdict->faults) : std::vector<wire::AddressFault>();
 }
 
@@ -122,7 +122,7 @@ Result<std::vector<wire::Json>> fetch_region_verdicts(ApiSession& session, const
     const auto page = session.request_json("GET", "/v1/log?kind=verdict" + after);
     if (!page) return Failure(page.error());
     const wire::Json* const entries = page->find("entries");
-    if (entries == nullptr) return user_error("the server's answer is not a page of the log");
+    if (entries == nullptr) return make_user_error("the server's answer is not a page of the log");
     for (const wire::Json& entry : entries->items()) {
       const wire::Json* const verdict = entry.find("payload");
       if (verdict != nullptr && json_member_text(*verdict, "region") == region) verdicts.push_back(entry);
@@ -153,7 +153,7 @@ std::string earlier_table(const std::vector<wire::Json>& verdicts) {
 
 }  // namespace
 
-Result<void> list_regions(ApiSession& session, const Options& options) {
+Result<void> list_regions(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json("GET", "/v1/regions");
   if (!answer) return Failure(answer.error());
   if (options.json) {
@@ -179,7 +179,7 @@ Result<void> list_regions(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> drain_region(ApiSession& session, const Options& options) {
+Result<void> drain_region(ApiSession& session, const CliOptions& options) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object();
@@ -197,7 +197,7 @@ Result<void> drain_region(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> restore_region(ApiSession& session, const Options& options) {
+Result<void> restore_region(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json("DELETE", drain_path(options));
   if (!answer) return Failure(answer.error());
   print(options.json ? answer->to_text() + "\n"
@@ -205,7 +205,7 @@ Result<void> restore_region(ApiSession& session, const Options& options) {
   return {};
 }
 
-Result<void> explain_region_health(ApiSession& session, const Options& options) {
+Result<void> explain_region_health(ApiSession& session, const CliOptions& options) {
   const auto region = session.request_json("GET", "/v1/regions/" + url_encode(options.region));
   if (!region) return Failure(region.error());
   const auto verdicts = fetch_region_verdicts(session, options.region);

@@ -40,20 +40,20 @@ Result<void> check_writable(const std::string& file) {
   const std::string folder = std::filesystem::path(file).parent_path();
   const std::string place = std::filesystem::exists(file, failed) ? file : folder.empty() ? "." : folder;
   if (::access(place.c_str(), W_OK) == 0) return {};
-  return user_error("cannot write " + file + ": " + std::strerror(errno));
+  return make_user_error("cannot write " + file + ": " + std::strerror(errno));
 }
 
 Result<void> write_report(const std::string& file, const std::string& text) {
   if (file.empty() || (std::ofstream(file, std::ios::binary) << text).flush()) return {};
-  return user_error("cannot write " + file);
+  return make_user_error("cannot write " + file);
 }
 
 }  // namespace
 
-Result<void> run_drill(const Options& options) {
+Result<void> run_drill(const CliOptions& options) {
   const bool has_colours = ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr;
   if (!options.drill.log_file.empty() && !options.drill.is_lab_drill())
-    return user_error("--log is for labs: add --fleet, --world or --lab");
+    return make_user_error("--log is for labs: add --fleet, --world or --lab");
   for (const std::string& file : {options.drill.json_file, options.drill.html_file}) {
     if (auto has_place = check_writable(file); !has_place) return has_place;
   }

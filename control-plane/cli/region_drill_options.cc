@@ -59,7 +59,7 @@ std::pair<CLI::Option*, CLI::Option*> add_own_lab(CLI::App& command, drill::LabO
   return {world, fleet};
 }
 
-void add_drill_all(CLI::App& parent, Options& options) {
+void add_drill_all(CLI::App& parent, CliOptions& options) {
   drill::DrillOptions& plan = options.drill;
   CLI::App* const all = parent.add_subcommand(
       "all", "try every single failure of a fleet in labs, and report the impact, its cause and a fix");
@@ -92,13 +92,13 @@ void add_drill_all(CLI::App& parent, Options& options) {
   add_file(*all, "--html", plan.html_file, "file for the report as one page for browsers");
   all->callback([&options] {
     options.drill.runs_all_faults = true;
-    options.command = Options::Command::kDrillRegion;
+    options.command = CliOptions::Command::kDrillRegion;
   });
 }
 
 }  // namespace
 
-void add_drill_commands(CLI::App& app, Options& options) {
+void add_drill_commands(CLI::App& app, CliOptions& options) {
   drill::DrillOptions& plan = options.drill;
   CLI::App* const drill = app.add_subcommand("drill", "rehearse an outage, and measure the impact on users");
   drill->require_subcommand(1);
@@ -173,7 +173,7 @@ void add_drill_commands(CLI::App& app, Options& options) {
            "file with limits for the impact on users; the command fails if one is exceeded");
   add_file(*region, "--json", plan.json_file, "file for the report as JSON");
   add_file(*region, "--html", plan.html_file, "file for the report as one page for browsers");
-  region->callback([&options] { options.command = Options::Command::kDrillRegion; });
+  region->callback([&options] { options.command = CliOptions::Command::kDrillRegion; });
   add_drill_all(*drill, options);
 }
 

@@ -107,9 +107,9 @@ config::AnnounceConfig merged(const std::vector<config::AnnounceConfig>& edges) 
 Result<std::string> read_password(const std::string& file) {
   if (file.empty()) return std::string();
   Result<std::string> password = read_first_line(file);
-  if (!password) return user_error(password.error().context);
+  if (!password) return make_user_error(password.error().context);
   if (password->empty() || password->find('"') != std::string::npos)
-    return user_error(file + ": the first line must be a password without quotation marks");
+    return make_user_error(file + ": the first line must be a password without quotation marks");
   return password;
 }
 
@@ -131,8 +131,8 @@ Result<std::vector<SocketAddress>> read_sources(const std::vector<std::string>& 
         source && std::any_of(sources.begin(), sources.end(),
                               [&](const SocketAddress& other) { return other.family() == source->family(); });
     if (!source || source->is_unspecified() || is_second)
-      return user_error("--source " + text +
-                        ": expected one address of this machine for IPv4, and one for IPv6");
+      return make_user_error("--source " + text +
+                             ": expected one address of this machine for IPv4, and one for IPv6");
     sources.push_back(*source);
   }
   return sources;
@@ -188,24 +188,25 @@ std::string generate_bird_config(const std::vector<config::AnnounceConfig>& edge
   return text;
 }
 
-Result<void> print_bird_config(const Options& options) {
+Result<void> print_bird_config(const CliOptions& options) {
   std::vector<config::AnnounceConfig> edges;
   std::vector<std::string> passwords;
   for (const std::string& file : options.files) {
     auto config = config::load_edge_config(file);
     if (!config) return Failure(config.error());
     if (!config->announce || !config->announce->bgp)
-      return user_error(file + ": `announce.bgp` is missing; it says which routers get the addresses");
+      return make_user_error(file + ": `announce.bgp` is missing; it says which routers get the addresses");
     auto read = read_passwords(*config->announce->bgp);
     if (!read) return Failure(read.error());
     if (edges.empty()) passwords = *std::move(read);
     for (const config::AnnounceConfig& edge : edges) {
       if (edge.device == config->announce->device)
-        return user_error(file + ": `announce.device` must be one that no other edge of the machine has");
+        return make_user_error(file +
+                               ": `announce.device` must be one that no other edge of the machine has");
     }
     edges.push_back(*std::move(config->announce));
     if (bgp_session_settings(edges.back()) != bgp_session_settings(edges.front()))
-      return user_error(file + ": `announce.bgp` must be the same as in " + options.files.front());
+      return make_user_error(file + ": `announce.bgp` must be the same as in " + options.files.front());
   }
   const auto sources = read_sources(options.sources);
   if (!sources) return Failure(sources.error());

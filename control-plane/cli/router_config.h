@@ -10,7 +10,7 @@
 namespace meridian::cli {
 
 // Runs `meridian bird`, which prints a BIRD configuration and needs no control plane.
-[[nodiscard]] Result<void> print_bird_config(const Options& options);
+[[nodiscard]] Result<void> print_bird_config(const CliOptions& options);
 
 // Generates a BIRD 2 configuration that announces only the addresses currently assigned to the network
 // interfaces of this machine's edges. Has no side effects.

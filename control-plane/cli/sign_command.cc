@@ -20,7 +20,7 @@ namespace {
 
 using SignedValues = std::vector<std::pair<std::string, std::string>>;
 
-std::string signing_key_file(const Options& options) {
+std::string signing_key_file(const CliOptions& options) {
   if (!options.file.empty()) return options.file;
   if (const char* const named = std::getenv("MERIDIAN_SIGNING_KEY")) return named;
   const std::filesystem::path login = options.login_file.empty() ? default_login_path() : options.login_file;
@@ -28,18 +28,18 @@ std::string signing_key_file(const Options& options) {
 }
 
 // Returns the first private key or secret in the file.
-Result<signing::Key> read_signing_key(const std::string& path) {
+Result<signing::SignatureKey> read_signing_key(const std::string& path) {
   // Same size limit as edges apply to key files.
   constexpr std::size_t kMaxKeyFileBytes = std::size_t{16} * 1024 * 1024;
   const Result<std::string> text = read_bounded_file(path, kMaxKeyFileBytes);
-  if (!text && text.error().code == ErrorCode::kTooLarge) return user_error(text.error().context);
-  if (!text) return user_error("cannot read the key " + path + "; name its file with --key");
+  if (!text && text.error().code == ErrorCode::kTooLarge) return make_user_error(text.error().context);
+  if (!text) return make_user_error("cannot read the key " + path + "; name its file with --key");
   const Result<signing::Keys> keys = signing::parse_key_file(*text);
-  if (!keys) return user_error(path + ": " + keys.error().context);
+  if (!keys) return make_user_error(path + ": " + keys.error().context);
   const auto found =
       std::find_if(keys->begin(), keys->end(), [](const auto& each) { return each.key.can_sign(); });
   if (found == keys->end())
-    return user_error(path + " has only public keys; name the private key with --key");
+    return make_user_error(path + " has only public keys; name the private key with --key");
   return found->key;
 }
 
@@ -47,25 +47,26 @@ Result<signing::Key> read_signing_key(const std::string& path) {
 // Escapes "*", which would be a wildcard in a policy.
 Result<http::UrlCacheKey> url_to_sign(std::string_view url) {
   const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashOrQuery);
-  if (!parts.has_scheme) return user_error("the URL must begin with https:// or http://");
+  if (!parts.has_scheme) return make_user_error("the URL must begin with https:// or http://");
   std::string target = parts.rest.starts_with('/') ? "" : "/";
   for (const char c : parts.rest)
     target += c == ' ' || c == '\'' || c == '*' ? wire::percent_encode({&c, 1}) : std::string(1, c);
   http::UrlCacheKey key;
   const http::UriError error = http::make_cache_key(parts.scheme, parts.authority, target, {}, key);
   if (error != http::UriError::kNone)
-    return user_error("the URL is invalid: " + std::string(http::bad_message_name(error)));
+    return make_user_error("the URL is invalid: " + std::string(http::reason_token(error)));
   return key;
 }
 
-Result<signing::SigningRequest> make_signing_request(const Options& options, const http::UrlCacheKey& url) {
+Result<signing::SigningRequest> make_signing_request(const CliOptions& options,
+                                                     const http::UrlCacheKey& url) {
   const std::int64_t for_ms = options.for_ms.value_or(0);
-  if (for_ms < 1000) return user_error("--for must be at least 1s");
+  if (for_ms < 1000) return make_user_error("--for must be at least 1s");
   signing::SigningRequest request{
       {url.scheme(), url.authority(), url.path()}, (system_clock().wall_ms() + for_ms) / 1000, options.paths};
   if (!options.address.empty()) {
     const Result<Cidr> network = Cidr::parse(options.address);
-    if (!network) return user_error("--client must be an address or a network, such as 192.0.2.0/24");
+    if (!network) return make_user_error("--client must be an address or a network, such as 192.0.2.0/24");
     request.network = *network;
   }
   if (options.paths.empty()) return request;
@@ -74,14 +75,15 @@ Result<signing::SigningRequest> make_signing_request(const Options& options, con
   if (!options.paths.starts_with('/') ||
       std::none_of(patterns.begin(), patterns.end(),
                    [&](const auto& each) { return each.matches(request.url); }))
-    return user_error("--paths must begin with / and match the URL's own path, " + std::string(url.path()));
+    return make_user_error("--paths must begin with / and match the URL's own path, " +
+                           std::string(url.path()));
   return request;
 }
 
-Result<SignedValues> signed_values(const Options& options, const signing::SigningRequest& request,
-                                   const signing::Key& key) {
+Result<SignedValues> signed_values(const CliOptions& options, const signing::SigningRequest& request,
+                                   const signing::SignatureKey& key) {
   SignedValues values;
-  if (key.kind() == signing::Key::Kind::kSecret) {
+  if (key.kind() == signing::SignatureKey::Kind::kSecret) {
     Result<std::string> token = signing::sign_akamai_token(request, key);
     if (!token) return Failure(token.error());
     values.emplace_back(options.token_name, *std::move(token));
@@ -97,7 +99,7 @@ Result<SignedValues> signed_values(const Options& options, const signing::Signin
   return values;
 }
 
-void print_signed(const Options& options, const std::string& url, const SignedValues& values,
+void print_signed(const CliOptions& options, const std::string& url, const SignedValues& values,
                   std::int64_t expires_s) {
   std::string text;
   wire::JsonWriter json(text);
@@ -117,13 +119,13 @@ void print_signed(const Options& options, const std::string& url, const SignedVa
 
 }  // namespace
 
-Result<void> run_sign(const Options& options) {
+Result<void> run_sign(const CliOptions& options) {
   const std::size_t fragment = std::min(options.url.find('#'), options.url.size());
   const Result<http::UrlCacheKey> url = url_to_sign(std::string_view(options.url).substr(0, fragment));
   if (!url) return Failure(url.error());
   const Result<signing::SigningRequest> request = make_signing_request(options, *url);
   if (!request) return Failure(request.error());
-  const Result<signing::Key> key = read_signing_key(signing_key_file(options));
+  const Result<signing::SignatureKey> key = read_signing_key(signing_key_file(options));
   if (!key) return Failure(key.error());
   const Result<SignedValues> values = signed_values(options, *request, *key);
   if (!values) return Failure(values.error());

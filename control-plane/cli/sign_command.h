@@ -6,6 +6,6 @@
 namespace meridian::cli {
 
 // Runs `meridian sign`, which signs a URL and needs no control plane.
-[[nodiscard]] Result<void> run_sign(const Options& options);
+[[nodiscard]] Result<void> run_sign(const CliOptions& options);
 
 }  // namespace meridian::cli

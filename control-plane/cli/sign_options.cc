@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-void add_sign_command(CLI::App& app, Options& options) {
+void add_sign_command(CLI::App& app, CliOptions& options) {
   CLI::App* const sign = app.add_subcommand("sign", "sign a URL for a site that has require.signature");
   sign->add_option("url", options.url, "the URL, as clients will ask for it")->required()->type_name("URL");
   sign->add_option("--for", options.for_ms, "how long the signature is valid")
@@ -24,7 +24,7 @@ void add_sign_command(CLI::App& app, Options& options) {
   sign->add_option("--key-id", options.key_id, "the value of Key-Pair-Id, which only CloudFront looks at");
   sign->add_option("--token-name", options.token_name,
                    "the site's require.signature.token_name; default: __token__");
-  sign->callback([&] { options.command = Options::Command::kSign; });
+  sign->callback([&] { options.command = CliOptions::Command::kSign; });
 }
 
 }  // namespace meridian::cli

@@ -28,15 +28,15 @@ std::int64_t entry_time_ms(const wire::Json& json) {
 // Writes `json` with long or multi-line strings, such as certificates, truncated to their beginning.
 void write_short(const wire::Json& json, wire::JsonWriter& to) {
   constexpr std::size_t kMaxTextBytes = 200;
-  if (json.is(wire::Json::Kind::kString)) {
+  if (json.is_kind(wire::Json::Kind::kString)) {
     const std::string_view text = json.text();
     const std::string begin = wire::truncate_utf8(text.substr(0, text.find('\n')), kMaxTextBytes);
     to.string(begin.size() == text.size() ? begin : begin + "...");
-  } else if (json.is(wire::Json::Kind::kArray)) {
+  } else if (json.is_kind(wire::Json::Kind::kArray)) {
     to.begin_array();
     for (const wire::Json& item : json.items()) write_short(item, to);
     to.end_array();
-  } else if (json.is(wire::Json::Kind::kObject)) {
+  } else if (json.is_kind(wire::Json::Kind::kObject)) {
     to.begin_object();
     for (std::size_t i = 0; i < json.items().size(); ++i)
       write_short(json.items()[i], to.key(json.member_names()[i]));

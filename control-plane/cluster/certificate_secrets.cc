@@ -37,7 +37,8 @@ std::string CertificateSecrets::encrypt_account_key(std::string_view key, std::s
 }
 
 Result<std::string> CertificateSecrets::decrypt_account_key(const CertificateState& log) const {
-  return key_cipher_.decrypt_key(log.account_key(), log.thumbprint(), "the key of the ACME account");
+  return key_cipher_.decrypt_key(log.account_key(), log.account_key_thumbprint(),
+                                 "the key of the ACME account");
 }
 
 std::string CertificateSecrets::membership_digest(const Membership& members) {
@@ -45,14 +46,14 @@ std::string CertificateSecrets::membership_digest(const Membership& members) {
   for (const auto& [name, edge] : members.edges()) {
     if (edge.has_joined()) list.append(name).append(" ").append(edge.token ? edge.token->digest : "") += '\n';
   }
-  return hex(sha256(list));
+  return to_hex(sha256(list));
 }
 
 std::string CertificateSecrets::derive_session_ticket_secret(std::int64_t now_ms,
                                                              std::string_view members) const {
   const Aes256Gcm::Key secret =
       derive_key(tickets_, std::to_string(now_ms / kTicketPeriodMs).append(" ").append(members));
-  return hex({reinterpret_cast<const char*>(secret.data()), secret.size()});
+  return to_hex({reinterpret_cast<const char*>(secret.data()), secret.size()});
 }
 
 }  // namespace meridian::control

@@ -19,9 +19,9 @@ Result<void> CertificateSyncTracker::record_progress(const std::string& edge, co
   follower.waits_for = fields.read_string("waits_for", 0, wire::kMaxAcmeTextBytes);
   follower.silent_ms =
       now_ms + static_cast<std::int64_t>(kMissed * std::min(fields.read_number("again_ms"), kMaxAgainMs));
-  if (auto finished = fields.finish(); !finished) return finished;
+  if (auto finished = fields.finish_validation(); !finished) return finished;
   followers_[edge] = std::move(follower);
-  const Membership::Edges& edges = state.members().edges();
+  const Membership::Edges& edges = state.membership().edges();
   if (followers_.size() > edges.size())
     std::erase_if(followers_, [&edges](const auto& each) { return !edges.contains(each.first); });
   return {};
@@ -29,7 +29,7 @@ Result<void> CertificateSyncTracker::record_progress(const std::string& edge, co
 
 bool CertificateSyncTracker::are_all_edges_synced(const ClusterState& state, std::uint64_t revision,
                                                   std::int64_t now_ms) const {
-  const Membership::Edges& edges = state.members().edges();
+  const Membership::Edges& edges = state.membership().edges();
   return std::all_of(edges.begin(), edges.end(), [&](const auto& edge) {
     if (!edge.second.has_joined()) return true;
     const auto found = followers_.find(edge.first);
@@ -38,12 +38,12 @@ bool CertificateSyncTracker::are_all_edges_synced(const ClusterState& state, std
     if (found == followers_.end()) return now_ms >= settled_ms_;
     const Follower& follower = found->second;
     return now_ms >= follower.silent_ms ||
-           (follower.thumbprint == state.certificates().thumbprint() &&
+           (follower.thumbprint == state.certificates().account_key_thumbprint() &&
             (revision == 0 || (follower.era == state.era() && follower.revision >= revision)));
   });
 }
 
-std::string CertificateSyncTracker::edge_blocking_reason(std::int64_t now_ms) const {
+std::string CertificateSyncTracker::acme_requests_blocked_reason(std::int64_t now_ms) const {
   for (const auto& [name, follower] : followers_) {
     if (now_ms < follower.silent_ms && !follower.waits_for.empty()) return follower.waits_for;
   }

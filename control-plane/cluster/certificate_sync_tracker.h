@@ -29,7 +29,7 @@ class CertificateSyncTracker {
   bool are_all_edges_synced(const ClusterState& state, std::uint64_t revision, std::int64_t now_ms) const;
   // Returns the reason that an edge has reported for not being able to request ACME certificates yet. Returns
   // an empty string if no edge reports one.
-  std::string edge_blocking_reason(std::int64_t now_ms) const;
+  std::string acme_requests_blocked_reason(std::int64_t now_ms) const;
 
  private:
   struct Follower {

@@ -18,7 +18,7 @@ constexpr std::int64_t kExpiryMs = 100;  // interval between checks of command d
 
 std::string random_key(Random& random) {
   const std::array<std::uint64_t, 2> words = {random.next_u64(), random.next_u64()};
-  return "~" + hex({reinterpret_cast<const char*>(words.data()), 12});
+  return "~" + to_hex({reinterpret_cast<const char*>(words.data()), 12});
 }
 
 Error make_log_error(ErrorCode code, std::string why) {
@@ -44,10 +44,10 @@ ClusterLog::ClusterLog(EventLoop& loop, LogStore& store, std::string node, const
       refresh_(loop, [this] { poll_for_pending_refreshes(); }),
       expiry_(loop, [this] { expire_commands(); }) {}
 
-ClusterLog::~ClusterLog() { store_.watch(nullptr); }
+ClusterLog::~ClusterLog() { store_.set_change_callback(nullptr); }
 
 void ClusterLog::start() {
-  store_.watch([this] { poll_store(); });
+  store_.set_change_callback([this] { poll_store(); });
   poll_store();
 }
 
@@ -84,9 +84,9 @@ void ClusterLog::poll_store() {
   read_next_entries(failures_ % 2 == 1 ? ReadConsistency::kLocal : ReadConsistency::kLatest);
 }
 
-void ClusterLog::refresh(std::function<void()> done) {
+void ClusterLog::poll_for_new_entries(std::function<void()> done) {
   refreshes_.push_back(std::move(done));
-  if (refresh_.armed()) return;
+  if (refresh_.is_armed()) return;
   const std::int64_t pause_ms = refreshed_ms_ + kRefreshMs - loop_.clock().mono_ms();
   if (pause_ms > 0) return refresh_.arm(pause_ms);
   // Post the work so that `done` never runs synchronously, even if reading has stopped permanently.
@@ -112,10 +112,10 @@ void ClusterLog::finish_poll() {
 }
 
 void ClusterLog::read_next_entries(ReadConsistency freshness) {
-  store_.read(state_->seq(), LogStore::kMaxRead, freshness,
-              [this, freshness](Result<std::vector<LogEntry>> entries) {
-                on_entries_read(freshness, std::move(entries));
-              });
+  store_.read_entries_after(state_->last_applied_seq(), LogStore::kMaxRead, freshness,
+                            [this, freshness](Result<std::vector<LogEntry>> entries) {
+                              on_entries_read(freshness, std::move(entries));
+                            });
 }
 
 void ClusterLog::on_entries_read(ReadConsistency freshness, Result<std::vector<LogEntry>> entries) {
@@ -144,11 +144,12 @@ void ClusterLog::load_snapshot(ReadConsistency freshness) {
 void ClusterLog::on_snapshot_loaded(ReadConsistency freshness, Result<std::optional<LogSnapshot>> base) {
   if (!base) return on_store_error(base.error());
   // A lagging etcd member may have compacted the entries but not yet have the snapshot that replaces them.
-  if (!*base || (*base)->seq <= state_->seq())
+  if (!*base || (*base)->seq <= state_->last_applied_seq())
     return on_store_error(make_log_error(ErrorCode::kUnavailable, "the log's base is missing"));
   Result<ClusterState> state = ClusterState::parse((*base)->state);
-  if (!state || state->seq() != (*base)->seq) return set_fatal_error("cannot read the log's base");
-  if (state_->seq() > 0) ++counts_.resets;
+  if (!state || state->last_applied_seq() != (*base)->seq)
+    return set_fatal_error("cannot read the log's base");
+  if (state_->last_applied_seq() > 0) ++counts_.resets;
   publish_state(*std::move(state), {});
   read_next_entries(freshness);
 }
@@ -156,7 +157,7 @@ void ClusterLog::on_snapshot_loaded(ReadConsistency freshness, Result<std::optio
 void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
   store_.read_log_head(freshness, [this, freshness](Result<LogHead> head) {
     if (!head) return on_store_error(head.error());
-    if (head->seq > state_->seq()) {
+    if (head->seq > state_->last_applied_seq()) {
       // The store reports entries that the last read did not return, usually because they were just appended.
       // Read again, but give up after kMaxEmptyReads reads that return nothing.
       if (++empty_reads_ < kMaxEmptyReads) return read_next_entries(freshness);
@@ -164,11 +165,11 @@ void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
                                            "the store reports newer log entries, but does not return them"));
     }
     // Update the log head only if it matches our state; a lagging etcd member may report an older head.
-    if (head->seq == state_->seq()) head_ = *head;
+    if (head->seq == state_->last_applied_seq()) head_ = *head;
     has_loaded_state_ = true;
     if (freshness == ReadConsistency::kLatest) {
       failures_ = 0;
-      is_current_ = head->seq == state_->seq();
+      is_current_ = head->seq == state_->last_applied_seq();
       last_error_ = is_current_
                         ? ""
                         : "the store has lost acknowledged entries; if you restored it from a backup, "
@@ -208,7 +209,7 @@ void ClusterLog::set_fatal_error(std::string why) {
 
 void ClusterLog::append(LogCommand command, AppendCallback done) {
   QueuedCommand waiting;
-  waiting.digest = ClusterState::command_digest(command.kind, command.payload);
+  waiting.digest = ClusterState::hash_command_for_idempotency(command.kind, command.payload);
   if (command.key.empty()) command.key = random_key(loop_.random());
   waiting.deadline_ms = loop_.clock().mono_ms() + limits_.command_ms;
   waiting.command = std::move(command);
@@ -227,7 +228,7 @@ void ClusterLog::append(LogCommand command, AppendCallback done) {
   }
   queued_bytes_ += bytes;
   queue_.push_back(std::move(waiting));
-  if (!expiry_.armed()) expiry_.arm(kExpiryMs);
+  if (!expiry_.is_armed()) expiry_.arm(kExpiryMs);
   if (!is_current_ && !polling_ && !backoff_shortened_) {
     // A command is waiting, so shorten the retry backoff.
     backoff_shortened_ = true;
@@ -251,7 +252,7 @@ bool ClusterLog::try_add_to_batch(Batch& batch, QueuedCommand& waiting) {
     if (use->digest != waiting.digest) {
       complete_command(waiting, Failure(make_log_error(ErrorCode::kInvalid,
                                                        "this idempotency key was used for another command")));
-    } else if (use->seq > state_->seq()) {
+    } else if (use->seq > state_->last_applied_seq()) {
       // An earlier command in this batch has the same idempotency key. This duplicate completes when that
       // command is appended.
       return true;
@@ -264,18 +265,19 @@ bool ClusterLog::try_add_to_batch(Batch& batch, QueuedCommand& waiting) {
     complete_command(waiting, Failure(make_log_error(ErrorCode::kRefused, "another node is the leader now")));
     return false;
   }
-  if (!command.token.empty() && batch.state.token(command.token) == nullptr) {
+  if (!command.token.empty() && batch.state.find_api_token(command.token) == nullptr) {
     complete_command(waiting, Failure(make_log_error(ErrorCode::kCancelled, "this token has been revoked")));
     return false;
   }
-  const EdgeRecord* const edge = command.edge.empty() ? nullptr : batch.state.members().edge(command.edge);
+  const EdgeRecord* const edge =
+      command.edge.empty() ? nullptr : batch.state.membership().find_edge(command.edge);
   if (!command.edge.empty() && (edge == nullptr || !edge->has_certificate_serial(command.serial))) {
     complete_command(waiting, Failure(make_log_error(ErrorCode::kCancelled,
                                                      "the cluster no longer accepts this certificate")));
     return false;
   }
-  LogEntry entry{.seq = batch.state.seq() + 1,
-                 .prev = batch.state.seq(),
+  LogEntry entry{.seq = batch.state.last_applied_seq() + 1,
+                 .prev = batch.state.last_applied_seq(),
                  .epoch = head_.epoch,
                  .time_ms = std::max<std::int64_t>(loop_.clock().wall_ms(), 0),
                  .node = node_,
@@ -327,7 +329,7 @@ void ClusterLog::append_next_batch() {
   }
   in_flight_ = batch;
   append_began_ns_ = loop_.clock().mono_ns();
-  store_.append({state_->seq(), head_.epoch, head_.first}, batch->entries,
+  store_.append({state_->last_applied_seq(), head_.epoch, head_.first}, batch->entries,
                 [this, batch](AppendResult appended) { on_appended(batch, std::move(appended)); });
 }
 

@@ -95,7 +95,7 @@ class ClusterLog {
   // Starts reading and watching the log.
   void start();
 
-  const std::string& node() const { return node_; }
+  const std::string& local_node_name() const { return node_; }
   const std::shared_ptr<const ClusterState>& state() const { return state_; }
   // Returns the position of the newest log entry, as this node last read it from the store.
   const LogHead& head() const { return head_; }
@@ -104,12 +104,12 @@ class ClusterLog {
   bool has_loaded_state() const { return has_loaded_state_; }
   // Returns true if, as far as this node knows, it has applied every log entry and can append new ones.
   // Otherwise not_current_reason() returns the reason.
-  bool is_current() const { return is_current_ && fatal_error_.empty(); }
+  bool is_up_to_date() const { return is_current_ && fatal_error_.empty(); }
   // Returns true if this process has permanently stopped reading the log, for example at an entry that it
   // cannot apply. To recover, run another program version or use a different log store.
   bool has_fatal_error() const { return !fatal_error_.empty(); }
   const std::string& not_current_reason() const { return fatal_error_.empty() ? last_error_ : fatal_error_; }
-  const Counts& counts() const { return counts_; }
+  const Counts& statistics() const { return counts_; }
   std::size_t queue_length() const { return queue_.size(); }
   // Sets a callback that receives the store's latency in microseconds after each append, successful or not.
   void set_append_latency_callback(std::function<void(std::int64_t us)> took) {
@@ -124,11 +124,12 @@ class ClusterLog {
   // - kUnavailable: the outcome is unknown; retry with the same key to find out.
   void append(LogCommand command, AppendCallback done);
 
-  // refresh() polls the store for new entries, and calls `done` when that poll has finished or failed.
+  // poll_for_new_entries() polls the store for new entries, and calls `done` when that poll has finished or
+  // failed.
   //
   // These polls are rate-limited to one per kRefreshMs.
   static constexpr std::int64_t kRefreshMs = 100;
-  void refresh(std::function<void()> done);
+  void poll_for_new_entries(std::function<void()> done);
 
   void add_observer(LogObserver& observer);
   void remove_observer(LogObserver& observer);
@@ -186,11 +187,13 @@ class ClusterLog {
   std::string fatal_error_;  // reason why reading has stopped permanently; otherwise empty
   std::deque<QueuedCommand> queue_;
   std::size_t queued_bytes_ = 0;
-  std::vector<std::function<void()>> refreshes_;  // refresh() callbacks waiting for the next poll
+  std::vector<std::function<void()>>
+      refreshes_;  // poll_for_new_entries() callbacks waiting for the next poll
 
-  // refresh() callbacks waiting for the poll in progress.
+  // poll_for_new_entries() callbacks waiting for the poll in progress.
   std::vector<std::function<void()>> refreshes_running_;
-  std::int64_t refreshed_ms_ = -kRefreshMs;  // start time of the last poll triggered by refresh()
+  std::int64_t refreshed_ms_ =
+      -kRefreshMs;  // start time of the last poll triggered by poll_for_new_entries()
   std::vector<LogObserver*> observers_;
   Counts counts_;
   CancellationSource cancellation_;

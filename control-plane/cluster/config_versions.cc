@@ -16,9 +16,9 @@ wire::RolloutPlan immediate_rollout_plan() {
 }  // namespace
 
 const ConfigVersion* default_rollback_version(const ConfigHistory& history) {
-  const wire::FleetConfig& fleet = history.fleet();
+  const wire::FleetConfig& fleet = history.current_fleet_config();
   if (fleet.rollout() != nullptr && fleet.stable_version() != nullptr)
-    return history.version(fleet.stable_version()->version);
+    return history.find_version(fleet.stable_version()->version);
   if (fleet.stable_version() == nullptr) return nullptr;
   const auto& versions = history.versions();
   for (auto version = versions.rbegin(); version != versions.rend(); ++version) {
@@ -32,7 +32,7 @@ const ConfigVersion* default_rollback_version(const ConfigHistory& history) {
 
 wire::ConfigLogEntry make_config_entry(const ConfigHistory& history, std::string text, std::string message) {
   wire::ConfigLogEntry entry;
-  entry.version = history.fleet().version() + 1;
+  entry.version = history.current_fleet_config().latest_version_number() + 1;
   entry.digest = sha256_hex(text);
   entry.text = std::move(text);
   entry.message = std::move(message);
@@ -54,7 +54,7 @@ void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigLog
     LogCommand part = prototype;
     part.kind = "config-part";
     part.key.clear();
-    part.payload = serialize(wire::ConfigPart{entry.digest, i, std::move(pieces[i])});
+    part.payload = serialize(wire::ConfigChunkLogEntry{entry.digest, i, std::move(pieces[i])});
     // Ignore the result: a failed part also fails the final entry, and the caller receives that error.
     log.append(std::move(part), [](const Result<AppendReceipt>&) {});
   }

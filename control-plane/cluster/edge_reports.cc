@@ -49,8 +49,8 @@ double EdgeReports::EdgeStatus::errors_per_s() const {
   return rate(samples.front().errors, samples.back().errors, samples.back().now_ms - samples.front().now_ms);
 }
 
-void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, std::int64_t now_ms,
-                      std::int64_t wall_ms) {
+void EdgeReports::record_status_report(const wire::EdgeStatusReport& report, std::string from,
+                                       std::int64_t now_ms, std::int64_t wall_ms) {
   const bool is_new = !statuses_.contains(report.edge);
   EdgeStatus& known = statuses_[report.edge];
   if (is_new) known.first_seq = report.applied_seq;

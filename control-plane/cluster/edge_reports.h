@@ -72,7 +72,8 @@ class EdgeReports {
     double errors_per_s() const;
   };
 
-  void add(const wire::EdgeStatusReport& report, std::string from, std::int64_t now_ms, std::int64_t wall_ms);
+  void record_status_report(const wire::EdgeStatusReport& report, std::string from, std::int64_t now_ms,
+                            std::int64_t wall_ms);
   // Resets the edges' applied log positions. Call when a new era (log generation) begins, as the positions
   // refer to the old log.
   void reset_applied_seqs();

@@ -15,7 +15,7 @@ std::string PrivateKeyCipher::encrypt_key(std::string_view key, std::string_view
   std::memcpy(sealed.data() + nonce.size(), key.data(), key.size());
   char* const body = sealed.data() + nonce.size();
   if (!cipher_.encrypt(nonce, owner, body, key.size(), body + key.size())) return {};
-  return base64(sealed);
+  return to_base64(sealed);
 }
 
 Result<std::string> PrivateKeyCipher::decrypt_key(std::string_view sealed, std::string_view owner,

@@ -6,7 +6,7 @@ namespace meridian::name_server {
 
 http::BufferedResponse handle_admin_request(const http::RequestHead& head, const std::string& why_unready) {
   if (head.method != http::Method::kGet && head.method != http::Method::kHead)
-    return http::method_not_allowed({.text = "Only GET and HEAD are allowed.\n"}, "GET, HEAD");
+    return http::make_405_response({.text = "Only GET and HEAD are allowed.\n"}, "GET, HEAD");
   const std::string_view path = head.path.substr(0, head.path.find('?'));
   if (path == "/metrics") return {.is_metrics = true};
   if (path == "/healthz") return {.text = "ok\n"};

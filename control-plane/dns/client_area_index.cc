@@ -6,7 +6,7 @@
 namespace meridian::name_server {
 namespace {
 
-// A half-open range of network numbers, as returned by client_network_number().
+// A half-open range of network numbers, as returned by client_subnet_number().
 struct Span {
   std::uint64_t first;
   std::uint64_t end;
@@ -16,7 +16,7 @@ struct Span {
 Span network_span(const Cidr& network) {
   const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().as_sockaddr());
   const unsigned width = ip.size == 4 ? kV4Bits : kV6Bits;
-  const std::uint64_t first = client_network_number(ip);
+  const std::uint64_t first = client_subnet_number(ip);
   return {first, first + (std::uint64_t{1} << (width - std::min(network.prefix_length(), width)))};
 }
 
@@ -51,7 +51,7 @@ void begin_range(std::uint64_t first, ClientAreaIndex::Placement place,
 
 }  // namespace
 
-ClientAreaIndex::ClientAreaIndex(const geo::Locator& locator)
+ClientAreaIndex::ClientAreaIndex(const geo::GeoLocator& locator)
     : ipv4_ranges_(build_network_ranges(locator, AF_INET)),
       ipv6_ranges_(build_network_ranges(locator, AF_INET6)),
       area_table_(build_prefix_table(&Placement::area)) {
@@ -68,14 +68,14 @@ ClientPrefixTable ClientAreaIndex::build_prefix_table(std::uint16_t Placement::*
   return {select(ipv4_ranges_), select(ipv6_ranges_)};
 }
 
-std::vector<ClientAreaIndex::Range> ClientAreaIndex::build_network_ranges(const geo::Locator& locator,
+std::vector<ClientAreaIndex::Range> ClientAreaIndex::build_network_ranges(const geo::GeoLocator& locator,
                                                                           int family) {
   std::vector<Range> ranges;
-  locator.for_each_network(family, [&](const Cidr& network, const geo::Place& known) {
+  locator.for_each_network(family, [&](const Cidr& network, const geo::GeoLocation& known) {
     if (!is_network_aligned(network)) return;
     const Span span = network_span(network);
-    const Placement place = make_placement(known);
-    if (known != geo::Place()) return begin_range(span.first, place, ranges);
+    const Placement place = resolve_area_and_pinned_region(known);
+    if (known != geo::GeoLocation()) return begin_range(span.first, place, ranges);
     const std::vector<Span>& all = private_networks(family);
     const Placement private_place{private_network_area()};
     if (std::any_of(all.begin(), all.end(), [&](const Span& each) { return each.contains(span); }))
@@ -91,7 +91,7 @@ std::vector<ClientAreaIndex::Range> ClientAreaIndex::build_network_ranges(const 
   return ranges;
 }
 
-ClientAreaIndex::Placement ClientAreaIndex::make_placement(const geo::Place& place) {
+ClientAreaIndex::Placement ClientAreaIndex::resolve_area_and_pinned_region(const geo::GeoLocation& place) {
   Placement found{geo::nearest_area(place.country, place.coordinates)};
   if (place.region.empty()) return found;
   const auto known = std::find(pinned_regions_.begin(), pinned_regions_.end(), place.region);

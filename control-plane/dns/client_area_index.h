@@ -26,13 +26,13 @@ class ClientAreaIndex {
     bool operator==(const Placement&) const = default;
   };
   struct Range {
-    // Start of the range, as a client_network_number(); it ends where the next starts.
+    // Start of the range, as a client_subnet_number(); it ends where the next starts.
     std::uint64_t first = 0;
     Placement place;
   };
   static geo::AreaId private_network_area() { return static_cast<geo::AreaId>(geo::all_areas().size()); }
 
-  explicit ClientAreaIndex(const geo::Locator& locator);
+  explicit ClientAreaIndex(const geo::GeoLocator& locator);
 
   // find_area() returns the client's Placement::area in `answer`. find_pinned_region() returns its
   // Placement::pin there.
@@ -55,8 +55,8 @@ class ClientAreaIndex {
   }
 
  private:
-  std::vector<Range> build_network_ranges(const geo::Locator& locator, int family);
-  Placement make_placement(const geo::Place& place);
+  std::vector<Range> build_network_ranges(const geo::GeoLocator& locator, int family);
+  Placement resolve_area_and_pinned_region(const geo::GeoLocation& place);
   ClientPrefixTable build_prefix_table(std::uint16_t Placement::*member) const;
 
   std::vector<std::string> pinned_regions_;

@@ -43,7 +43,7 @@ void for_each_network(std::span<const AnswerRange> ranges, unsigned width, Visit
 
 }  // namespace
 
-std::uint64_t client_network_number(const dns::IpBytes& ip) {
+std::uint64_t client_subnet_number(const dns::IpBytes& ip) {
   std::uint64_t network = 0;
   for (std::size_t i = 0; i < (ip.size == 4 ? kV4Bits : kV6Bits) / 8; ++i)
     network = (network << 8U) | ip.bytes[i];
@@ -91,7 +91,7 @@ void ClientPrefixTable::build_v6_index() {
 }
 
 ClientPrefixTable::LookupResult ClientPrefixTable::find(const dns::IpBytes& client) const {
-  const std::uint64_t network = client_network_number(client);
+  const std::uint64_t network = client_subnet_number(client);
   if (client.size != 4) return find_v6(network);
   const std::uint32_t top = v4_[network / kBlock];
   if ((top & kIsBlock) == 0) return unpacked(top);

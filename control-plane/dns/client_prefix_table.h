@@ -19,7 +19,7 @@ inline constexpr unsigned kV4Bits = 24;
 inline constexpr unsigned kV6Bits = 56;
 
 // Returns the number of the /24 (IPv4) or /56 (IPv6) network that contains the address.
-std::uint64_t client_network_number(const dns::IpBytes& ip);
+std::uint64_t client_subnet_number(const dns::IpBytes& ip);
 
 // An immutable prefix table that maps a client address to the index of its DNS answer. A lookup also returns
 // the widest network whose clients all get that answer; these networks never overlap. An IPv4 lookup costs

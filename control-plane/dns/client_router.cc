@@ -13,12 +13,12 @@ ClientRouter::ClientRouter(std::shared_ptr<const ClientAreaIndex> areas,
                            steering::SteeringMap::ClassId class_id, const std::vector<bool>& may_pin)
     : areas_(std::move(areas)), map_(std::move(map)), class_(class_id) {
   for (std::size_t area = 0; area < geo::all_areas().size(); ++area) {
-    const std::span<const steering::SteeringShare> shares =
+    const std::span<const steering::RegionTrafficShare> shares =
         map_->region_shares(class_id, static_cast<geo::AreaId>(area));
     const std::uint16_t region = shares.front().region;
     const bool is_divided =
         std::any_of(shares.begin(), shares.end(),
-                    [region](const steering::SteeringShare& each) { return each.region != region; });
+                    [region](const steering::RegionTrafficShare& each) { return each.region != region; });
     by_area_.push_back(
         static_cast<std::uint16_t>(is_divided ? kFirstSplitArea + area : kFirstRegion + std::size_t{region}));
   }
@@ -59,20 +59,20 @@ ClientPrefixTable::LookupResult ClientRouter::find_by_resolver(const dns::IpByte
                                                                const dns::IpBytes& resolver,
                                                                std::uint8_t scope) const {
   scope = std::max<std::uint8_t>(scope, 1);
-  const std::uint16_t answer = find_answer_or_unlocated(resolver).answer;
+  const std::uint16_t answer = find_answer_without_fallback(resolver).answer;
   if (answer == kUnlocated || answer == kUseResolverLocation)
-    return default_answer_for_unlocated(subnet, scope);
+    return answer_for_unknown_location(subnet, scope);
   return {answer, scope};
 }
 
 void ClientRouter::widen_ecs_scopes() const {
-  if (merged_table() != nullptr) return;
+  if (merged_prefix_table() != nullptr) return;
   std::vector<AnswerRange> v4 = merge_ranges_by_answer(areas_->ipv4_ranges());
   std::vector<AnswerRange> v6 = merge_ranges_by_answer(areas_->ipv6_ranges());
   // If one region serves all clients, collapse the table to a single range. That includes private networks,
   // which are normally routed by their resolver's location.
-  if (const std::optional<std::uint16_t> common = answer_if_uniform(v4);
-      common && common == answer_if_uniform(v6))
+  if (const std::optional<std::uint16_t> common = answer_shared_by_all_ranges(v4);
+      common && common == answer_shared_by_all_ranges(v6))
     v4 = v6 = {AnswerRange{0, *common}};
   merged_table_.store(new ClientPrefixTable(v4, v6), std::memory_order_release);
 }
@@ -87,7 +87,8 @@ std::vector<AnswerRange> ClientRouter::merge_ranges_by_answer(
   return answers;
 }
 
-std::optional<std::uint16_t> ClientRouter::answer_if_uniform(const std::vector<AnswerRange>& ranges) const {
+std::optional<std::uint16_t> ClientRouter::answer_shared_by_all_ranges(
+    const std::vector<AnswerRange>& ranges) const {
   std::optional<std::uint16_t> common;
   for (const AnswerRange& range : ranges) {
     const std::uint16_t answer = range.answer == kUnlocated ? for_unlocated_ : range.answer;

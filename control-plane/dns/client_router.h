@@ -33,14 +33,15 @@ class ClientRouter {
   ClientRouter(const ClientRouter&) = delete;
   ClientRouter& operator=(const ClientRouter&) = delete;
 
-  ClientPrefixTable::LookupResult find(const dns::IpBytes& client) const {
-    const ClientPrefixTable::LookupResult found = find_answer_or_unlocated(client);
-    return found.answer == kUnlocated ? default_answer_for_unlocated(client, found.scope) : found;
+  ClientPrefixTable::LookupResult find_answer_index(const dns::IpBytes& client) const {
+    const ClientPrefixTable::LookupResult found = find_answer_without_fallback(client);
+    return found.answer == kUnlocated ? answer_for_unknown_location(client, found.scope) : found;
   }
   // Looks up an EDNS Client Subnet. Falls back to the resolver's location if the GeoIP data does not cover
   // the subnet.
-  ClientPrefixTable::LookupResult find(const dns::IpBytes& subnet, const dns::IpBytes& resolver) const {
-    const ClientPrefixTable::LookupResult found = find_answer_or_unlocated(subnet);
+  ClientPrefixTable::LookupResult find_answer_index(const dns::IpBytes& subnet,
+                                                    const dns::IpBytes& resolver) const {
+    const ClientPrefixTable::LookupResult found = find_answer_without_fallback(subnet);
     return found.answer == kUnlocated ? find_by_resolver(subnet, resolver, found.scope) : found;
   }
 
@@ -49,9 +50,11 @@ class ClientRouter {
   // concurrently with find(), but not with itself.
   void widen_ecs_scopes() const;
   // Returns the table built by widen_ecs_scopes(), or nullptr if it has not been built yet.
-  const ClientPrefixTable* merged_table() const { return merged_table_.load(std::memory_order_acquire); }
+  const ClientPrefixTable* merged_prefix_table() const {
+    return merged_table_.load(std::memory_order_acquire);
+  }
   // Returns the index of client areas, or nullptr if the router was created from a lookup table only.
-  const ClientAreaIndex* areas() const { return areas_.get(); }
+  const ClientAreaIndex* client_area_index() const { return areas_.get(); }
 
  private:
   // Sentinel answer index: the GeoIP data has no location for the network.
@@ -62,28 +65,29 @@ class ClientRouter {
 
   // Looks up the client's answer index. Unlike find(), returns kUnlocated if the client's location is
   // unknown.
-  ClientPrefixTable::LookupResult find_answer_or_unlocated(const dns::IpBytes& client) const {
+  ClientPrefixTable::LookupResult find_answer_without_fallback(const dns::IpBytes& client) const {
     const ClientPrefixTable* const merged = merged_table_.load(std::memory_order_acquire);
-    return resolve_split_area(merged != nullptr ? merged->find(client) : find_by_area(client), client);
+    return pick_region_if_area_is_split(merged != nullptr ? merged->find(client) : find_by_area(client),
+                                        client);
   }
   // If the lookup result is an area split among several regions, resolves it to this client's region.
-  ClientPrefixTable::LookupResult resolve_split_area(ClientPrefixTable::LookupResult found,
-                                                     const dns::IpBytes& client) const {
+  ClientPrefixTable::LookupResult pick_region_if_area_is_split(ClientPrefixTable::LookupResult found,
+                                                               const dns::IpBytes& client) const {
     if (found.answer < kFirstSplitArea) return found;
     return find_in_split_area(static_cast<geo::AreaId>(found.answer - kFirstSplitArea), client, found.scope);
   }
   ClientPrefixTable::LookupResult find_by_area(const dns::IpBytes& client) const;
   ClientPrefixTable::LookupResult find_in_split_area(geo::AreaId area, const dns::IpBytes& client,
                                                      std::uint8_t scope) const;
-  ClientPrefixTable::LookupResult default_answer_for_unlocated(const dns::IpBytes& client,
-                                                               std::uint8_t scope) const {
-    return resolve_split_area({for_unlocated_, scope}, client);
+  ClientPrefixTable::LookupResult answer_for_unknown_location(const dns::IpBytes& client,
+                                                              std::uint8_t scope) const {
+    return pick_region_if_area_is_split({for_unlocated_, scope}, client);
   }
   ClientPrefixTable::LookupResult find_by_resolver(const dns::IpBytes& subnet, const dns::IpBytes& resolver,
                                                    std::uint8_t scope) const;
   std::vector<AnswerRange> merge_ranges_by_answer(const std::vector<ClientAreaIndex::Range>& ranges) const;
   // Returns the answer shared by all clients in these ranges, or nullopt if their answers differ.
-  std::optional<std::uint16_t> answer_if_uniform(const std::vector<AnswerRange>& ranges) const;
+  std::optional<std::uint16_t> answer_shared_by_all_ranges(const std::vector<AnswerRange>& ranges) const;
 
   const std::shared_ptr<const ClientAreaIndex> areas_;
   const std::shared_ptr<const steering::SteeringMap> map_;

@@ -33,7 +33,7 @@ Result<std::string> read_api_token(const std::string& path) {
 std::string make_request_headers(const std::string& token) {
   std::string fields;
   http::append_field(fields, "Authorization", "Bearer " + token);
-  http::append_field(fields, "User-Agent", user_agent("meridian-dns"));
+  http::append_field(fields, "User-Agent", make_user_agent("meridian-dns"));
   return fields;
 }
 
@@ -68,7 +68,7 @@ Result<void> FleetEventStream::open() {
   for (const std::string& url : config_.servers) {
     auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
     if (!server) return Failure(server.error());
-    nodes_.push_back(std::make_unique<http::Client>(loop_, *resolver_, *std::move(server)));
+    nodes_.push_back(std::make_unique<http::HttpClient>(loop_, *resolver_, *std::move(server)));
   }
   // Start at a random control node, to spread the name servers across the nodes.
   node_ = loop_.random().next_u64() % nodes_.size();
@@ -87,7 +87,7 @@ void FleetEventStream::connect() {
   request.idle_timeout_ms = config_.silence_ms;
   lines_ = std::make_unique<wire::EventStreamParser>();
   has_position_ = false;
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
   handlers.on_end = [this](const Result<void>& end) {
@@ -103,9 +103,9 @@ void FleetEventStream::on_response_head(const http::ResponseHead& head) {
 }
 
 void FleetEventStream::on_bytes(std::string_view bytes) {
-  std::vector<wire::Event> events;
+  std::vector<wire::ControlStreamEvent> events;
   Result<void> taken = lines_->feed(bytes, events);
-  for (const wire::Event& event : events) {
+  for (const wire::ControlStreamEvent& event : events) {
     if (taken) taken = handle_event(event);
   }
   if (!taken)
@@ -118,18 +118,18 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
   logger_.info("following the log of " + config_.servers[node_]);
 }
 
-Result<void> FleetEventStream::handle_event(const wire::Event& event) {
+Result<void> FleetEventStream::handle_event(const wire::ControlStreamEvent& event) {
   // `is_current` says whether the control node can reach its log store. Snapshots do not carry this flag, so
   // keep the old value until the next heartbeat.
-  if (event.type != wire::Event::Type::kSnapshot) is_current_ = event.is_current;
-  if (event.type == wire::Event::Type::kSnapshot) return apply_snapshot(event);
+  if (event.type != wire::ControlStreamEvent::Type::kSnapshot) is_current_ = event.is_current;
+  if (event.type == wire::ControlStreamEvent::Type::kSnapshot) return apply_snapshot(event);
   if (!has_position_) return bad_event("the event came before a snapshot");
-  if (event.type == wire::Event::Type::kDelta) return apply_delta(event);
+  if (event.type == wire::ControlStreamEvent::Type::kDelta) return apply_delta(event);
   if (event.seq != seq_ || event.chain != chain_) return bad_event("an earlier event is missing");
   return {};
 }
 
-Result<void> FleetEventStream::apply_snapshot(const wire::Event& snapshot) {
+Result<void> FleetEventStream::apply_snapshot(const wire::ControlStreamEvent& snapshot) {
   const Result<wire::Json> state = wire::Json::parse(snapshot.body, state_limits());
   if (!state) return Failure(state.error());
   fleet_ = wire::FleetConfig();
@@ -166,9 +166,9 @@ Result<void> FleetEventStream::apply_snapshot(const wire::Event& snapshot) {
   return {};
 }
 
-Result<void> FleetEventStream::apply_delta(const wire::Event& delta) {
+Result<void> FleetEventStream::apply_delta(const wire::ControlStreamEvent& delta) {
   const std::uint64_t chain =
-      wire::next_chain_checksum(chain_, delta.seq, delta.time_ms, delta.kind, delta.body);
+      wire::extend_log_checksum(chain_, delta.seq, delta.time_ms, delta.kind, delta.body);
   if (delta.prev != seq_ || delta.chain != chain) return bad_event("an earlier event is missing");
   seq_ = delta.seq;
   chain_ = chain;
@@ -194,19 +194,19 @@ void FleetEventStream::apply_log_entry(std::string_view kind, const wire::Json& 
     draining_.apply_drain_record(entry);
     notify_draining_changed();
   } else if (kind == wire::SteeringMapAssembler::kKind) {
-    if (map_.apply(entry)) notify_steering_map();
+    if (map_.apply_chunk_entry(entry)) notify_steering_map();
   } else if (wire::FleetConfig::handles_entry_kind(kind)) {
-    if (fleet_.apply(kind, entry)) notify_config_changed();
+    if (fleet_.apply_log_entry(kind, entry)) notify_config_changed();
   }
 }
 
 void FleetEventStream::apply_verdict(const wire::Json& json) {
-  if (Result<wire::Verdict> verdict = wire::parse_verdict(json))
+  if (Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(json))
     verdicts_.insert_or_assign(verdict->region, *verdict);
 }
 
 void FleetEventStream::notify_verdicts_changed() {
-  std::vector<wire::Verdict> all;
+  std::vector<wire::RegionHealthVerdict> all;
   for (const auto& [region, verdict] : verdicts_) all.push_back(verdict);
   callbacks_.verdicts(all);
 }

@@ -30,7 +30,7 @@ class FleetEventStream {
     // Called for each configuration version that has been released to all edges.
     std::function<void(const wire::FleetConfigVersion&)> fleet_config;
     // Called with all current region health verdicts whenever one changes.
-    std::function<void(const std::vector<wire::Verdict>&)> verdicts;
+    std::function<void(const std::vector<wire::RegionHealthVerdict>&)> verdicts;
     // Called when the set of draining regions changes: those drained by an operator, or whose edges are all
     // draining.
     std::function<void(const std::vector<std::string>&)> draining;
@@ -61,9 +61,9 @@ class FleetEventStream {
   void connect();
   void on_response_head(const http::ResponseHead& head);
   void on_bytes(std::string_view bytes);
-  [[nodiscard]] Result<void> handle_event(const wire::Event& event);
-  [[nodiscard]] Result<void> apply_snapshot(const wire::Event& snapshot);
-  [[nodiscard]] Result<void> apply_delta(const wire::Event& delta);
+  [[nodiscard]] Result<void> handle_event(const wire::ControlStreamEvent& event);
+  [[nodiscard]] Result<void> apply_snapshot(const wire::ControlStreamEvent& snapshot);
+  [[nodiscard]] Result<void> apply_delta(const wire::ControlStreamEvent& delta);
   void apply_log_entry(std::string_view kind, const wire::Json& entry);
   void apply_verdict(const wire::Json& json);
   void notify_config_changed();
@@ -80,7 +80,7 @@ class FleetEventStream {
   const Logger logger_;
   std::string fields_;
   std::unique_ptr<Resolver> resolver_;
-  std::vector<std::unique_ptr<http::Client>> nodes_;
+  std::vector<std::unique_ptr<http::HttpClient>> nodes_;
   std::size_t node_ = 0;     // index of the control node in use
   std::uint64_t tries_ = 0;  // connection attempts since a control node last responded
   std::string last_logged_error_;
@@ -94,7 +94,7 @@ class FleetEventStream {
   std::uint64_t chain_ = 0;
   std::optional<std::int64_t> current_entry_time_ms_;
   wire::FleetConfig fleet_;
-  std::map<std::string, wire::Verdict> verdicts_;  // keyed by region name
+  std::map<std::string, wire::RegionHealthVerdict> verdicts_;  // keyed by region name
   steering::DrainingRegions draining_;
   probe::ObservedEdges edges_;
   std::optional<std::vector<probe::ObservedEdge>> notified_edges_;
@@ -104,7 +104,7 @@ class FleetEventStream {
   bool has_notified_map_ = false;
   std::string notified_config_digest_;  // digest of the configuration last passed to the callback
   std::unique_ptr<wire::EventStreamParser> lines_;
-  std::unique_ptr<Operation> stream_;
+  std::unique_ptr<AsyncOperation> stream_;
   Timer retry_;
 };
 

@@ -6,11 +6,12 @@
 namespace meridian::name_server {
 namespace {
 
-using dns::Record;
+using dns::ResourceRecord;
 using dns::Type;
 using steering::SteeringMap;
 
-Record address_record(const dns::Name& owner, std::uint32_t ttl_s, const SocketAddress& address) {
+ResourceRecord address_record(const dns::DomainName& owner, std::uint32_t ttl_s,
+                              const SocketAddress& address) {
   return {owner, address.family() == AF_INET ? Type::kA : Type::kAaaa, ttl_s,
           std::string(dns::IpBytes::from_sockaddr(address.as_sockaddr()).view())};
 }
@@ -25,12 +26,12 @@ Zone::Contents build_zone_contents(const config::FleetZoneConfig& zone_config,
   const config::SteeringConfig& steering = *fleet.steering;
   Zone::Contents zone;
   zone.name = config::zone_name(steering);
-  zone.contact = config::zone_contact(steering);
+  zone.contact = config::soa_contact_name(steering);
   zone.further_zones = zone_config.layout.additional_zones;
   zone.serial = zone_config.serial;
   zone.ttl_s = steering.ttl_s;
   for (const config::NameServerConfig& server : steering.name_servers) {
-    Zone::Server& made = zone.servers.emplace_back(Zone::Server{*dns::Name::parse(server.name), {}});
+    Zone::Server& made = zone.servers.emplace_back(Zone::Server{*dns::DomainName::parse(server.name), {}});
     for (const SocketAddress& address : server.addresses)
       made.addresses.push_back(address_record(made.name, Zone::kServerTtl_s, address));
   }
@@ -41,7 +42,7 @@ Zone::Contents build_zone_contents(const config::FleetZoneConfig& zone_config,
     zone.sites.push_back({name, region.empty() ? sites.add_site_answers(site)
                                                : sites.add_region_specific_answers(site, region)});
   }
-  zone.steered = sites.release_answers();
+  zone.steered = sites.release_built_answers();
   return zone;
 }
 

@@ -51,7 +51,8 @@ GeoDnsAnswerBuilder::GeoDnsAnswerBuilder(const config::SteeringConfig& config,
   }
 }
 
-GeoDnsAnswerBuilder::AnswerKey GeoDnsAnswerBuilder::make_answer_key(const config::SiteConfig& site) const {
+GeoDnsAnswerBuilder::AnswerKey GeoDnsAnswerBuilder::make_answer_cache_key(
+    const config::SiteConfig& site) const {
   return {map_->find_site_class(control::steering::site_region_constraint(site)).value_or(0),
           site.serve_from && site.serve_from->anycast, site.serve_from && site.serve_from->next,
           sites_with_faults_.contains(site.name) ? site.name : std::string()};
@@ -62,15 +63,17 @@ bool GeoDnsAnswerBuilder::is_region_allowed(const AnswerKey& kind, const Region&
 }
 
 std::size_t GeoDnsAnswerBuilder::add_site_answers(const config::SiteConfig& site) {
-  const AnswerKey kind = make_answer_key(site);
+  const AnswerKey kind = make_answer_cache_key(site);
   const auto [known, is_new] = indices_.try_emplace({kind, nullptr}, all_.size());
-  if (is_new) all_.push_back({build_family_answers(kind, AF_INET), build_family_answers(kind, AF_INET6)});
+  if (is_new)
+    all_.push_back(
+        {build_address_family_answers(kind, AF_INET), build_address_family_answers(kind, AF_INET6)});
   return known->second;
 }
 
 std::size_t GeoDnsAnswerBuilder::add_region_specific_answers(const config::SiteConfig& site,
                                                              std::string_view region) {
-  const AnswerKey kind = make_answer_key(site);
+  const AnswerKey kind = make_answer_cache_key(site);
   const auto found = std::find_if(regions_.begin(), regions_.end(),
                                   [&](const Region* each) { return each->name == region; });
   if (found == regions_.end() || !accepts_clients(**found) || !is_region_allowed(kind, **found))
@@ -85,7 +88,7 @@ std::size_t GeoDnsAnswerBuilder::add_region_specific_answers(const config::SiteC
     AddressFamilyAnswers made{single_answer_router_, kFirstRegion, {}};
     if (filter_by_family((*found)->addresses, family).empty()) return made;
     std::vector<SocketAddress> usable = usable_addresses(**found, family, kind.site);
-    if (usable.empty()) return build_family_answers(kind, family);
+    if (usable.empty()) return build_address_family_answers(kind, family);
     made.answers.resize(kFirstRegion);
     made.answers.push_back(build_answer(std::move(usable), {}));
     return made;
@@ -94,7 +97,7 @@ std::size_t GeoDnsAnswerBuilder::add_region_specific_answers(const config::SiteC
   return known->second;
 }
 
-AddressFamilyAnswers GeoDnsAnswerBuilder::build_family_answers(const AnswerKey& kind, int family) {
+AddressFamilyAnswers GeoDnsAnswerBuilder::build_address_family_answers(const AnswerKey& kind, int family) {
   AddressFamilyAnswers made;
   made.answers.resize(kFirstRegion);
   Excluded excluded;
@@ -161,8 +164,8 @@ const GeoDnsAnswerBuilder::Region* GeoDnsAnswerBuilder::nearest_other_region(con
 }
 
 // Builds an answer with the region's own addresses first, in round-robin order, followed by `further`.
-dns::Answer GeoDnsAnswerBuilder::build_answer(std::vector<SocketAddress> own,
-                                              const std::vector<SocketAddress>& further) const {
+dns::EncodedRecordSections GeoDnsAnswerBuilder::build_answer(
+    std::vector<SocketAddress> own, const std::vector<SocketAddress>& further) const {
   const auto rotating = static_cast<std::uint16_t>(own.size());
   own.insert(own.end(), further.begin(), further.end());
   dns::AnswerBuilder builder(name_);
@@ -170,7 +173,7 @@ dns::Answer GeoDnsAnswerBuilder::build_answer(std::vector<SocketAddress> own,
     builder.add_answer({name_, address.family() == AF_INET ? dns::Type::kA : dns::Type::kAaaa, ttl_s_,
                         std::string(dns::IpBytes::from_sockaddr(address.as_sockaddr()).view())});
   }
-  dns::Answer made = builder.finish();
+  dns::EncodedRecordSections made = builder.finish();
   made.rotated_records = rotating;
   return made;
 }

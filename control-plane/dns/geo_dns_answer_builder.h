@@ -29,13 +29,14 @@ class GeoDnsAnswerBuilder {
                       const control::steering::SteeringSnapshot& snapshot,
                       std::shared_ptr<const ClientAreaIndex> areas);
 
-  // Adds the site's answers if they are new, and returns their index in the result of release_answers().
+  // Adds the site's answers if they are new, and returns their index in the result of
+  // release_built_answers().
   std::size_t add_site_answers(const config::SiteConfig& site);
   // Like add_site_answers(), but for a DNS name that addresses the site in one specific region. Every client
   // gets the addresses of `region`. If that region is not accepting clients, the name resolves like the
   // site's main name.
   std::size_t add_region_specific_answers(const config::SiteConfig& site, std::string_view region);
-  std::vector<SteeredAddresses> release_answers() { return std::move(all_); }
+  std::vector<GeoDnsAnswers> release_built_answers() { return std::move(all_); }
 
  private:
   using Region = control::steering::Region;
@@ -49,14 +50,15 @@ class GeoDnsAnswerBuilder {
     std::string site;  // site name if some address is failing for this site specifically; otherwise empty
     auto operator<=>(const AnswerKey&) const = default;
   };
-  AnswerKey make_answer_key(const config::SiteConfig& site) const;
+  AnswerKey make_answer_cache_key(const config::SiteConfig& site) const;
   bool is_region_allowed(const AnswerKey& kind, const Region& region) const;
-  AddressFamilyAnswers build_family_answers(const AnswerKey& kind, int family);
+  AddressFamilyAnswers build_address_family_answers(const AnswerKey& kind, int family);
   std::shared_ptr<const steering::SteeringMap> map_excluding_regions(const Excluded& excluded);
   const Region* nearest_other_region(const Region& region, const AnswerKey& kind, int family) const;
-  dns::Answer build_answer(std::vector<SocketAddress> own, const std::vector<SocketAddress>& further) const;
+  dns::EncodedRecordSections build_answer(std::vector<SocketAddress> own,
+                                          const std::vector<SocketAddress>& further) const;
 
-  const dns::Name name_;
+  const dns::DomainName name_;
   const std::uint32_t ttl_s_;
   const std::vector<SocketAddress> anycast_;
   const std::shared_ptr<const steering::SteeringMap> map_;
@@ -71,7 +73,7 @@ class GeoDnsAnswerBuilder {
   std::map<std::pair<AnswerKey, const Region*>, std::size_t> indices_;
   // Maps every client to the same answer. Used for DNS names that address one specific region.
   std::shared_ptr<const ClientRouter> single_answer_router_;
-  std::vector<SteeredAddresses> all_;
+  std::vector<GeoDnsAnswers> all_;
 };
 
 }  // namespace meridian::name_server

@@ -7,7 +7,7 @@
 namespace meridian::name_server {
 
 const geo::DatabaseReloader::WatchedFile* GeoIpStatus::first_unloaded_file() const {
-  for (const geo::DatabaseReloader::WatchedFile& file : reloader_.files()) {
+  for (const geo::DatabaseReloader::WatchedFile& file : reloader_.watched_files()) {
     if (!file.database.table) return &file;
   }
   return nullptr;
@@ -17,7 +17,7 @@ void GeoIpStatus::update(const config::FleetZoneConfig* zone_config) {
   if (first_unloaded_file() != nullptr && !std::exchange(has_incomplete_zone_, true))
     logger_.warning(
         "the node answers queries, but is not ready until it has read every file of `geo.databases`");
-  const std::optional<geo::DataCoverage> coverage = reloader_.coverage();
+  const std::optional<geo::GeoFieldCoverage> coverage = reloader_.coverage();
   if (zone_config == nullptr || !coverage) return;
   std::vector<std::string> warnings = config::steering_geo_warnings(zone_config->fleet, geo_, *coverage);
   for (const std::string& warning : warnings) {
@@ -35,10 +35,10 @@ std::string GeoIpStatus::not_ready_reason(bool is_indexed) {
 
 void GeoIpStatus::report_metrics(stats::MetricSink& to) const {
   using stats::SourcedMetric;
-  for (const geo::DatabaseReloader::WatchedFile& file : reloader_.files()) {
-    to.set(SourcedMetric::kDnsGeoLoaded, file.database.table ? 1 : 0, {file.path});
-    to.set(SourcedMetric::kDnsGeoCurrent, file.load_error.empty() ? 1 : 0, {file.path});
-    to.set(SourcedMetric::kDnsGeoBuilt, static_cast<double>(file.database.built_s), {file.path});
+  for (const geo::DatabaseReloader::WatchedFile& file : reloader_.watched_files()) {
+    to.report_value(SourcedMetric::kDnsGeoLoaded, file.database.table ? 1 : 0, {file.path});
+    to.report_value(SourcedMetric::kDnsGeoCurrent, file.load_error.empty() ? 1 : 0, {file.path});
+    to.report_value(SourcedMetric::kDnsGeoBuilt, static_cast<double>(file.database.built_s), {file.path});
   }
 }
 

@@ -9,10 +9,9 @@
 
 namespace meridian::name_server {
 
-Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop& loop,
-                                                                       const config::DnsConfig& config,
-                                                                       probe::NodeObserver& observer,
-                                                                       Logger logger) {
+Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(
+    EventLoop& loop, const config::DnsConfig& config, probe::GossipingHealthObserver& observer,
+    Logger logger) {
   std::unique_ptr<NeighbourDiscovery> self(new NeighbourDiscovery(loop, config, observer, std::move(logger)));
   TlsClientOptions options;
   options.ca_file = self->config_.ca_file;
@@ -27,13 +26,13 @@ Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop
   if (!saved) return Failure(saved.error());
   self->saved_ = *std::move(saved);
   // Ignore a missing or corrupt saved group; the next registration round rewrites the file.
-  Result<probe::ObserverGroup> group = probe::parse_observer_group(self->saved_);
+  Result<probe::ObserverDiscoveryResponse> group = probe::parse_observer_group(self->saved_);
   if (group && !group->secret.empty()) self->apply_observer_group(*std::move(group));
   return self;
 }
 
 NeighbourDiscovery::NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config,
-                                       probe::NodeObserver& observer, Logger logger)
+                                       probe::GossipingHealthObserver& observer, Logger logger)
     : loop_(loop),
       config_(*config.control),
       listen_(config.listen),
@@ -49,10 +48,10 @@ void NeighbourDiscovery::set_fleet_config(const config::FleetConfig& fleet) {
     for (const SocketAddress& address : server.addresses) {
       const bool is_own = std::any_of(listen_.begin(), listen_.end(),
                                       [&](const auto& each) { return each.address.ip() == address.ip(); });
-      if (is_own && (!source_.valid() || source_.family() != AF_INET)) source_ = address;
+      if (is_own && (!source_.is_valid() || source_.family() != AF_INET)) source_ = address;
     }
   }
-  if (!timer_.armed()) timer_.arm(1);
+  if (!timer_.is_armed()) timer_.arm(1);
 }
 
 bool NeighbourDiscovery::is_control_plane_reachable() const {
@@ -66,7 +65,7 @@ void NeighbourDiscovery::begin_registration_round() {
   if (const Result<std::string> token = read_first_line(config_.token_file); token && !token->empty()) {
     fields_.clear();
     http::append_field(fields_, "Authorization", "Bearer " + *token);
-    http::append_field(fields_, "User-Agent", user_agent("meridian-dns"));
+    http::append_field(fields_, "User-Agent", make_user_agent("meridian-dns"));
     http::append_field(fields_, "Content-Type", "application/json");
   }
   pending_ = nodes_.size();
@@ -85,7 +84,7 @@ void NeighbourDiscovery::send_registration(ControlNode& node) {
   node.answer.reset();
   node.server.source = node.binds_source ? source_ : SocketAddress();
   if (node.client == nullptr || node.client->server().source.ip() != node.server.source.ip())
-    node.client = std::make_unique<http::Client>(loop_, *resolver_, node.server);
+    node.client = std::make_unique<http::HttpClient>(loop_, *resolver_, node.server);
   http::ClientRequest request;
   request.method = "POST";
   request.target = "/v1/observers";
@@ -103,7 +102,7 @@ void NeighbourDiscovery::on_registration_response(ControlNode& node,
   if (response) answered_ms_ = loop_.clock().mono_ms();
   if (response && response->status == 404) log_no_neighbours("the control plane runs an older release");
   if (response && response->status == 200) {
-    Result<probe::ObserverGroup> group = probe::parse_observer_group(response->body);
+    Result<probe::ObserverDiscoveryResponse> group = probe::parse_observer_group(response->body);
     if (group)
       node.answer = *std::move(group);
     else
@@ -114,7 +113,7 @@ void NeighbourDiscovery::on_registration_response(ControlNode& node,
 
 void NeighbourDiscovery::end_registration_round() {
   pending_ = 0;
-  std::vector<probe::ObserverGroup> admissions;
+  std::vector<probe::ObserverDiscoveryResponse> admissions;
   const ControlNode* refusal = nullptr;
   for (const ControlNode& node : nodes_) {
     if (!node.answer) continue;
@@ -127,14 +126,14 @@ void NeighbourDiscovery::end_registration_round() {
     if (refusal == nullptr) return;
     // Stop exchanging probe results with other name servers only if a control node rejected our address from
     // `steering.name_servers`. A rejection of the host's default source address proves nothing.
-    if (refusal->binds_source || !source_.valid()) apply_observer_group({});
-    return log_no_neighbours(refusal->answer.value_or(probe::ObserverGroup()).refusal);
+    if (refusal->binds_source || !source_.is_valid()) apply_observer_group({});
+    return log_no_neighbours(refusal->answer.value_or(probe::ObserverDiscoveryResponse()).refusal);
   }
   // Control nodes may see different addresses for this node. Prefer the address already in use.
   std::stable_partition(admissions.begin(), admissions.end(),
                         [this](const auto& each) { return each.self == group_.self; });
-  probe::ObserverGroup merged = admissions.front();
-  for (const probe::ObserverGroup& each : admissions) {
+  probe::ObserverDiscoveryResponse merged = admissions.front();
+  for (const probe::ObserverDiscoveryResponse& each : admissions) {
     merged.members.insert(merged.members.end(), each.members.begin(), each.members.end());
     merged.is_complete = merged.is_complete || each.is_complete;
   }
@@ -142,10 +141,10 @@ void NeighbourDiscovery::end_registration_round() {
     merged.members.insert(merged.members.end(), group_.members.begin(), group_.members.end());
   const std::uint16_t registered_port = merged.self.port();
   apply_observer_group(std::move(merged));
-  if (!group_.secret.empty() && group_.self.port() != registered_port && timer_.armed()) timer_.arm(1);
+  if (!group_.secret.empty() && group_.self.port() != registered_port && timer_.is_armed()) timer_.arm(1);
 }
 
-void NeighbourDiscovery::apply_observer_group(probe::ObserverGroup group) {
+void NeighbourDiscovery::apply_observer_group(probe::ObserverDiscoveryResponse group) {
   if (group.secret.empty()) {
     observer_.close_gossip_socket();
   } else if (group.secret == group_.secret && group.self.ip() == group_.self.ip()) {
@@ -164,7 +163,7 @@ void NeighbourDiscovery::apply_observer_group(probe::ObserverGroup group) {
   std::sort(members.begin(), members.end(),
             [](const auto& a, const auto& b) { return a.to_string() < b.to_string(); });
   members.erase(std::unique(members.begin(), members.end()), members.end());
-  members.resize(std::min(members.size(), probe::ObserverGroup::kMaxMembers));
+  members.resize(std::min(members.size(), probe::ObserverDiscoveryResponse::kMaxMembers));
   group.is_complete = true;
   group_ = std::move(group);
   observer_.set_neighbours(group_.members);
@@ -178,8 +177,8 @@ void NeighbourDiscovery::apply_observer_group(probe::ObserverGroup group) {
 // Opens the UDP socket for the neighbours, preferably on the port that they already know. Falls back to the
 // wildcard address, because the public address is not local behind one-to-one NAT. Falls back to any port,
 // because another node on this host may use the default port.
-Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverGroup& group) {
-  const Result<probe::MessageCipher> seal = probe::MessageCipher::parse(group.secret);
+Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverDiscoveryResponse& group) {
+  const Result<probe::GossipMessageCipher> seal = probe::GossipMessageCipher::parse(group.secret);
   if (!seal) return Failure(seal.error());
   const SocketAddress any = *SocketAddress::from_ip(group.self.family() == AF_INET6 ? "::" : "0.0.0.0", 0);
   const std::uint16_t preferred = group.self.port() == 0 ? kDefaultPort : group.self.port();

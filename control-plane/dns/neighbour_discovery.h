@@ -17,18 +17,18 @@ namespace meridian::name_server {
 // Discovers the other name servers, so that this one can exchange health probe results with them. Used only
 // if the configuration has no `observe` block.
 //
-// Registers with every control node, and passes the returned list of name servers to the NodeObserver. Saves
-// the list, so that the server can start without the control plane. Runs on the main loop.
+// Registers with every control node, and passes the returned list of name servers to the
+// GossipingHealthObserver. Saves the list, so that the server can start without the control plane. Runs on
+// the main loop.
 class NeighbourDiscovery {
  public:
   static constexpr std::int64_t kRoundMs = 2000;
   static constexpr std::uint16_t kDefaultPort = 7453;
 
   // `config.control` must be set. `observer` must outlive this object.
-  [[nodiscard]] static Result<std::unique_ptr<NeighbourDiscovery>> create(EventLoop& loop,
-                                                                          const config::DnsConfig& config,
-                                                                          probe::NodeObserver& observer,
-                                                                          Logger logger);
+  [[nodiscard]] static Result<std::unique_ptr<NeighbourDiscovery>> create(
+      EventLoop& loop, const config::DnsConfig& config, probe::GossipingHealthObserver& observer,
+      Logger logger);
   NeighbourDiscovery(const NeighbourDiscovery&) = delete;
   NeighbourDiscovery& operator=(const NeighbourDiscovery&) = delete;
 
@@ -44,24 +44,25 @@ class NeighbourDiscovery {
     // Whether requests to this control node bind to `source_`. It is not known in advance which source
     // address works, so this flips after each failed registration; see send_registration().
     bool binds_source = true;
-    std::unique_ptr<http::Client> client = nullptr;
-    std::unique_ptr<Operation> request = nullptr;
-    std::optional<probe::ObserverGroup> answer = {};  // the control node's response in the current round
+    std::unique_ptr<http::HttpClient> client = nullptr;
+    std::unique_ptr<AsyncOperation> request = nullptr;
+    std::optional<probe::ObserverDiscoveryResponse> answer =
+        {};  // the control node's response in the current round
   };
-  NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config, probe::NodeObserver& observer,
-                     Logger logger);
+  NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config,
+                     probe::GossipingHealthObserver& observer, Logger logger);
   void begin_registration_round();
   void send_registration(ControlNode& node);
   void on_registration_response(ControlNode& node, const Result<http::ClientResponse>& response);
   void end_registration_round();
-  void apply_observer_group(probe::ObserverGroup group);
-  [[nodiscard]] Result<std::uint16_t> open_socket(const probe::ObserverGroup& group);
+  void apply_observer_group(probe::ObserverDiscoveryResponse group);
+  [[nodiscard]] Result<std::uint16_t> open_socket(const probe::ObserverDiscoveryResponse& group);
   void log_no_neighbours(const std::string& why);
 
   EventLoop& loop_;
   const config::DnsControlConfig config_;
   const std::vector<config::DnsListenConfig> listen_;
-  probe::NodeObserver& observer_;
+  probe::GossipingHealthObserver& observer_;
   const Logger logger_;
   const std::unique_ptr<Resolver> resolver_;
   std::vector<ControlNode> nodes_;
@@ -70,7 +71,7 @@ class NeighbourDiscovery {
   std::size_t pending_ = 0;  // outstanding requests in the current round
 
   // The current group of name servers; if its secret is empty, this node probes alone.
-  probe::ObserverGroup group_;
+  probe::ObserverDiscoveryResponse group_;
   std::string saved_;
   std::optional<std::int64_t> answered_ms_;
   bool has_reported_alone_ = false;

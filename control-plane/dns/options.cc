@@ -32,7 +32,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_flag("--check", flags.check,
                "check the configuration and the document that it names, print their errors, and exit");
   config::add_log_options(app, flags.log);
-  app.set_version_flag("--version", version_line("meridian-dns"));
+  app.set_version_flag("--version", format_version_line("meridian-dns"));
 }
 
 // Implements --check. Unusable GeoIP files produce only warnings, because the node can start without them.
@@ -64,11 +64,11 @@ config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const 
   return check_config_files(*loaded);
 }
 
-config::CommandDescription command_text() {
+config::CommandDescription describe_command_line_options() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-dns"};
   add_options(app, flags);
-  return config::describe(app);
+  return config::describe_cli_command(app);
 }
 
 }  // namespace meridian::name_server

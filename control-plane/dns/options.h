@@ -8,6 +8,6 @@ namespace meridian::name_server {
 // Parses the command line and loads the configuration file that it names.
 config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const char* const* argv);
 
-config::CommandDescription command_text();
+config::CommandDescription describe_command_line_options();
 
 }  // namespace meridian::name_server

@@ -50,7 +50,7 @@ Result<std::unique_ptr<DnsServerProgram>> DnsServerProgram::create(const config:
 
 DnsServerProgram::DnsServerProgram(const config::DnsConfig& config)
     : config_(config),
-      registry_(stats::Registry::create(stats::Program::kDns, build_version())),
+      registry_(stats::MetricsRegistry::create(stats::Program::kDns, build_version())),
       limit_(config.rate_limit),
       serial_(serial_folder(config)) {}
 
@@ -66,8 +66,8 @@ Result<void> DnsServerProgram::init_zone() {
   });
   places_ = std::make_unique<geo::DatabaseReloader>(
       *loop_,
-      [this](std::shared_ptr<const geo::Locator> locator) {
-        zones_->update_input(std::move(locator));
+      [this](std::shared_ptr<const geo::GeoLocator> locator) {
+        zones_->set_input_and_rebuild(std::move(locator));
         geo_status_->update(zone_config_.get());
       },
       process_logger());
@@ -76,8 +76,8 @@ Result<void> DnsServerProgram::init_zone() {
   if (config_.control) return connect_to_control_plane();
   Result<config::FleetZoneConfig> new_config = config::load_fleet_zone_config(config_.fleet_file);
   if (!new_config) return Failure(new_config.error());
-  places_->load_at_startup(config::geo_sources(config_.geo, new_config->fleet.places));
-  if (health_monitor_ != nullptr) zones_->update_input(health_monitor_->verdicts());
+  places_->load_at_startup(config::to_geo_database_sources(config_.geo, new_config->fleet.places));
+  if (health_monitor_ != nullptr) zones_->set_input_and_rebuild(health_monitor_->effective_health_verdicts());
   set_fleet_config(*std::move(new_config));
   if (health_monitor_ != nullptr) health_monitor_->wait_for_first_probes();
   zones_->build_first_zone();
@@ -90,7 +90,10 @@ Result<void> DnsServerProgram::start_health_monitor() {
       config_,
       {.loop = *loop_,
        .is_leader_reachable = [this] { return stream_ != nullptr && stream_->is_leader_reachable(); },
-       .changed = [this](std::vector<wire::Verdict> in_force) { zones_->update_input(std::move(in_force)); },
+       .changed =
+           [this](std::vector<wire::RegionHealthVerdict> in_force) {
+             zones_->set_input_and_rebuild(std::move(in_force));
+           },
        .logger = process_logger()});
   if (!votes) return Failure(votes.error());
   health_monitor_ = *std::move(votes);
@@ -98,21 +101,26 @@ Result<void> DnsServerProgram::start_health_monitor() {
 }
 
 Result<void> DnsServerProgram::connect_to_control_plane() {
-  Result<SavedState> saved = read_saved_state(config_.control->data_folder);
+  Result<SavedControlPlaneState> saved = read_saved_state(config_.control->data_folder);
   if (!saved) return Failure(saved.error());
-  places_->load_at_startup(config::geo_sources(config_.geo, {}));
+  places_->load_at_startup(config::to_geo_database_sources(config_.geo, {}));
   set_health_verdicts(std::move(saved->verdicts));
   if (health_monitor_ != nullptr) health_monitor_->set_edges(std::move(saved->edges));
   zones_->set_draining_regions(std::move(saved->draining));
   apply_steering_map(saved->map);
-  if (!saved->fleet_config_text.empty()) apply_update(saved->fleet_config_text, "the saved document");
+  if (!saved->fleet_config_text.empty())
+    apply_control_plane_update(saved->fleet_config_text, "the saved document");
   auto stream = FleetEventStream::create(
       *loop_, *config_.control,
-      {.fleet_config = [this](const wire::FleetConfigVersion& new_config) { apply_update(new_config); },
-       .verdicts = [this](const std::vector<wire::Verdict>& verdicts) { apply_update(verdicts); },
+      {.fleet_config =
+           [this](const wire::FleetConfigVersion& new_config) { apply_control_plane_update(new_config); },
+       .verdicts =
+           [this](const std::vector<wire::RegionHealthVerdict>& verdicts) {
+             apply_control_plane_update(verdicts);
+           },
        .draining = [this](const std::vector<std::string>& regions) { on_draining_regions(regions); },
        .map = [this](const std::shared_ptr<const std::string>& text) { on_steering_map(text); },
-       .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_update(edges); }},
+       .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_control_plane_update(edges); }},
       process_logger());
   if (!stream) return Failure(stream.error());
   stream_ = *std::move(stream);
@@ -121,7 +129,7 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
   return {};
 }
 
-bool DnsServerProgram::apply_update(std::string_view text, const std::string& name) {
+bool DnsServerProgram::apply_control_plane_update(std::string_view text, const std::string& name) {
   Result<config::FleetZoneConfig> new_config = config::parse_fleet_zone_config(text, name);
   if (!new_config) {
     log_rejected_config(new_config.error());
@@ -131,19 +139,19 @@ bool DnsServerProgram::apply_update(std::string_view text, const std::string& na
   return true;
 }
 
-void DnsServerProgram::apply_update(const wire::FleetConfigVersion& new_config) {
-  if (!apply_update(*new_config.text, "version " + std::to_string(new_config.version))) return;
+void DnsServerProgram::apply_control_plane_update(const wire::FleetConfigVersion& new_config) {
+  if (!apply_control_plane_update(*new_config.text, "version " + std::to_string(new_config.version))) return;
   if (const Result<void> saved = save_fleet_config(config_.control->data_folder, *new_config.text); !saved)
     process_logger().error("cannot save the document for the next start: " + saved.error().context);
 }
 
-void DnsServerProgram::apply_update(const std::vector<wire::Verdict>& verdicts) {
+void DnsServerProgram::apply_control_plane_update(const std::vector<wire::RegionHealthVerdict>& verdicts) {
   set_health_verdicts(verdicts);
   if (const Result<void> saved = save_leader_verdicts(config_.control->data_folder, verdicts); !saved)
     process_logger().error("cannot save the health of regions for the next start: " + saved.error().context);
 }
 
-void DnsServerProgram::apply_update(const std::vector<probe::ObservedEdge>& edges) {
+void DnsServerProgram::apply_control_plane_update(const std::vector<probe::ObservedEdge>& edges) {
   if (health_monitor_ == nullptr) return;
   health_monitor_->set_edges(edges);
   if (const Result<void> saved = save_observed_edges(config_.control->data_folder, edges); !saved)
@@ -151,8 +159,8 @@ void DnsServerProgram::apply_update(const std::vector<probe::ObservedEdge>& edge
                            saved.error().context);
 }
 
-void DnsServerProgram::set_health_verdicts(std::vector<wire::Verdict> verdicts) {
-  if (health_monitor_ == nullptr) return zones_->update_input(std::move(verdicts));
+void DnsServerProgram::set_health_verdicts(std::vector<wire::RegionHealthVerdict> verdicts) {
+  if (health_monitor_ == nullptr) return zones_->set_input_and_rebuild(std::move(verdicts));
   health_monitor_->set_leader_verdicts(std::move(verdicts));
 }
 
@@ -188,9 +196,11 @@ bool DnsServerProgram::apply_steering_map(std::string_view text) {
 
 void DnsServerProgram::set_fleet_config(config::FleetZoneConfig new_config) {
   // Changing the GeoIP sources rebuilds the whole index, which takes seconds with a city database.
-  const geo::DatabaseReloader::Sources sources = config::geo_sources(config_.geo, new_config.fleet.places);
-  if (zone_config_ && config::geo_sources(config_.geo, zone_config_->fleet.places).configured_networks ==
-                          sources.configured_networks)
+  const geo::DatabaseReloader::Sources sources =
+      config::to_geo_database_sources(config_.geo, new_config.fleet.places);
+  if (zone_config_ &&
+      config::to_geo_database_sources(config_.geo, zone_config_->fleet.places).configured_networks ==
+          sources.configured_networks)
     places_->reload_changed_files();
   else
     places_->update_sources(sources);
@@ -198,7 +208,7 @@ void DnsServerProgram::set_fleet_config(config::FleetZoneConfig new_config) {
   for (const std::string& warning : new_config.warnings) process_logger().warning(warning);
   new_config.serial = advance_soa_serial(new_config.checksum);
   zone_config_ = std::make_shared<const config::FleetZoneConfig>(std::move(new_config));
-  zones_->update_input(zone_config_);
+  zones_->set_input_and_rebuild(zone_config_);
   geo_status_->update(zone_config_.get());
 }
 
@@ -230,7 +240,7 @@ Result<void> DnsServerProgram::load_cookie_secret() {
   }
   const Result<std::optional<std::string>> text = read_private_file(config_.cookie_secret_file);
   if (!text) return Failure(text.error());
-  Result<dns::ServerCookies> cookies = dns::ServerCookies::parse(text->value_or(""));
+  Result<dns::ServerCookies> cookies = dns::ServerCookies::parse_secrets(text->value_or(""));
   if (!cookies)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 config_.cookie_secret_file + ": " + cookies.error().context);
@@ -252,8 +262,8 @@ Result<void> DnsServerProgram::open_listeners() {
   tcp_ = std::make_unique<TcpServer>(
       *tcp_loop_, sockets_, DnsResponder(published_, limit_, counters, DnsResponder::Transport::kTcp),
       counters, TcpServer::Limits{config_.tcp_connections, config_.tcp_idle_ms});
-  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report_metrics(scrape); });
-  if (!config_.admin.valid()) return {};
+  source_ = registry_->add_scrape_callback([this](stats::MetricSink& scrape) { report_metrics(scrape); });
+  if (!config_.admin.is_valid()) return {};
   Result<ListenSocket> socket = ListenSocket::open(config_.admin);
   if (!socket) return Failure(socket.error());
   admin_server_ = std::make_unique<http::PageServer>(
@@ -293,7 +303,7 @@ void DnsServerProgram::run() {
   std::thread by_tcp([this] { tcp_loop_->run(); });
   const SystemdWatchdog heartbeat(*loop_, {tcp_loop_.get()}, watchdog_interval_ms(), [this] {
     return std::all_of(workers_.begin(), workers_.end(),
-                       [](auto& worker) { return worker->check_and_reset_liveness(); });
+                       [](auto& worker) { return worker->has_progressed_since_last_check(); });
   });
   loop_->run();
   tcp_loop_->stop();
@@ -317,27 +327,27 @@ void DnsServerProgram::report_metrics(stats::MetricSink& scrape) const {
   using stats::SourcedMetric;
   std::uint64_t dropped = 0;
   for (const auto& worker : workers_) dropped += worker->dropped_queries();
-  scrape.set(SourcedMetric::kDnsDropped, static_cast<double>(dropped));
-  scrape.set(SourcedMetric::kDnsZones, static_cast<double>(zones_accepted_), {"taken"});
-  scrape.set(SourcedMetric::kDnsZones, static_cast<double>(zones_refused_), {"refused"});
-  if (stream_ != nullptr) scrape.set(SourcedMetric::kDnsControlUp, stream_->is_connected() ? 1 : 0);
+  scrape.report_value(SourcedMetric::kDnsDropped, static_cast<double>(dropped));
+  scrape.report_value(SourcedMetric::kDnsZones, static_cast<double>(zones_accepted_), {"taken"});
+  scrape.report_value(SourcedMetric::kDnsZones, static_cast<double>(zones_refused_), {"refused"});
+  if (stream_ != nullptr) scrape.report_value(SourcedMetric::kDnsControlUp, stream_->is_connected() ? 1 : 0);
   if (health_monitor_ != nullptr) health_monitor_->report_metrics(scrape);
   geo_status_->report_metrics(scrape);
   if (zone_ == nullptr) return;
-  scrape.set(SourcedMetric::kDnsSerial, zone_config_->checksum);
-  scrape.set(SourcedMetric::kDnsSoaSerial, zone_->serial());
+  scrape.report_value(SourcedMetric::kDnsSerial, zone_config_->checksum);
+  scrape.report_value(SourcedMetric::kDnsSoaSerial, zone_->serial());
   std::size_t networks = 0, bytes = 0;
   std::set<const void*> counted;
-  for (const SteeredAddresses& steered : zone_->steered_addresses()) {
-    const ClientAreaIndex* const areas = steered.v4.clients->areas();
+  for (const GeoDnsAnswers& steered : zone_->steered_addresses()) {
+    const ClientAreaIndex* const areas = steered.v4.clients->client_area_index();
     if (areas != nullptr && counted.insert(areas).second) bytes += areas->memory_bytes();
-    const ClientPrefixTable* const merged = steered.v4.clients->merged_table();
+    const ClientPrefixTable* const merged = steered.v4.clients->merged_prefix_table();
     if (merged == nullptr || !counted.insert(merged).second) continue;
     networks += merged->network_count();
     bytes += merged->memory_bytes();
   }
-  scrape.set(SourcedMetric::kDnsNetworks, static_cast<double>(networks));
-  scrape.set(SourcedMetric::kDnsTableBytes, static_cast<double>(bytes));
+  scrape.report_value(SourcedMetric::kDnsNetworks, static_cast<double>(networks));
+  scrape.report_value(SourcedMetric::kDnsTableBytes, static_cast<double>(bytes));
 }
 
 }  // namespace meridian::name_server

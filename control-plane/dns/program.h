@@ -51,12 +51,12 @@ class DnsServerProgram {
   std::uint32_t advance_soa_serial(std::uint32_t checksum);
   void log_rejected_config(const Error& error);
   // Parses and applies a fleet configuration. Returns false if it is invalid.
-  bool apply_update(std::string_view text, const std::string& name);
-  void apply_update(const wire::FleetConfigVersion& new_config);
-  void apply_update(const std::vector<wire::Verdict>& verdicts);
-  void apply_update(const std::vector<probe::ObservedEdge>& edges);
+  bool apply_control_plane_update(std::string_view text, const std::string& name);
+  void apply_control_plane_update(const wire::FleetConfigVersion& new_config);
+  void apply_control_plane_update(const std::vector<wire::RegionHealthVerdict>& verdicts);
+  void apply_control_plane_update(const std::vector<probe::ObservedEdge>& edges);
   void on_draining_regions(const std::vector<std::string>& regions);
-  void set_health_verdicts(std::vector<wire::Verdict> verdicts);
+  void set_health_verdicts(std::vector<wire::RegionHealthVerdict> verdicts);
   void on_steering_map(const std::shared_ptr<const std::string>& text);
   // Parses and applies the leader's steering map; empty `text` means that there is none. Returns false if the
   // map cannot be parsed.
@@ -68,7 +68,7 @@ class DnsServerProgram {
 
   // Declaration order matters: each member may depend on those above it.
   const config::DnsConfig config_;
-  std::unique_ptr<stats::Registry> registry_;
+  std::unique_ptr<stats::MetricsRegistry> registry_;
   std::unique_ptr<EventLoop> loop_;
   std::shared_ptr<const dns::ServerCookies> cookies_;
   std::shared_ptr<const Zone> zone_;
@@ -88,7 +88,7 @@ class DnsServerProgram {
   std::vector<ListenSocket> sockets_;
   std::unique_ptr<EventLoop> tcp_loop_;
   std::unique_ptr<TcpServer> tcp_;
-  std::unique_ptr<stats::Registry::SourceHandle> source_;
+  std::unique_ptr<stats::MetricsRegistry::SourceHandle> source_;
   std::unique_ptr<http::PageServer> admin_server_;
 };
 

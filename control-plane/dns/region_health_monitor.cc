@@ -73,7 +73,7 @@ Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const c
 
 Result<void> RegionHealthMonitor::load_saved_state() {
   if (folder_.empty()) return {};
-  const Result<std::vector<wire::Verdict>> kept = read_local_verdicts(folder_);
+  const Result<std::vector<wire::RegionHealthVerdict>> kept = read_local_verdicts(folder_);
   if (!kept) return Failure(kept.error());
   own_.import_verdicts(*kept, deps_.loop.clock().mono_ms());
   if (!has_control_) return {};
@@ -134,12 +134,12 @@ void RegionHealthMonitor::wait_for_first_probes() {
   is_waiting_ = false;
 }
 
-void RegionHealthMonitor::set_leader_verdicts(std::vector<wire::Verdict> verdicts) {
+void RegionHealthMonitor::set_leader_verdicts(std::vector<wire::RegionHealthVerdict> verdicts) {
   // Import only the verdicts that have changed. Every new event stream repeats all verdicts, and the old ones
   // must not override this node's newer findings.
-  std::vector<wire::Verdict> changed_verdicts;
+  std::vector<wire::RegionHealthVerdict> changed_verdicts;
   std::copy_if(verdicts.begin(), verdicts.end(), std::back_inserter(changed_verdicts),
-               [this](const wire::Verdict& each) {
+               [this](const wire::RegionHealthVerdict& each) {
                  return std::find(leader_verdicts_.begin(), leader_verdicts_.end(), each) ==
                         leader_verdicts_.end();
                });
@@ -153,7 +153,7 @@ void RegionHealthMonitor::count_health_votes() {
   timer_.arm(kTickMs);
   const std::int64_t now_ms = deps_.loop.clock().mono_ms();
   const bool is_leader_reachable = deps_.is_leader_reachable();
-  if (has_control_) persist_reached_regions();
+  if (has_control_) persist_ever_reachable_regions();
   // This node abstains on a region that it has never reached, unless the region is expected. While the leader
   // is reachable, expect none: the edges' probes already decide the health of those regions.
   observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
@@ -165,7 +165,7 @@ void RegionHealthMonitor::count_health_votes() {
     own_.apply_leader_verdicts(leader_verdicts_);
     startup_ = {};
   }
-  for (const wire::Verdict& verdict : own_.local_verdicts()) {
+  for (const wire::RegionHealthVerdict& verdict : own_.local_verdicts()) {
     if (verdict.state != wire::RegionHealthState::kDead && verdict.faults.empty())
       decided_.erase(verdict.region);
     else if (!should_defer_to_leader())
@@ -175,12 +175,12 @@ void RegionHealthMonitor::count_health_votes() {
   for (const control::ObserverReport& observer_report : observer_reports)
     observations.insert(observations.end(), observer_report.observations.begin(),
                         observer_report.observations.end());
-  startup_.update(observations, verdicts_from_votes(), now_ms);
+  startup_.apply_health_results(observations, verdicts_from_votes(), now_ms);
   publish_verdicts();
   if (startup_.may_answer_queries() && std::exchange(is_waiting_, false)) deps_.loop.stop();
 }
 
-void RegionHealthMonitor::persist_reached_regions() {
+void RegionHealthMonitor::persist_ever_reachable_regions() {
   std::set<std::string> reached = observer_->reached_regions();
   for (const std::string& region : regions_) {
     if (expected_.contains(region)) reached.insert(region);
@@ -196,29 +196,30 @@ void RegionHealthMonitor::persist_reached_regions() {
 // are based on probes from the edges. By default, a name server with no other name server to confirm its view
 // does not overrule them. Edges probe only other regions, so deferring requires at least two live regions.
 bool RegionHealthMonitor::should_defer_to_leader() const {
-  const auto dead = static_cast<std::size_t>(
-      std::count_if(leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::Verdict& each) {
+  const auto dead = static_cast<std::size_t>(std::count_if(
+      leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::RegionHealthVerdict& each) {
         return each.state == wire::RegionHealthState::kDead && addresses_.contains(each.region);
       }));
   return regions_.size() > dead + 1 && discovery_ != nullptr && is_alone_ && deps_.is_leader_reachable() &&
          discovery_->is_control_plane_reachable();
 }
 
-std::vector<wire::Verdict> RegionHealthMonitor::verdicts_from_votes() const {
-  std::vector<wire::Verdict> verdicts =
+std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::verdicts_from_votes() const {
+  std::vector<wire::RegionHealthVerdict> verdicts =
       own_.merge_with_leader_verdicts(leader_verdicts_, deps_.is_leader_reachable());
   if (!should_defer_to_leader()) return verdicts;
-  std::erase_if(verdicts, [this](const wire::Verdict& each) { return !decided_.contains(each.region); });
+  std::erase_if(verdicts,
+                [this](const wire::RegionHealthVerdict& each) { return !decided_.contains(each.region); });
   std::copy_if(leader_verdicts_.begin(), leader_verdicts_.end(), std::back_inserter(verdicts),
-               [this](const wire::Verdict& each) { return !decided_.contains(each.region); });
+               [this](const wire::RegionHealthVerdict& each) { return !decided_.contains(each.region); });
   return verdicts;
 }
 
-std::vector<wire::Verdict> RegionHealthMonitor::verdicts() const {
-  std::vector<wire::Verdict> verdicts = verdicts_from_votes();
+std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::effective_health_verdicts() const {
+  std::vector<wire::RegionHealthVerdict> verdicts = verdicts_from_votes();
   control::prefer_local_address_faults(verdicts, own_.local_verdicts(), addresses_);
   for (const std::string& region : startup_.excluded_regions()) {
-    std::erase_if(verdicts, [&](const wire::Verdict& each) { return each.region == region; });
+    std::erase_if(verdicts, [&](const wire::RegionHealthVerdict& each) { return each.region == region; });
     verdicts.push_back({region, wire::RegionHealthState::kDead, {}, 0, {}});
   }
   return verdicts;
@@ -226,14 +227,14 @@ std::vector<wire::Verdict> RegionHealthMonitor::verdicts() const {
 
 // Publishes the effective verdicts if they changed, and logs and saves changes of this node's own verdicts.
 void RegionHealthMonitor::publish_verdicts() {
-  std::vector<wire::Verdict> verdicts = this->verdicts();
+  std::vector<wire::RegionHealthVerdict> verdicts = this->effective_health_verdicts();
   if (verdicts != published_verdicts_) {
     published_verdicts_ = std::move(verdicts);
     deps_.changed(published_verdicts_);
   }
-  std::vector<wire::Verdict> own = own_.local_verdicts();
+  std::vector<wire::RegionHealthVerdict> own = own_.local_verdicts();
   if (own == saved_verdicts_) return;
-  for (const wire::Verdict& verdict : own) {
+  for (const wire::RegionHealthVerdict& verdict : own) {
     if (std::find(saved_verdicts_.begin(), saved_verdicts_.end(), verdict) != saved_verdicts_.end()) continue;
     std::string why;
     for (const wire::RegionHealthVote& vote : verdict.votes) {
@@ -253,18 +254,19 @@ void RegionHealthMonitor::publish_verdicts() {
 void RegionHealthMonitor::report_metrics(stats::MetricSink& scrape) const {
   using stats::SourcedMetric;
   for (const std::string& region : regions_) {
-    const auto verdict = std::find_if(published_verdicts_.begin(), published_verdicts_.end(),
-                                      [&](const wire::Verdict& each) { return each.region == region; });
+    const auto verdict =
+        std::find_if(published_verdicts_.begin(), published_verdicts_.end(),
+                     [&](const wire::RegionHealthVerdict& each) { return each.region == region; });
     const bool is_dead =
         verdict != published_verdicts_.end() && verdict->state == wire::RegionHealthState::kDead;
-    scrape.set(SourcedMetric::kDnsRegionDead, is_dead ? 1 : 0, {region});
+    scrape.report_value(SourcedMetric::kDnsRegionDead, is_dead ? 1 : 0, {region});
     for (const auto& [kind, count] : wire::count_faults_by_kind(
              verdict != published_verdicts_.end() ? verdict->faults : std::vector<wire::AddressFault>()))
-      scrape.set(SourcedMetric::kDnsAddressFaults, static_cast<double>(count), {region, kind});
+      scrape.report_value(SourcedMetric::kDnsAddressFaults, static_cast<double>(count), {region, kind});
   }
   if (observer_->gossip() == nullptr) return;
   for (const auto& [address, is_heard] : observer_->gossip()->liveness_by_address())
-    scrape.set(SourcedMetric::kDnsNeighbours, is_heard ? 1 : 0, {address});
+    scrape.report_value(SourcedMetric::kDnsNeighbours, is_heard ? 1 : 0, {address});
 }
 
 }  // namespace meridian::name_server

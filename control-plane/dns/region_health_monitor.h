@@ -31,7 +31,7 @@ class RegionHealthMonitor {
     EventLoop& loop;
     std::function<bool()> is_leader_reachable;
     // Called with the effective health verdicts whenever they change.
-    std::function<void(std::vector<wire::Verdict>)> changed;
+    std::function<void(std::vector<wire::RegionHealthVerdict>)> changed;
     Logger logger;
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionHealthMonitor>> create(const config::DnsConfig& config,
@@ -41,9 +41,9 @@ class RegionHealthMonitor {
 
   void set_fleet_config(const config::FleetConfig& fleet);
   void set_edges(std::vector<probe::ObservedEdge> edges) { observer_->set_edges(std::move(edges)); }
-  void set_leader_verdicts(std::vector<wire::Verdict> verdicts);
+  void set_leader_verdicts(std::vector<wire::RegionHealthVerdict> verdicts);
   // Returns the effective health verdicts.
-  std::vector<wire::Verdict> verdicts() const;
+  std::vector<wire::RegionHealthVerdict> effective_health_verdicts() const;
   // Runs the event loop until the first probes show which regions respond, for at most
   // StartupHealthCheck::kMaxWaitMs.
   void wait_for_first_probes();
@@ -53,9 +53,9 @@ class RegionHealthMonitor {
   RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps);
   [[nodiscard]] Result<void> load_saved_state();
   void count_health_votes();
-  void persist_reached_regions();
+  void persist_ever_reachable_regions();
   bool should_defer_to_leader() const;
-  std::vector<wire::Verdict> verdicts_from_votes() const;
+  std::vector<wire::RegionHealthVerdict> verdicts_from_votes() const;
   void publish_verdicts();
 
   const config::DnsObserveConfig config_;
@@ -63,13 +63,13 @@ class RegionHealthMonitor {
   const std::string folder_;  // directory for saved state; empty means that nothing is saved
   const std::shared_ptr<const OutboundAddressRules> reach_;
   const Dependencies deps_;
-  std::unique_ptr<probe::NodeObserver> observer_;
+  std::unique_ptr<probe::GossipingHealthObserver> observer_;
   std::unique_ptr<NeighbourDiscovery> discovery_;  // nullptr if `observe` lists the neighbours statically
 
   // Region names from the fleet configuration; empty if it has no `health`.
   std::vector<std::string> regions_;
   control::RegionAddresses addresses_;
-  std::vector<wire::Verdict> leader_verdicts_;
+  std::vector<wire::RegionHealthVerdict> leader_verdicts_;
   control::LocalHealthVerdicts own_;
   // Regions expected to respond to this node's probes. With a control plane, these are the regions that have
   // ever responded; otherwise all regions that have addresses.
@@ -82,8 +82,8 @@ class RegionHealthMonitor {
   // Regions whose health this name server has decided itself. Those verdicts stay in effect when the leader
   // becomes reachable again.
   std::set<std::string> decided_;
-  std::vector<wire::Verdict> published_verdicts_;
-  std::vector<wire::Verdict> saved_verdicts_;
+  std::vector<wire::RegionHealthVerdict> published_verdicts_;
+  std::vector<wire::RegionHealthVerdict> saved_verdicts_;
   Timer timer_;
 };
 

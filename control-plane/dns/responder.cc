@@ -6,17 +6,17 @@
 namespace meridian::name_server {
 namespace {
 
-using dns::Answer;
-using dns::Query;
+using dns::DnsQuery;
+using dns::DnsReply;
+using dns::EncodedRecordSections;
 using dns::Rcode;
-using dns::Reply;
 using dns::Type;
 using stats::DnsResult;
 
 constexpr std::size_t kWildcardLabelBytes = 2;
 
 // Returns the name's static answer for this record type, or its CNAME. Returns nullptr if it has neither.
-const Answer* static_answer(const Zone::Entry& entry, std::uint16_t type) {
+const EncodedRecordSections* static_answer(const Zone::Entry& entry, std::uint16_t type) {
   if (entry.alias) return &*entry.alias;
   for (const auto& [own_type, answer] : entry.answers) {
     if (own_type == type) return &answer;
@@ -31,14 +31,14 @@ bool is_transfer(std::uint16_t type) {
 }  // namespace
 
 std::size_t DnsResponder::answer_query(std::string_view message, const dns::IpBytes& client, char* to) {
-  Query query;
+  DnsQuery query;
   const std::optional<Rcode> code = dns::parse_query(message, query);
   if (!code) {
     count_query_result(DnsResult::kIgnored);
     return 0;
   }
   if (query.subnet.has_prefix()) counters_.add(stats::kDnsSubnets);
-  Reply reply{.rcode = *code};
+  DnsReply reply{.rcode = *code};
   if (*code == Rcode::kNoError)
     reply = build_reply(query, client);
   else
@@ -56,15 +56,15 @@ std::size_t DnsResponder::answer_query(std::string_view message, const dns::IpBy
     counters_.add(stats::kDnsTruncated, stats::DnsTruncation::kRate);
     reply.is_truncated = true;
   }
-  if (is_tcp_) return dns::write_reply(query, reply, dns::kMaxMessageBytes, to);
+  if (is_tcp_) return dns::serialize_reply(query, reply, dns::kMaxMessageBytes, to);
   const std::size_t capacity = std::min<std::size_t>(query.udp_bytes, dns::kMaxUdpBytes);
-  const std::size_t size = dns::write_reply(query, reply, capacity, to);
+  const std::size_t size = dns::serialize_reply(query, reply, capacity, to);
   if (!reply.is_truncated && dns::is_truncated(to))
     counters_.add(stats::kDnsTruncated, stats::DnsTruncation::kSize);
   return size;
 }
 
-Reply DnsResponder::build_reply(const Query& query, const dns::IpBytes& client) {
+DnsReply DnsResponder::build_reply(const DnsQuery& query, const dns::IpBytes& client) {
   const Zone* const zone = served_->zone.get();
   if (zone == nullptr) {
     count_query_result(DnsResult::kUnready);
@@ -78,7 +78,7 @@ Reply DnsResponder::build_reply(const Query& query, const dns::IpBytes& client) 
   // The DS record of a name belongs to the parent's side of a zone cut (RFC 4035 section 3.1.4.1).
   if (query.type == static_cast<std::uint16_t>(Type::kDs) && match.name_bytes == query.name_bytes &&
       !match.entry->alias) {
-    const Zone::Entry* const parent = zone->find(dns::parent_domain(query.name()));
+    const Zone::Entry* const parent = zone->find_exact_name(dns::parent_domain(query.name()));
     if (parent != nullptr && parent->referral == nullptr)
       return negative_reply(*parent, query, Rcode::kNoError);
   }
@@ -89,14 +89,14 @@ Reply DnsResponder::build_reply(const Query& query, const dns::IpBytes& client) 
   return reply_from_zone(*zone, match, query, client);
 }
 
-Reply DnsResponder::reply_from_zone(const Zone& zone, Zone::ClosestMatch match, const Query& query,
-                                    const dns::IpBytes& client) {
+DnsReply DnsResponder::reply_from_zone(const Zone& zone, Zone::ClosestMatch match, const DnsQuery& query,
+                                       const dns::IpBytes& client) {
   if (match.name_bytes != query.name_bytes) {
     if (match.entry->wildcard == nullptr) return negative_reply(*match.entry, query, Rcode::kNxDomain);
     match = {match.entry->wildcard, match.name_bytes + kWildcardLabelBytes};
   }
   const Zone::Entry& entry = *match.entry;
-  Reply reply{.is_authoritative = true};
+  DnsReply reply{.is_authoritative = true};
   // These answers contain no name other than the query name, so their compression pointers need no
   // adjustment.
   if (query.type == static_cast<std::uint16_t>(Type::kAny) && !entry.alias)
@@ -112,7 +112,7 @@ Reply DnsResponder::reply_from_zone(const Zone& zone, Zone::ClosestMatch match, 
   return reply;
 }
 
-Reply DnsResponder::negative_reply(const Zone::Entry& closest, const Query& query, Rcode code) {
+DnsReply DnsResponder::negative_reply(const Zone::Entry& closest, const DnsQuery& query, Rcode code) {
   count_query_result(code == Rcode::kNxDomain ? DnsResult::kNoName : DnsResult::kNoData);
   return {.rcode = code,
           .is_authoritative = true,
@@ -120,19 +120,22 @@ Reply DnsResponder::negative_reply(const Zone::Entry& closest, const Query& quer
           .pointer_shift = query.name_bytes - closest.negative->name_bytes};
 }
 
-const Answer* DnsResponder::select_steered_answer(const SteeredAddresses& addresses, const Query& query,
-                                                  const dns::IpBytes& client, std::uint8_t& scope) const {
+const EncodedRecordSections* DnsResponder::select_steered_answer(const GeoDnsAnswers& addresses,
+                                                                 const DnsQuery& query,
+                                                                 const dns::IpBytes& client,
+                                                                 std::uint8_t& scope) const {
   const bool is_v4 = query.type == static_cast<std::uint16_t>(Type::kA);
   if (!is_v4 && query.type != static_cast<std::uint16_t>(Type::kAaaa)) return nullptr;
   const AddressFamilyAnswers& family = is_v4 ? addresses.v4 : addresses.v6;
   if (family.answers.empty()) return nullptr;
   std::uint16_t answer = kUseResolverLocation;
   if (query.subnet.has_prefix()) {
-    const ClientPrefixTable::LookupResult found = family.clients->find(query.subnet.address, client);
+    const ClientPrefixTable::LookupResult found =
+        family.clients->find_answer_index(query.subnet.address, client);
     scope = found.scope;
     answer = found.answer;
   }
-  if (answer == kUseResolverLocation) answer = family.clients->find(client).answer;
+  if (answer == kUseResolverLocation) answer = family.clients->find_answer_index(client).answer;
   if (answer == kUseResolverLocation) answer = family.fallback_answer;
   return &family.answers[answer];
 }

@@ -29,12 +29,14 @@ class DnsResponder {
   std::size_t answer_query(std::string_view message, const dns::IpBytes& client, char* to);
 
  private:
-  dns::Reply build_reply(const dns::Query& query, const dns::IpBytes& client);
-  dns::Reply reply_from_zone(const Zone& zone, Zone::ClosestMatch match, const dns::Query& query,
-                             const dns::IpBytes& client);
-  dns::Reply negative_reply(const Zone::Entry& closest, const dns::Query& query, dns::Rcode code);
-  const dns::Answer* select_steered_answer(const SteeredAddresses& addresses, const dns::Query& query,
-                                           const dns::IpBytes& client, std::uint8_t& scope) const;
+  dns::DnsReply build_reply(const dns::DnsQuery& query, const dns::IpBytes& client);
+  dns::DnsReply reply_from_zone(const Zone& zone, Zone::ClosestMatch match, const dns::DnsQuery& query,
+                                const dns::IpBytes& client);
+  dns::DnsReply negative_reply(const Zone::Entry& closest, const dns::DnsQuery& query, dns::Rcode code);
+  const dns::EncodedRecordSections* select_steered_answer(const GeoDnsAnswers& addresses,
+                                                          const dns::DnsQuery& query,
+                                                          const dns::IpBytes& client,
+                                                          std::uint8_t& scope) const;
 
   void count_query_result(stats::DnsResult result) {
     counters_.add(stats::kDnsQueries, result,

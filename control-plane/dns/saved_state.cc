@@ -36,34 +36,35 @@ Result<std::vector<std::string>> read_lines(const std::string& file) {
   return lines;
 }
 
-Result<std::vector<wire::Verdict>> read_verdicts(const std::string& file) {
+Result<std::vector<wire::RegionHealthVerdict>> read_verdicts(const std::string& file) {
   const Result<std::vector<std::string>> lines = read_lines(file);
   if (!lines) return Failure(lines.error());
-  std::vector<wire::Verdict> verdicts;
+  std::vector<wire::RegionHealthVerdict> verdicts;
   for (const std::string& line : *lines) {
     // Skip a corrupt line; its region counts as healthy until the next verdict arrives.
     const Result<wire::Json> json = wire::Json::parse(line);
     if (!json) continue;
-    if (Result<wire::Verdict> verdict = wire::parse_verdict(*json)) verdicts.push_back(*std::move(verdict));
+    if (Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(*json))
+      verdicts.push_back(*std::move(verdict));
   }
   return verdicts;
 }
 
-Result<void> write_verdicts(const std::string& file, const std::vector<wire::Verdict>& verdicts) {
+Result<void> write_verdicts(const std::string& file, const std::vector<wire::RegionHealthVerdict>& verdicts) {
   std::string lines;
-  for (const wire::Verdict& verdict : verdicts) lines += wire::serialize(verdict) + "\n";
+  for (const wire::RegionHealthVerdict& verdict : verdicts) lines += wire::serialize(verdict) + "\n";
   return write_private_file(file, lines);
 }
 
 }  // namespace
 
-Result<SavedState> read_saved_state(const std::string& folder) {
-  SavedState saved;
+Result<SavedControlPlaneState> read_saved_state(const std::string& folder) {
+  SavedControlPlaneState saved;
   Result<std::optional<std::string>> document =
       read_private_file(folder + std::string(kFleetConfigFile), wire::kMaxFleetConfigBytes);
   if (!document) return Failure(document.error());
   saved.fleet_config_text = std::move(*document).value_or("");
-  Result<std::vector<wire::Verdict>> verdicts = read_verdicts(folder + std::string(kVerdicts));
+  Result<std::vector<wire::RegionHealthVerdict>> verdicts = read_verdicts(folder + std::string(kVerdicts));
   if (!verdicts) return Failure(verdicts.error());
   saved.verdicts = *std::move(verdicts);
   Result<std::vector<std::string>> draining = read_lines(folder + std::string(kDraining));
@@ -88,15 +89,17 @@ Result<void> save_fleet_config(const std::string& folder, std::string_view text)
   return write_private_file(folder + std::string(kFleetConfigFile), text);
 }
 
-Result<void> save_leader_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
+Result<void> save_leader_verdicts(const std::string& folder,
+                                  const std::vector<wire::RegionHealthVerdict>& verdicts) {
   return write_verdicts(folder + std::string(kVerdicts), verdicts);
 }
 
-Result<std::vector<wire::Verdict>> read_local_verdicts(const std::string& folder) {
+Result<std::vector<wire::RegionHealthVerdict>> read_local_verdicts(const std::string& folder) {
   return read_verdicts(folder + std::string(kOwnVerdicts));
 }
 
-Result<void> save_local_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
+Result<void> save_local_verdicts(const std::string& folder,
+                                 const std::vector<wire::RegionHealthVerdict>& verdicts) {
   return write_verdicts(folder + std::string(kOwnVerdicts), verdicts);
 }
 

@@ -13,26 +13,26 @@
 // while the control plane is unreachable.
 namespace meridian::name_server {
 
-struct SavedState {
+struct SavedControlPlaneState {
   std::string fleet_config_text;  // fleet configuration text; empty if none was saved
-  std::vector<wire::Verdict> verdicts;
+  std::vector<wire::RegionHealthVerdict> verdicts;
   std::vector<std::string> draining;  // names of the draining regions
   std::string map;                    // the leader's serialized steering map; empty if there is none
   std::vector<probe::ObservedEdge> edges;
 };
-[[nodiscard]] Result<SavedState> read_saved_state(const std::string& folder);
+[[nodiscard]] Result<SavedControlPlaneState> read_saved_state(const std::string& folder);
 [[nodiscard]] Result<void> save_fleet_config(const std::string& folder, std::string_view text);
 [[nodiscard]] Result<void> save_leader_verdicts(const std::string& folder,
-                                                const std::vector<wire::Verdict>& verdicts);
+                                                const std::vector<wire::RegionHealthVerdict>& verdicts);
 // Reads the saved health verdicts that this name server reached without the leader (region_health_monitor.h).
-[[nodiscard]] Result<std::vector<wire::Verdict>> read_local_verdicts(const std::string& folder);
+[[nodiscard]] Result<std::vector<wire::RegionHealthVerdict>> read_local_verdicts(const std::string& folder);
 [[nodiscard]] Result<void> save_local_verdicts(const std::string& folder,
-                                               const std::vector<wire::Verdict>& verdicts);
+                                               const std::vector<wire::RegionHealthVerdict>& verdicts);
 // Reads the names of the regions that have ever responded to this node's probes.
 [[nodiscard]] Result<std::set<std::string>> load_ever_reachable_regions(const std::string& folder);
 [[nodiscard]] Result<void> save_ever_reachable_regions(const std::string& folder,
                                                        const std::set<std::string>& regions);
-// Reads the serialized probe::ObserverGroup. Returns an empty string if none was saved.
+// Reads the serialized probe::ObserverDiscoveryResponse. Returns an empty string if none was saved.
 [[nodiscard]] Result<std::string> read_observer_group(const std::string& folder);
 [[nodiscard]] Result<void> save_observer_group(const std::string& folder, std::string_view text);
 [[nodiscard]] Result<void> save_draining_regions(const std::string& folder,

@@ -18,7 +18,7 @@ class TcpServer::Connection final : public StreamHandler {
   Connection(TcpServer& server, std::unique_ptr<Stream> stream)
       : server_(server),
         stream_(std::move(stream)),
-        client_(dns::IpBytes::from_sockaddr(stream_->peer().as_sockaddr())),
+        client_(dns::IpBytes::from_sockaddr(stream_->peer_address().as_sockaddr())),
         idle_timer_(server.loop_, [this] { end(stats::DnsClosed::kTimeout); }) {}
 
   void start(Connections::iterator self) {

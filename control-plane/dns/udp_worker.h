@@ -31,7 +31,9 @@ class UdpWorker {
   std::uint64_t dropped_queries() const;
   // Liveness check: returns true if the worker's loop has iterated since the last call. The loop iterates at
   // least once a second, even when idle. Thread-safe.
-  bool check_and_reset_liveness() { return has_made_progress_.exchange(false, std::memory_order_relaxed); }
+  bool has_progressed_since_last_check() {
+    return has_made_progress_.exchange(false, std::memory_order_relaxed);
+  }
 
  private:
   struct DatagramBatch;

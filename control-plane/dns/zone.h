@@ -24,13 +24,13 @@ struct AddressFamilyAnswers {
   std::uint16_t fallback_answer = 0;
   // Answers, indexed by the result of `clients`. If empty, every client gets a negative answer for this
   // address family. This is all or nothing, because resolvers cache a negative answer for all their clients.
-  std::vector<dns::Answer> answers;
+  std::vector<dns::EncodedRecordSections> answers;
 };
 
 // The A and AAAA answers for sites that are routed identically. Normally `v4` and `v6` share one ClientRouter
 // (client-to-region mapping). They differ if a region has lost all addresses of one family, because only that
 // family must then avoid the region.
-struct SteeredAddresses {
+struct GeoDnsAnswers {
   AddressFamilyAnswers v4;
   AddressFamilyAnswers v6;
 };
@@ -43,38 +43,40 @@ class Zone {
   static constexpr std::uint32_t kServerTtl_s = 3600;
 
   struct Server {
-    dns::Name name;
-    std::vector<dns::Record> addresses;  // address records, present only if the name is inside a served zone
+    dns::DomainName name;
+    std::vector<dns::ResourceRecord>
+        addresses;  // address records, present only if the name is inside a served zone
   };
   struct Site {
-    dns::Name name;
+    dns::DomainName name;
     std::size_t addresses = 0;  // index into Contents::steered
   };
   struct Contents {
-    dns::Name name;
+    dns::DomainName name;
     // Additional zones with the same contact, serial and servers; they may be nested.
-    std::vector<dns::Name> further_zones;
-    dns::Name contact;
+    std::vector<dns::DomainName> further_zones;
+    dns::DomainName contact;
     std::uint32_t serial = 0;
     std::uint32_t ttl_s = 30;  // TTL of the SOA record and of negative answers
     std::vector<Server> servers;
     // Static records of all zones, already validated: names and types do not conflict, a CNAME is the only
     // record of its name, and NS records are delegations.
-    std::vector<dns::Record> records;
-    std::vector<SteeredAddresses> steered;
+    std::vector<dns::ResourceRecord> records;
+    std::vector<GeoDnsAnswers> steered;
     std::vector<Site> sites;
   };
   // A precomputed answer that is reused for a name and all names below it. `name_bytes` is that name's
-  // length, needed to adjust compression pointers (dns::Reply::pointer_shift).
+  // length, needed to adjust compression pointers (dns::DnsReply::pointer_shift).
   struct SubtreeAnswer {
-    dns::Answer answer;
+    dns::EncodedRecordSections answer;
     std::size_t name_bytes = 0;
   };
   // The records of one DNS name; an empty non-terminal has none.
   struct Entry {
-    std::vector<std::pair<std::uint16_t, dns::Answer>> answers;  // precomputed answer per record type
-    std::optional<dns::Answer> alias;  // CNAME answer, returned for every query type
-    const SteeredAddresses* steered = nullptr;
+    std::vector<std::pair<std::uint16_t, dns::EncodedRecordSections>>
+        answers;                                      // precomputed answer per record type
+    std::optional<dns::EncodedRecordSections> alias;  // CNAME answer, returned for every query type
+    const GeoDnsAnswers* steered = nullptr;
     // Negative answer, which holds the SOA record of the name's zone.
     const SubtreeAnswer* negative = nullptr;
     // Referral answer if the name is at or below a delegation; otherwise nullptr.
@@ -94,22 +96,22 @@ class Zone {
   std::string_view name() const { return contents_.name.wire_format(); }
   std::uint32_t serial() const { return contents_.serial; }
   std::size_t name_count() const { return entries_.size(); }
-  const std::vector<SteeredAddresses>& steered_addresses() const { return contents_.steered; }
+  const std::vector<GeoDnsAnswers>& steered_addresses() const { return contents_.steered; }
 
   // Looks up a name in the wire format that Query provides. Returns nullptr if the name does not exist.
-  const Entry* find(std::string_view name) const {
+  const Entry* find_exact_name(std::string_view name) const {
     const auto found = entries_.find(name);
     return found == entries_.end() ? nullptr : &found->second;
   }
   ClosestMatch find_closest_encloser(std::string_view name) const {
     for (;; name = dns::parent_domain(name)) {
       // Skip the hash lookup for names that are longer than any name in the zone.
-      const Entry* const entry = name.size() <= longest_name_bytes_ ? find(name) : nullptr;
+      const Entry* const entry = name.size() <= longest_name_bytes_ ? find_exact_name(name) : nullptr;
       if (entry != nullptr || name.size() == 1) return {entry, name.size()};
     }
   }
   // Returns the minimal answer to ANY queries, used for every existing name (RFC 8482).
-  const dns::Answer& any_query_answer() const { return any_query_answer_; }
+  const dns::EncodedRecordSections& any_query_answer() const { return any_query_answer_; }
 
  private:
   struct Hash {
@@ -117,12 +119,12 @@ class Zone {
     std::size_t operator()(std::string_view name) const { return hash_bytes(name); }
   };
   // Records, keyed by owner name in wire format.
-  using RecordsByName = std::map<std::string_view, std::vector<const dns::Record*>>;
+  using RecordsByName = std::map<std::string_view, std::vector<const dns::ResourceRecord*>>;
   using SubtreeAnswers = std::map<std::string, SubtreeAnswer, std::less<>>;
-  dns::Record make_soa_record(const dns::Name& zone) const;
+  dns::ResourceRecord make_soa_record(const dns::DomainName& zone) const;
   Entry& find_or_create_entry(std::string_view name);
   void add_referrals(const RecordsByName& addresses);
-  void add_apex_records(const dns::Name& zone);
+  void add_apex_records(const dns::DomainName& zone);
   void add_static_records(const RecordsByName& addresses);
 
   Contents contents_;
@@ -130,7 +132,7 @@ class Zone {
   std::size_t longest_name_bytes_ = 0;
   SubtreeAnswers negatives_;  // negative answers, keyed by zone name
   SubtreeAnswers referrals_;  // referral answers, keyed by delegated name
-  dns::Answer any_query_answer_;
+  dns::EncodedRecordSections any_query_answer_;
 };
 
 }  // namespace meridian::name_server

@@ -15,15 +15,16 @@ using control::steering::Region;
 using control::steering::SteeringSnapshot;
 using steering::SteeringMap;
 
-std::vector<wire::AddressFault> collect_address_faults(const std::vector<wire::Verdict>& verdicts) {
+std::vector<wire::AddressFault> collect_address_faults(
+    const std::vector<wire::RegionHealthVerdict>& verdicts) {
   std::vector<wire::AddressFault> faults;
-  for (const wire::Verdict& verdict : verdicts)
+  for (const wire::RegionHealthVerdict& verdict : verdicts)
     faults.insert(faults.end(), verdict.faults.begin(), verdict.faults.end());
   return faults;
 }
 
 void widen_zone_ecs_scopes(const Zone& zone) {
-  for (const SteeredAddresses& steered : zone.steered_addresses()) {
+  for (const GeoDnsAnswers& steered : zone.steered_addresses()) {
     steered.v4.clients->widen_ecs_scopes();
     steered.v6.clients->widen_ecs_scopes();
   }
@@ -38,18 +39,18 @@ ZoneUpdater::ZoneUpdater(EventLoop& loop, ZoneCallback on_zone, BuildMode place)
       thread_(place == BuildMode::kThread ? std::make_unique<BlockingThread>(loop) : nullptr),
       geo_thread_(place == BuildMode::kThread ? std::make_unique<BlockingThread>(loop) : nullptr) {}
 
-void ZoneUpdater::update_input(std::shared_ptr<const config::FleetZoneConfig> zone_config) {
+void ZoneUpdater::set_input_and_rebuild(std::shared_ptr<const config::FleetZoneConfig> zone_config) {
   sources_.zone_config = std::move(zone_config);
   sources_.has_changed = true;
   schedule_rebuild();
 }
 
-void ZoneUpdater::update_input(std::shared_ptr<const geo::Locator> locator) {
+void ZoneUpdater::set_input_and_rebuild(std::shared_ptr<const geo::GeoLocator> locator) {
   new_locator_ = std::move(locator);
   if (has_begun_) start_pending_geoip_job();
 }
 
-void ZoneUpdater::update_input(std::vector<wire::Verdict> verdicts) {
+void ZoneUpdater::set_input_and_rebuild(std::vector<wire::RegionHealthVerdict> verdicts) {
   // Force a rebuild if the set of failing addresses has changed. They are omitted from DNS answers, even if
   // the client-to-region map stays the same.
   sources_.has_changed =
@@ -134,7 +135,7 @@ ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64
   SteeringSnapshot snapshot = control::steering::make_steering_snapshot(sources.zone_config->fleet);
   snapshot.now_ms = now_ms;
   if (sources.zone_config->fleet.health) {
-    for (const wire::Verdict& verdict : sources.verdicts)
+    for (const wire::RegionHealthVerdict& verdict : sources.verdicts)
       control::steering::apply_health_verdict(verdict, snapshot);
   }
   control::steering::mark_draining_regions(sources.draining, snapshot);

@@ -34,10 +34,10 @@ class ZoneUpdater {
   ZoneUpdater(const ZoneUpdater&) = delete;
   ZoneUpdater& operator=(const ZoneUpdater&) = delete;
 
-  void update_input(std::shared_ptr<const config::FleetZoneConfig> zone_config);
-  void update_input(std::shared_ptr<const geo::Locator> locator);
+  void set_input_and_rebuild(std::shared_ptr<const config::FleetZoneConfig> zone_config);
+  void set_input_and_rebuild(std::shared_ptr<const geo::GeoLocator> locator);
   // Sets the regions' health verdicts. Regions without a verdict count as healthy.
-  void update_input(std::vector<wire::Verdict> verdicts);
+  void set_input_and_rebuild(std::vector<wire::RegionHealthVerdict> verdicts);
   // Sets the regions from which clients are gradually moved away.
   void set_draining_regions(std::vector<std::string> regions);
   // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
@@ -54,7 +54,7 @@ class ZoneUpdater {
   struct BuildInputs {
     std::shared_ptr<const config::FleetZoneConfig> zone_config;
     std::shared_ptr<const ClientAreaIndex> areas;
-    std::vector<wire::Verdict> verdicts;
+    std::vector<wire::RegionHealthVerdict> verdicts;
     std::vector<std::string> draining;
     std::shared_ptr<const steering::SteeringMap> leaders_map;
     std::shared_ptr<const steering::SteeringMap> map;  // the steering map most recently in use
@@ -80,7 +80,7 @@ class ZoneUpdater {
   std::unique_ptr<BlockingThread> thread_;  // nullptr if zones are built on the event loop
 
   // New GeoIP data that waits to be indexed on the GeoIP thread. Newer data replaces it.
-  std::shared_ptr<const geo::Locator> new_locator_;
+  std::shared_ptr<const geo::GeoLocator> new_locator_;
   std::shared_ptr<const Zone> narrow_zone_;  // zone that still awaits ClientRouter::widen_ecs_scopes()
   bool is_geo_thread_busy_ = false;
   std::unique_ptr<BlockingThread> geo_thread_;

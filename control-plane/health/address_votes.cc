@@ -17,13 +17,13 @@ using wire::AddressFault;
 // Length limit for a fault's reason: a verdict lists one reason per fault and must fit in a log entry.
 constexpr std::size_t kMaxFaultReasonBytes = 200;
 
-bool votes_on_address(const AttributedObservation& statement, const std::string& address) {
+bool votes_on_address(const ProbeResultWithObserver& statement, const std::string& address) {
   const wire::HealthObservation& seen = *statement.observation;
   return seen.state != wire::RegionHealthState::kDead && seen.faults &&
          std::find(seen.abstains.begin(), seen.abstains.end(), address) == seen.abstains.end();
 }
 
-const AddressFault* find_fault(const AttributedObservation& statement, const std::string& site,
+const AddressFault* find_fault(const ProbeResultWithObserver& statement, const std::string& site,
                                const std::string& address) {
   const std::vector<AddressFault>& faults = *statement.observation->faults;
   const auto found = std::find_if(faults.begin(), faults.end(), [&](const AddressFault& each) {
@@ -35,10 +35,10 @@ const AddressFault* find_fault(const AttributedObservation& statement, const std
 // Counts the votes on one address. Returns a fault if a majority of the voting regions reports one; otherwise
 // nullopt. If the reports differ in severity, the mildest is returned.
 std::optional<AddressFault> vote_on(const std::string& site, const std::string& address,
-                                    std::span<const AttributedObservation> statements) {
+                                    std::span<const ProbeResultWithObserver> statements) {
   std::map<std::string_view, int> lead_by_region;  // per voting region: "faulty" votes minus "healthy" votes
   std::optional<AddressFault> mildest;
-  for (const AttributedObservation& each : statements) {
+  for (const ProbeResultWithObserver& each : statements) {
     if (!votes_on_address(each, address)) continue;
     const AddressFault* const fault = find_fault(each, site, address);
     lead_by_region[each.report->region] += fault != nullptr ? 1 : -1;
@@ -53,14 +53,14 @@ std::optional<AddressFault> vote_on(const std::string& site, const std::string& 
 
 }  // namespace
 
-std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedObservation> others,
-                                                     std::span<const AttributedObservation> own) {
+std::optional<AddressVoteResult> count_address_votes(std::span<const ProbeResultWithObserver> others,
+                                                     std::span<const ProbeResultWithObserver> own) {
   bool is_reached = false;
   // (site, address) pairs with a reported fault.
   std::set<std::pair<std::string, std::string>> reported_faults;
   std::set<std::string> doubted;
-  for (const std::span<const AttributedObservation> statements : {others, own}) {
-    for (const AttributedObservation& each : statements) {
+  for (const std::span<const ProbeResultWithObserver> statements : {others, own}) {
+    for (const ProbeResultWithObserver& each : statements) {
       is_reached = is_reached || each.observation->state != wire::RegionHealthState::kDead;
       doubted.insert(each.observation->abstains.begin(), each.observation->abstains.end());
       if (!each.observation->faults) continue;
@@ -69,9 +69,9 @@ std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedO
     }
   }
   if (!is_reached) return std::nullopt;
-  const auto has_voter = [](std::span<const AttributedObservation> statements, const std::string& address) {
+  const auto has_voter = [](std::span<const ProbeResultWithObserver> statements, const std::string& address) {
     return std::any_of(statements.begin(), statements.end(),
-                       [&](const AttributedObservation& each) { return votes_on_address(each, address); });
+                       [&](const ProbeResultWithObserver& each) { return votes_on_address(each, address); });
   };
   AddressVoteResult count;
   for (const auto& [site, address] : reported_faults) {

@@ -11,7 +11,7 @@
 namespace meridian::control {
 
 // A probe result for one region, together with the observer that reported it.
-struct AttributedObservation {
+struct ProbeResultWithObserver {
   const ObserverReport* report;
   const wire::HealthObservation* observation;
 };
@@ -30,8 +30,8 @@ struct AddressVoteResult {
 // - `own` counts only if no other region votes, as in a single-region fleet.
 //
 // Returns nullopt if no observer reaches the region.
-std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedObservation> others,
-                                                     std::span<const AttributedObservation> own);
+std::optional<AddressVoteResult> count_address_votes(std::span<const ProbeResultWithObserver> others,
+                                                     std::span<const ProbeResultWithObserver> own);
 
 // Sorts faults by site and address, and keeps only the worst fault for each pair.
 void sort_and_dedup_faults(std::vector<wire::AddressFault>& faults);

@@ -8,16 +8,19 @@
 namespace meridian::control {
 namespace {
 
-const wire::Verdict& verdict_on(std::span<const wire::Verdict> verdicts, const std::string& region) {
-  static const wire::Verdict kHealthy;
-  const auto found = std::find_if(verdicts.begin(), verdicts.end(),
-                                  [&](const wire::Verdict& each) { return each.region == region; });
+const wire::RegionHealthVerdict& verdict_on(std::span<const wire::RegionHealthVerdict> verdicts,
+                                            const std::string& region) {
+  static const wire::RegionHealthVerdict kHealthy;
+  const auto found =
+      std::find_if(verdicts.begin(), verdicts.end(),
+                   [&](const wire::RegionHealthVerdict& each) { return each.region == region; });
   return found == verdicts.end() ? kHealthy : *found;
 }
 
 bool is_ipv6_text(const std::string& address) { return address.find(':') != std::string::npos; }
 
-bool has_address_left(const wire::Verdict& verdict, const std::vector<std::string>& addresses, bool is_ipv6) {
+bool has_address_left(const wire::RegionHealthVerdict& verdict, const std::vector<std::string>& addresses,
+                      bool is_ipv6) {
   return std::any_of(addresses.begin(), addresses.end(), [&](const std::string& address) {
     const auto is_out = [&](const wire::AddressFault& each) {
       return each.address == address && each.site.empty();
@@ -29,13 +32,14 @@ bool has_address_left(const wire::Verdict& verdict, const std::vector<std::strin
 
 }  // namespace
 
-void prefer_local_address_faults(std::vector<wire::Verdict>& effective, std::span<const wire::Verdict> own,
+void prefer_local_address_faults(std::vector<wire::RegionHealthVerdict>& effective,
+                                 std::span<const wire::RegionHealthVerdict> own,
                                  const RegionAddresses& regions) {
   for (const bool is_ipv6 : {false, true}) {
     std::size_t living = 0;
     bool has_address = false;
     for (const auto& [region, addresses] : regions) {
-      const wire::Verdict& verdict = verdict_on(effective, region);
+      const wire::RegionHealthVerdict& verdict = verdict_on(effective, region);
       if (verdict.state == wire::RegionHealthState::kDead) continue;
       ++living;
       has_address = has_address || has_address_left(verdict, addresses, is_ipv6);
@@ -44,8 +48,8 @@ void prefer_local_address_faults(std::vector<wire::Verdict>& effective, std::spa
     const auto is_of_family = [is_ipv6](const wire::AddressFault& each) {
       return is_ipv6_text(each.address) == is_ipv6;
     };
-    for (wire::Verdict& verdict : effective) {
-      const wire::Verdict& replacement = verdict_on(own, verdict.region);
+    for (wire::RegionHealthVerdict& verdict : effective) {
+      const wire::RegionHealthVerdict& replacement = verdict_on(own, verdict.region);
       if (verdict.state == wire::RegionHealthState::kDead ||
           replacement.state == wire::RegionHealthState::kDead)
         continue;

@@ -21,7 +21,8 @@ using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 //
 // `effective` is the result of LocalHealthVerdicts::merge_with_leader_verdicts(), and `own` that of
 // LocalHealthVerdicts::local_verdicts().
-void prefer_local_address_faults(std::vector<wire::Verdict>& effective, std::span<const wire::Verdict> own,
+void prefer_local_address_faults(std::vector<wire::RegionHealthVerdict>& effective,
+                                 std::span<const wire::RegionHealthVerdict> own,
                                  const RegionAddresses& regions);
 
 }  // namespace meridian::control

@@ -8,7 +8,7 @@ namespace {
 // Returns a string that identifies how the tally `count` differs from the current verdict, or "" if it does
 // not. The caller restarts the hold time whenever this string changes. If the state differs,
 // `unreachable_from` is left out, so that changes to that list do not delay the new state.
-std::string pending_change_key(const wire::Verdict& in_force, const VoteTally& count) {
+std::string pending_change_key(const wire::RegionHealthVerdict& in_force, const VoteTally& count) {
   std::string text(name_of(count.state));
   if (count.state != in_force.state) return text;
   if (count.unreachable_from == in_force.unreachable_from) return {};
@@ -27,7 +27,7 @@ bool is_worse_anywhere(const From& from, const To& to) {
 
 }  // namespace
 
-std::int64_t HealthHysteresis::required_hold_time_ms(const wire::Verdict& in_force,
+std::int64_t HealthHysteresis::required_hold_time_ms(const wire::RegionHealthVerdict& in_force,
                                                      const VoteTally& count) const {
   if (count.state > in_force.state) return count.is_conclusive ? 0 : settle_ms_;
   const bool is_better = is_worse_anywhere(count, in_force);
@@ -36,27 +36,26 @@ std::int64_t HealthHysteresis::required_hold_time_ms(const wire::Verdict& in_for
   return std::max(settle_ms_, std::min(kFirstHoldMs << doublings, kMaxHoldMs));
 }
 
-std::optional<wire::Verdict> HealthHysteresis::verdict_if_changed(const std::string& region,
-                                                                  const wire::Verdict* in_force,
-                                                                  std::int64_t age_ms, const VoteTally& count,
-                                                                  std::int64_t now_ms) {
-  std::optional<wire::Verdict> changed = state_verdict_if_changed(region, in_force, age_ms, count, now_ms);
+std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_changed(
+    const std::string& region, const wire::RegionHealthVerdict* in_force, std::int64_t age_ms,
+    const VoteTally& count, std::int64_t now_ms) {
+  std::optional<wire::RegionHealthVerdict> changed =
+      verdict_if_region_state_changed(region, in_force, age_ms, count, now_ms);
   if (now_ms - warmup_start_ms_.value_or(now_ms) < warmup_ms_) return changed;
-  const wire::Verdict before = in_force != nullptr ? *in_force : wire::Verdict{region, {}, {}, 0, {}};
-  wire::Verdict verdict = changed.value_or(before);
+  const wire::RegionHealthVerdict before =
+      in_force != nullptr ? *in_force : wire::RegionHealthVerdict{region, {}, {}, 0, {}};
+  wire::RegionHealthVerdict verdict = changed.value_or(before);
   verdict.faults = faults_[region].update_faults(before.faults, count.addresses, settle_ms_, now_ms);
   if (verdict.state == wire::RegionHealthState::kDead) verdict.faults.clear();
   if (!changed && wire::are_same_faults(verdict.faults, before.faults)) return std::nullopt;
   return verdict;
 }
 
-std::optional<wire::Verdict> HealthHysteresis::state_verdict_if_changed(const std::string& region,
-                                                                        const wire::Verdict* in_force,
-                                                                        std::int64_t age_ms,
-                                                                        const VoteTally& count,
-                                                                        std::int64_t now_ms) {
-  static const wire::Verdict kNever;
-  const wire::Verdict& now = in_force == nullptr ? kNever : *in_force;
+std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_state_changed(
+    const std::string& region, const wire::RegionHealthVerdict* in_force, std::int64_t age_ms,
+    const VoteTally& count, std::int64_t now_ms) {
+  static const wire::RegionHealthVerdict kNever;
+  const wire::RegionHealthVerdict& now = in_force == nullptr ? kNever : *in_force;
   const auto [found, is_new] = regions_.try_emplace(region);
   Region& known = found->second;
   if (is_new || known.state != now.state || known.unreachable_from != now.unreachable_from) {
@@ -72,7 +71,7 @@ std::optional<wire::Verdict> HealthHysteresis::state_verdict_if_changed(const st
   }
   if (other.empty() || now_ms - known.pending_since_ms < required_hold_time_ms(now, count))
     return std::nullopt;
-  wire::Verdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
+  wire::RegionHealthVerdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
   if (known.has_improved && is_worse_anywhere(now, count)) {
     const bool is_relapse = in_force != nullptr && age_ms < kRelapseMs;
     verdict.relapses = is_relapse ? now.relapses + 1 : 0;

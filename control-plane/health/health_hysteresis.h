@@ -41,12 +41,13 @@ class HealthHysteresis {
   // Returns the region's new health verdict, or nullopt if it is unchanged. `in_force` is the current
   // verdict, or nullptr if the region has never had one. `age_ms` is that verdict's age according to the log,
   // because it may predate this process. Call regularly, even when no verdict will be written.
-  std::optional<wire::Verdict> verdict_if_changed(const std::string& region, const wire::Verdict* in_force,
-                                                  std::int64_t age_ms, const VoteTally& count,
-                                                  std::int64_t now_ms);
+  std::optional<wire::RegionHealthVerdict> verdict_if_changed(const std::string& region,
+                                                              const wire::RegionHealthVerdict* in_force,
+                                                              std::int64_t age_ms, const VoteTally& count,
+                                                              std::int64_t now_ms);
   // Erases the state of all regions that are not in `regions`.
   template <class Regions>
-  void retain_regions(const Regions& regions) {
+  void erase_regions_not_in(const Regions& regions) {
     std::erase_if(regions_, [&](const auto& each) { return !regions.contains(each.first); });
     std::erase_if(faults_, [&](const auto& each) { return !regions.contains(each.first); });
   }
@@ -60,10 +61,10 @@ class HealthHysteresis {
         pending_change;  // description of the pending change that the votes call for; empty if there is none
     std::int64_t pending_since_ms = 0;
   };
-  std::optional<wire::Verdict> state_verdict_if_changed(const std::string& region,
-                                                        const wire::Verdict* in_force, std::int64_t age_ms,
-                                                        const VoteTally& count, std::int64_t now_ms);
-  std::int64_t required_hold_time_ms(const wire::Verdict& in_force, const VoteTally& count) const;
+  std::optional<wire::RegionHealthVerdict> verdict_if_region_state_changed(
+      const std::string& region, const wire::RegionHealthVerdict* in_force, std::int64_t age_ms,
+      const VoteTally& count, std::int64_t now_ms);
+  std::int64_t required_hold_time_ms(const wire::RegionHealthVerdict& in_force, const VoteTally& count) const;
 
   std::int64_t settle_ms_;
   std::int64_t warmup_ms_;

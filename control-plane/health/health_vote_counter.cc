@@ -44,7 +44,7 @@ HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_re
   }
 }
 
-const HealthVoteCounter::Observations& HealthVoteCounter::observations_of_region(
+const HealthVoteCounter::Observations& HealthVoteCounter::probe_results_from_other_regions(
     std::string_view region) const {
   static const Observations kNone;
   const auto found = observations_by_target_.find(region);
@@ -52,9 +52,10 @@ const HealthVoteCounter::Observations& HealthVoteCounter::observations_of_region
 }
 
 bool HealthVoteCounter::has_voter_in_live_region(std::string_view region) const {
-  const Observations& observed = observations_of_region(region);
-  return std::any_of(observed.begin(), observed.end(),
-                     [&](const AttributedObservation& each) { return !dead_.contains(each.report->region); });
+  const Observations& observed = probe_results_from_other_regions(region);
+  return std::any_of(observed.begin(), observed.end(), [&](const ProbeResultWithObserver& each) {
+    return !dead_.contains(each.report->region);
+  });
 }
 
 // Returns true if the health of `region` is known to be no worse than the threshold state `as`. The evidence
@@ -68,7 +69,7 @@ bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionHealth
                                    [](const ObserverReport* w) { return w->is_edge && !w->is_late; });
   if (reports && as == RegionHealthState::kIll) return true;
   std::size_t yes = 0, no = 0;
-  for (const AttributedObservation& each : observations_of_region(region)) {
+  for (const ProbeResultWithObserver& each : probe_results_from_other_regions(region)) {
     if (each.report->region != without) ++(each.observation->state <= as ? yes : no);
   }
   return yes > 0 && yes >= no;
@@ -99,7 +100,7 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
   std::map<std::string_view, Voice> voices;
   VoteTally count;
   const bool only_living = has_voter_in_live_region(region);
-  for (const AttributedObservation& each : observations_of_region(region)) {
+  for (const ProbeResultWithObserver& each : probe_results_from_other_regions(region)) {
     const RegionHealthState observed = each.observation->state;
     const RegionHealthState as =
         observed == RegionHealthState::kDead ? RegionHealthState::kIll : RegionHealthState::kUp;
@@ -119,7 +120,7 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
   Observations counted;
   for (const auto& [name, voice] : voices)
     counted.insert(counted.end(), voice.heard.begin(), voice.heard.end());
-  count.addresses = count_address_votes(counted, observations_from_within(region));
+  count.addresses = count_address_votes(counted, probe_results_from_same_region(region));
   Majority all;
   for (const auto& [name, voice] : voices) {
     wire::RegionHealthVote& vote = count.votes.emplace_back();
@@ -128,7 +129,7 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
     all.add(vote.state);
     const auto as_all = std::find_if(
         voice.heard.begin(), voice.heard.end(),
-        [&](const AttributedObservation& each) { return each.observation->state == vote.state; });
+        [&](const ProbeResultWithObserver& each) { return each.observation->state == vote.state; });
     if (vote.state != RegionHealthState::kUp && as_all != voice.heard.end())
       vote.why = as_all->report->observer + ": " + as_all->observation->why;
     if (vote.state == RegionHealthState::kDead && !dead_.contains(vote.region))
@@ -139,14 +140,15 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
   count.state = all.state();
   if (voices.size() == 1 && count.state != RegionHealthState::kUp) {
     const Voice& voice = voices.begin()->second;
-    evaluate_single_vote(region, voice.sees_outside.value_or(voice.has_edge), count);
+    adjust_tally_for_single_voter(region, voice.sees_outside.value_or(voice.has_edge), count);
   }
   if (count.state == RegionHealthState::kDead) count.unreachable_from.clear();
   return count;
 }
 
 // Returns the observations that control nodes and name servers make of their own region.
-HealthVoteCounter::Observations HealthVoteCounter::observations_from_within(std::string_view region) const {
+HealthVoteCounter::Observations HealthVoteCounter::probe_results_from_same_region(
+    std::string_view region) const {
   Observations statements;
   const auto own = reports_by_region_.find(region);
   if (own == reports_by_region_.end()) return statements;
@@ -159,8 +161,8 @@ HealthVoteCounter::Observations HealthVoteCounter::observations_from_within(std:
 }
 
 bool HealthVoteCounter::has_reported_region_dead(std::string_view region, std::string_view other) const {
-  const Observations& observed = observations_of_region(other);
-  return std::any_of(observed.begin(), observed.end(), [&](const AttributedObservation& each) {
+  const Observations& observed = probe_results_from_other_regions(other);
+  return std::any_of(observed.begin(), observed.end(), [&](const ProbeResultWithObserver& each) {
     return each.report->region == region && !each.report->is_late &&
            each.observation->state == RegionHealthState::kDead;
   });
@@ -172,8 +174,8 @@ bool HealthVoteCounter::has_reported_region_dead(std::string_view region, std::s
 //   exception is when the observers inside `region` cannot reach its edges either.
 // - If the voter and `region` both still report and find each other dead, only the path between them has
 //   failed. `region` then counts as up.
-void HealthVoteCounter::evaluate_single_vote(std::string_view region, bool sees_outside,
-                                             VoteTally& count) const {
+void HealthVoteCounter::adjust_tally_for_single_voter(std::string_view region, bool sees_outside,
+                                                      VoteTally& count) const {
   count.is_inconclusive = !sees_outside;
   const auto own = reports_by_region_.find(region);
   count.is_conclusive =

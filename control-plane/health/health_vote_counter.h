@@ -53,17 +53,17 @@ class HealthVoteCounter {
   VoteTally tally_votes_on_region(std::string_view region) const;
 
  private:
-  using Observations = std::vector<AttributedObservation>;
+  using Observations = std::vector<ProbeResultWithObserver>;
 
-  const Observations& observations_of_region(std::string_view region) const;
+  const Observations& probe_results_from_other_regions(std::string_view region) const;
   bool has_voter_in_live_region(std::string_view region) const;
   bool is_known_reachable(std::string_view region, wire::RegionHealthState as,
                           std::string_view without) const;
   bool is_observer_isolated(const ObserverReport& observer_report, std::string_view target_region,
                             wire::RegionHealthState as) const;
-  Observations observations_from_within(std::string_view region) const;
+  Observations probe_results_from_same_region(std::string_view region) const;
   bool has_reported_region_dead(std::string_view region, std::string_view other) const;
-  void evaluate_single_vote(std::string_view region, bool sees_outside, VoteTally& count) const;
+  void adjust_tally_for_single_voter(std::string_view region, bool sees_outside, VoteTally& count) const;
 
   const Regions dead_;
   std::map<std::string, Observations, std::less<>> observations_by_target_;

@@ -21,10 +21,10 @@ VoteTally reduce_to_dead_or_alive(VoteTally count) {
 // Adds this node's address faults for one region to `in_force`. While the leader is unreachable, the leader's
 // faults are dropped first. Nothing is lost, because `own` already includes the faults imported from the
 // leader.
-void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
-                  std::map<std::string, wire::Verdict, std::less<>>& in_force) {
+void merge_faults(const wire::RegionHealthVerdict& own, bool is_leader_reachable,
+                  std::map<std::string, wire::RegionHealthVerdict, std::less<>>& in_force) {
   if (own.faults.empty() && !in_force.contains(own.region)) return;
-  wire::Verdict& verdict = in_force[own.region];
+  wire::RegionHealthVerdict& verdict = in_force[own.region];
   verdict.region = own.region;
   if (verdict.state == RegionHealthState::kDead) return;
   if (!is_leader_reachable) verdict.faults.clear();
@@ -36,9 +36,9 @@ void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
 
 LocalHealthVerdicts::LocalHealthVerdicts() : hysteresis_(1000, kWarmupMs) {}
 
-void LocalHealthVerdicts::import_faults(const wire::Verdict& verdict) {
+void LocalHealthVerdicts::import_faults(const wire::RegionHealthVerdict& verdict) {
   if (verdict.faults.empty()) return;
-  wire::Verdict& own = known_[verdict.region].verdict;
+  wire::RegionHealthVerdict& own = known_[verdict.region].verdict;
   own.region = verdict.region;
   if (own.state == RegionHealthState::kDead) return;
   own.faults.insert(own.faults.end(), verdict.faults.begin(), verdict.faults.end());
@@ -47,11 +47,11 @@ void LocalHealthVerdicts::import_faults(const wire::Verdict& verdict) {
 
 // Keeps an address fault only if the leader also reports it, or if some name server has a probe result for
 // that address.
-void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::Verdict> leaders,
+void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::RegionHealthVerdict> leaders,
                                                   RegionRecord& known) {
-  const auto leader = std::find_if(leaders.begin(), leaders.end(), [&](const wire::Verdict& each) {
-    return each.region == known.verdict.region;
-  });
+  const auto leader = std::find_if(
+      leaders.begin(), leaders.end(),
+      [&](const wire::RegionHealthVerdict& each) { return each.region == known.verdict.region; });
   std::erase_if(known.verdict.faults, [&](const wire::AddressFault& fault) {
     const auto is_same = [&](const wire::AddressFault& each) {
       return each.address == fault.address && each.site == fault.site;
@@ -62,8 +62,9 @@ void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::Verdict>
   });
 }
 
-void LocalHealthVerdicts::import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms) {
-  for (const wire::Verdict& verdict : verdicts) {
+void LocalHealthVerdicts::import_verdicts(std::span<const wire::RegionHealthVerdict> verdicts,
+                                          std::int64_t now_ms) {
+  for (const wire::RegionHealthVerdict& verdict : verdicts) {
     import_faults(verdict);
     if (verdict.state != RegionHealthState::kDead) continue;
     RegionRecord& known = known_[verdict.region];
@@ -72,12 +73,12 @@ void LocalHealthVerdicts::import_verdicts(std::span<const wire::Verdict> verdict
   }
 }
 
-void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::Verdict> leaders) {
+void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::RegionHealthVerdict> leaders) {
   for (auto& [region, known] : known_) {
     drop_unconfirmed_faults(leaders, known);
     if (known.has_votes || known.verdict.state != RegionHealthState::kDead) continue;
     known.is_overruled =
-        std::none_of(leaders.begin(), leaders.end(), [&name = region](const wire::Verdict& each) {
+        std::none_of(leaders.begin(), leaders.end(), [&name = region](const wire::RegionHealthVerdict& each) {
           return each.region == name && each.state == RegionHealthState::kDead;
         });
   }
@@ -86,7 +87,7 @@ void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::Verdict> l
 bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_reports,
                                       std::span<const std::string> regions, std::int64_t now_ms) {
   const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
-  hysteresis_.retain_regions(names);
+  hysteresis_.erase_regions_not_in(names);
   bool has_changed = std::erase_if(known_, [&](const auto& each) { return !names.contains(each.first); }) > 0;
   HealthVoteCounter::Regions dead;
   for (const auto& [region, known] : known_) {
@@ -125,18 +126,18 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
   return has_changed;
 }
 
-std::vector<wire::Verdict> LocalHealthVerdicts::local_verdicts() const {
-  std::vector<wire::Verdict> all;
+std::vector<wire::RegionHealthVerdict> LocalHealthVerdicts::local_verdicts() const {
+  std::vector<wire::RegionHealthVerdict> all;
   for (const auto& [region, known] : known_) {
     if (!known.is_overruled) all.push_back(known.verdict);
   }
   return all;
 }
 
-std::vector<wire::Verdict> LocalHealthVerdicts::merge_with_leader_verdicts(
-    std::span<const wire::Verdict> leaders, bool is_leader_reachable) const {
-  std::map<std::string, wire::Verdict, std::less<>> in_force;
-  for (const wire::Verdict& verdict : leaders) {
+std::vector<wire::RegionHealthVerdict> LocalHealthVerdicts::merge_with_leader_verdicts(
+    std::span<const wire::RegionHealthVerdict> leaders, bool is_leader_reachable) const {
+  std::map<std::string, wire::RegionHealthVerdict, std::less<>> in_force;
+  for (const wire::RegionHealthVerdict& verdict : leaders) {
     if (verdict.state != RegionHealthState::kDead || is_leader_reachable)
       in_force.emplace(verdict.region, verdict);
   }
@@ -148,7 +149,7 @@ std::vector<wire::Verdict> LocalHealthVerdicts::merge_with_leader_verdicts(
     if (known.has_votes || (!is_leader_reachable && !known.is_overruled))
       in_force.insert_or_assign(region, known.verdict);
   }
-  std::vector<wire::Verdict> all;
+  std::vector<wire::RegionHealthVerdict> all;
   all.reserve(in_force.size());
   for (auto& [region, verdict] : in_force) all.push_back(std::move(verdict));
   return all;

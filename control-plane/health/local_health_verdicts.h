@@ -29,10 +29,10 @@ class LocalHealthVerdicts {
 
   // Imports dead regions and address faults from the leader, or from this node's previous run. They stay in
   // effect until the votes contradict them.
-  void import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms);
+  void import_verdicts(std::span<const wire::RegionHealthVerdict> verdicts, std::int64_t now_ms);
   // Adopts the leader's verdict for each region that has no health votes from name servers. Call while the
   // leader is reachable. The adopted verdicts stay in effect if the leader becomes unreachable again.
-  void apply_leader_verdicts(std::span<const wire::Verdict> leaders);
+  void apply_leader_verdicts(std::span<const wire::RegionHealthVerdict> leaders);
   // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. Returns true if
   // anything changed.
   bool count_votes(std::span<const ObserverReport> observer_reports, std::span<const std::string> regions,
@@ -40,17 +40,17 @@ class LocalHealthVerdicts {
 
   // Returns the name servers' current verdict for each region that has ever been dead or had a faulty
   // address. Omits verdicts that the leader has overruled.
-  std::vector<wire::Verdict> local_verdicts() const;
+  std::vector<wire::RegionHealthVerdict> local_verdicts() const;
   // Merges the leader's verdicts with the local ones, and returns the result. While the leader is reachable,
   // a region is dead if either source says so. While the leader is unreachable, the name servers' votes alone
   // can declare a region alive again.
-  std::vector<wire::Verdict> merge_with_leader_verdicts(std::span<const wire::Verdict> leaders,
-                                                        bool is_leader_reachable) const;
+  std::vector<wire::RegionHealthVerdict> merge_with_leader_verdicts(
+      std::span<const wire::RegionHealthVerdict> leaders, bool is_leader_reachable) const;
 
  private:
   static constexpr std::int64_t kLongAgoMs = -HealthHysteresis::kRelapseMs;
   struct RegionRecord {
-    wire::Verdict verdict;
+    wire::RegionHealthVerdict verdict;
     std::int64_t since_ms = kLongAgoMs;
     bool has_votes = false;
     bool is_overruled = false;  // recorded as dead, but the leader finds it alive and no name server votes
@@ -59,8 +59,9 @@ class LocalHealthVerdicts {
     // address has received one.
     std::optional<std::vector<std::string>> undecided = {};
   };
-  void import_faults(const wire::Verdict& verdict);
-  static void drop_unconfirmed_faults(std::span<const wire::Verdict> leaders, RegionRecord& known);
+  void import_faults(const wire::RegionHealthVerdict& verdict);
+  static void drop_unconfirmed_faults(std::span<const wire::RegionHealthVerdict> leaders,
+                                      RegionRecord& known);
 
   HealthHysteresis hysteresis_;
   std::map<std::string, RegionRecord, std::less<>> known_;

@@ -5,7 +5,8 @@
 namespace meridian::control {
 
 std::optional<ObserverReport> make_observer_report(std::string observer, std::string region,
-                                                   const wire::HealthView& health_view, std::int64_t age_ms) {
+                                                   const wire::ObserverHealthReport& health_view,
+                                                   std::int64_t age_ms) {
   // Allowance for network delay and busy machines.
   constexpr std::int64_t kGraceMs = 300;
   const auto again_ms = static_cast<std::int64_t>(health_view.next_report_within_ms);

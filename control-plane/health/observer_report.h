@@ -26,6 +26,7 @@ struct ObserverReport {
 // Builds an observer report from probe results received `age_ms` ago. Returns nullopt if they are too old to
 // count.
 std::optional<ObserverReport> make_observer_report(std::string observer, std::string region,
-                                                   const wire::HealthView& health_view, std::int64_t age_ms);
+                                                   const wire::ObserverHealthReport& health_view,
+                                                   std::int64_t age_ms);
 
 }  // namespace meridian::control

@@ -20,8 +20,8 @@ AdminTokenBootstrap::AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, Leade
 AdminTokenBootstrap::~AdminTokenBootstrap() { log_.remove_observer(*this); }
 
 void AdminTokenBootstrap::create_token_if_needed() {
-  const bool is_due = leadership_.is_leader() && log_.state()->epoch() == leadership_.epoch() &&
-                      !log_.state()->has_admin_token() && !running_ && !retry_.armed();
+  const bool is_due = leadership_.is_leader() && log_.state()->leader_epoch() == leadership_.epoch() &&
+                      !log_.state()->has_admin_token() && !running_ && !retry_.is_armed();
   if (!is_due) return;
   if (const auto written = write_private_file(token_file_, new_token_.text + "\n"); !written)
     return schedule_retry(written.error().context);
@@ -29,7 +29,7 @@ void AdminTokenBootstrap::create_token_if_needed() {
   LogCommand command;
   command.kind = "token";
   command.payload = serialize(new_token_.token);
-  command.author = log_.node();
+  command.author = log_.local_node_name();
   command.key = "first-admin:" + new_token_.token.id;
   command.epoch = leadership_.epoch();
   log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {

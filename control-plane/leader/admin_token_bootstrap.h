@@ -33,7 +33,7 @@ class AdminTokenBootstrap final : private LogObserver {
   const std::string token_file_;
   // The admin token to create. All attempts use the same token, because an attempt whose response was lost
   // may have succeeded.
-  const NewToken new_token_;
+  const ApiTokenWithSecret new_token_;
   bool running_ = false;
   bool has_logged_error_ = false;
   Timer retry_;

@@ -47,8 +47,8 @@ std::vector<CaRecord> CaRotationController::unexpired_cas(const Membership& memb
 void CaRotationController::reconcile() {
   timer_.arm(std::clamp(life_ms_ / 16, kMinPauseMs, kMaxPauseMs));
   const ClusterState& state = *log_.state();
-  if (running_ || !leadership_.is_leader() || state.epoch() != leadership_.epoch()) return;
-  const Membership& members = state.members();
+  if (running_ || !leadership_.is_leader() || state.leader_epoch() != leadership_.epoch()) return;
+  const Membership& members = state.membership();
   if (members.ca_records().empty()) {
     Result<CaRecord> first = cluster_ca_.create_next_ca(members, loop_.wall_ms());
     if (!first) {
@@ -73,7 +73,7 @@ void CaRotationController::append_entry(std::string kind, std::string payload) {
   LogCommand command;
   command.kind = std::move(kind);
   command.payload = std::move(payload);
-  command.author = log_.node();
+  command.author = log_.local_node_name();
   command.epoch = leadership_.epoch();
   log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
     running_ = false;

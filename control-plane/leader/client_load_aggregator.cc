@@ -23,7 +23,7 @@ ClientLoadAggregator::~ClientLoadAggregator() { reports_.remove_observer(*this);
 void ClientLoadAggregator::on_report(const std::string& edge) {
   const wire::EdgeStatusReport& report = reports_.find(edge)->report;
   // Take the region from the log, because an edge may not know its own region.
-  const EdgeRecord* const record = log_.state()->members().edge(edge);
+  const EdgeRecord* const record = log_.state()->membership().find_edge(edge);
   if (report.areas.empty() || record == nullptr) return;
   const auto [known, is_new] = counted_.try_emplace(edge);
   EdgeCounters& last = known->second;
@@ -49,10 +49,11 @@ void ClientLoadAggregator::update_load_averages() {
   // Drop the baselines of removed and unreachable edges, or a returning edge would add hours of traffic at
   // once.
   std::erase_if(counted_, [this, now_ms = loop_.now_ms()](const auto& each) {
-    return log_.state()->members().edge(each.first) == nullptr ||
+    return log_.state()->membership().find_edge(each.first) == nullptr ||
            reports_.has_stopped_reporting(each.first, now_ms);
   });
-  if (const auto& kept = log_.state()->steering().client_load_json(); load_.empty() && kept != nullptr) {
+  if (const auto& kept = log_.state()->steering_state().client_load_json();
+      load_.empty() && kept != nullptr) {
     // After a restart, continue from the load that the leader wrote to the log.
     if (Result<steering::ClientLoad> load = steering::ClientLoad::parse(*kept)) load_ = *std::move(load);
   }
@@ -66,7 +67,7 @@ void ClientLoadAggregator::append_load_to_log() {
   LogCommand command;
   command.kind = SteeringState::kLoadKind;
   command.payload = load_.to_text();
-  command.author = log_.node();
+  command.author = log_.local_node_name();
   command.epoch = leadership_.epoch();
   written_ms_ = loop_.now_ms();
   // Ignore failures; the next periodic write replaces this one.

@@ -26,8 +26,8 @@ class ClientLoadAggregator final : private EdgeReportObserver {
   ClientLoadAggregator(const ClientLoadAggregator&) = delete;
   ClientLoadAggregator& operator=(const ClientLoadAggregator&) = delete;
 
-  const steering::ClientLoad& load() const { return load_; }
-  // Returns a counter that increases whenever load() is updated.
+  const steering::ClientLoad& measured_client_load() const { return load_; }
+  // Returns a counter that increases whenever measured_client_load() is updated.
   std::uint64_t update_count() const { return update_count_; }
 
  private:

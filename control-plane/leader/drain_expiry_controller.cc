@@ -20,7 +20,7 @@ DrainExpiryController::~DrainExpiryController() { log_.remove_observer(*this); }
 
 void DrainExpiryController::check_expired_drains(const ClusterState& state) {
   const DrainRecord* next = nullptr;
-  for (const auto& [region, kept] : state.steering().drains()) {
+  for (const auto& [region, kept] : state.steering_state().drains()) {
     if (kept.drain.until_ms && (next == nullptr || *kept.drain.until_ms < *next->drain.until_ms))
       next = &kept;
   }
@@ -35,7 +35,7 @@ void DrainExpiryController::end_drain(wire::RegionDrain drain) {
   command.kind = wire::kRegionDrainKind;
   drain.draining = false;
   command.payload = serialize(drain);
-  command.author = log_.node();
+  command.author = log_.local_node_name();
   command.epoch = leadership_.epoch();
   is_writing_ = true;
   log_.append(std::move(command), [this, region = drain.region](const Result<AppendReceipt>& receipt) {

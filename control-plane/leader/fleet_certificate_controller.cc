@@ -21,7 +21,7 @@ FleetCertificateController::FleetCertificateController(Dependencies deps)
 
 FleetCertificateController::~FleetCertificateController() { deps_.log.remove_observer(*this); }
 
-void FleetCertificateController::set_settings(std::shared_ptr<const acme::Settings> settings) {
+void FleetCertificateController::set_settings(std::shared_ptr<const acme::AcmeSettings> settings) {
   settings_ = std::move(settings);
   if (settings_ == nullptr || (acme_controller_ != nullptr && !acme_controller_->update_settings(settings_)))
     acme_controller_.reset();
@@ -37,8 +37,9 @@ void FleetCertificateController::reconcile() {
   // leaders wrote.
   if (!deps_.leadership.can_write_as_leader()) return;
   epoch_ = deps_.leadership.epoch();
-  const Result<void> done = deps_.log.state()->certificates().thumbprint().empty() ? create_acme_account()
-                                                                                   : sync_records_from_log();
+  const Result<void> done = deps_.log.state()->certificates().account_key_thumbprint().empty()
+                                ? create_acme_account()
+                                : sync_records_from_log();
   const std::string trouble = done ? "" : done.error().context;
   if (std::exchange(last_logged_error_, trouble) != trouble && !done)
     deps_.logger.error("cannot order certificates: " + trouble);
@@ -89,7 +90,7 @@ void FleetCertificateController::save(const acme::Record& record, Done done) {
 }
 
 void FleetCertificateController::remove(const std::string& name) {
-  append_entry(CertificateState::kRemovedKind, CertificateState::make_removal_payload(name),
+  append_entry(CertificateState::kRemovedKind, CertificateState::serialize_certificate_removal(name),
                [this](const Result<void>& removed) {
                  // If the removal was not written to the log, make sync_records_from_log() start over, so
                  // that it returns the record to `acme_controller_`.
@@ -109,7 +110,7 @@ void FleetCertificateController::append_entry(std::string_view kind, std::string
   LogCommand command;
   command.kind = kind;
   command.payload = std::move(payload);
-  command.author = deps_.log.node();
+  command.author = deps_.log.local_node_name();
   command.epoch = epoch_;
   deps_.log.append(std::move(command), [done = std::move(done)](const Result<AppendReceipt>& receipt) {
     done(receipt ? Result<void>() : Failure(receipt.error()));

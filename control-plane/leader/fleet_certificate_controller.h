@@ -33,8 +33,8 @@ class FleetCertificateController final : private LogObserver, private acme::Cert
   FleetCertificateController& operator=(const FleetCertificateController&) = delete;
 
   // Sets the ACME settings; nullptr if the fleet configuration has no `acme`.
-  void set_settings(std::shared_ptr<const acme::Settings> settings);
-  const acme::OrderCounts& counts() const { return counts_; }
+  void set_settings(std::shared_ptr<const acme::AcmeSettings> settings);
+  const acme::OrderCounts& acme_order_counts() const { return counts_; }
 
  private:
   void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
@@ -50,7 +50,7 @@ class FleetCertificateController final : private LogObserver, private acme::Cert
   void append_entry(std::string_view kind, std::string payload, Done done);
 
   const Dependencies deps_;
-  std::shared_ptr<const acme::Settings> settings_;
+  std::shared_ptr<const acme::AcmeSettings> settings_;
   acme::OrderCounts counts_;
   std::unique_ptr<acme::RenewalController> acme_controller_;
   std::uint64_t epoch_ = 0;     // leader epoch in which `acme_controller_` runs

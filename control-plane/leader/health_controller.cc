@@ -37,7 +37,7 @@ bool is_health_observer(const EdgeRecord& edge, const JoinedRegions& regions) {
 
 HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
   HealthVoteCounter::Regions dead;
-  for (const auto& [region, kept] : verdicts.regions()) {
+  for (const auto& [region, kept] : verdicts.verdicts_by_region()) {
     if (kept.verdict.state == wire::RegionHealthState::kDead) dead.insert(region);
   }
   return dead;
@@ -69,7 +69,7 @@ void HealthController::set_rules(const std::optional<health::HealthCheckRules>& 
 }
 
 void HealthController::on_report(const std::string& edge) {
-  if (!rules_ || soon_.armed()) return;
+  if (!rules_ || soon_.is_armed()) return;
   const auto& health_view = reports_.find(edge)->report.health_view;
   const bool reports_problem =
       health_view && std::any_of(health_view->regions.begin(), health_view->regions.end(),
@@ -81,13 +81,13 @@ void HealthController::on_report(const std::string& edge) {
 }
 
 void HealthController::on_probe_update() {
-  if (rules_ && !soon_.armed()) soon_.arm(kSoonMs);
+  if (rules_ && !soon_.is_armed()) soon_.arm(kSoonMs);
 }
 
 std::vector<ObserverReport> HealthController::collect_observer_reports() const {
   std::vector<ObserverReport> observer_reports = nodes_ ? nodes_() : std::vector<ObserverReport>();
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  const Membership& members = log_.state()->members();
+  const Membership& members = log_.state()->membership();
   const JoinedRegions joined = joined_regions(members);
   for (const auto& [name, record] : members.edges()) {
     const EdgeReports::EdgeStatus* const known =
@@ -103,7 +103,7 @@ std::vector<ObserverReport> HealthController::collect_observer_reports() const {
 std::vector<RegionHealth> HealthController::health_by_region() const {
   std::map<std::string, RegionHealth> regions;
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  for (const auto& [name, record] : log_.state()->members().edges()) {
+  for (const auto& [name, record] : log_.state()->membership().edges()) {
     if (record.region.empty()) continue;
     RegionHealth& region = regions[record.region];
     region.has_joined = region.has_joined || record.has_joined();
@@ -117,7 +117,7 @@ std::vector<RegionHealth> HealthController::health_by_region() const {
     if (reaches) region.reaches_origin = region.reaches_origin.value_or(false) || *reaches;
   }
   const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
-  const HealthVoteCounter poll(observer_reports, dead_regions(log_.state()->verdicts()));
+  const HealthVoteCounter poll(observer_reports, dead_regions(log_.state()->region_health_verdicts()));
   std::vector<RegionHealth> all;
   for (auto& [name, region] : regions) {
     region.name = name;
@@ -130,18 +130,19 @@ std::vector<RegionHealth> HealthController::health_by_region() const {
 void HealthController::recount_health_votes() {
   timer_.arm(kTickMs);
   const ClusterState& state = *log_.state();
-  const bool may_write = leadership_.is_leader() && log_.is_current() && state.epoch() == leadership_.epoch();
+  const bool may_write =
+      leadership_.is_leader() && log_.is_up_to_date() && state.leader_epoch() == leadership_.epoch();
   const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
-  const HealthVoteCounter poll(observer_reports, dead_regions(state.verdicts()));
-  const JoinedRegions regions = joined_regions(state.members());
-  hysteresis_.retain_regions(regions);
+  const HealthVoteCounter poll(observer_reports, dead_regions(state.region_health_verdicts()));
+  const JoinedRegions regions = joined_regions(state.membership());
+  hysteresis_.erase_regions_not_in(regions);
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  if (log_.is_current()) {
+  if (log_.is_up_to_date()) {
     if (current_ms_ != 0 && now_ms - current_ms_ > kCutOffMs) hysteresis_.restart_warmup();
     current_ms_ = now_ms;
   }
   for (const auto& [region, serves] : regions) {
-    const VerdictRecord* const kept = state.verdicts().find(region);
+    const VerdictRecord* const kept = state.region_health_verdicts().find(region);
     const std::int64_t age_ms = kept == nullptr ? 0 : loop_.clock().wall_ms() - kept->since_ms;
     const auto verdict = hysteresis_.verdict_if_changed(region, kept == nullptr ? nullptr : &kept->verdict,
                                                         age_ms, poll.tally_votes_on_region(region), now_ms);
@@ -149,11 +150,11 @@ void HealthController::recount_health_votes() {
   }
 }
 
-void HealthController::append_verdict(const wire::Verdict& verdict) {
+void HealthController::append_verdict(const wire::RegionHealthVerdict& verdict) {
   LogCommand command;
   command.kind = "verdict";
   command.payload = serialize(verdict);
-  command.author = log_.node();
+  command.author = log_.local_node_name();
   command.epoch = leadership_.epoch();
   appending_.insert(verdict.region);
   // After a failed append, the next tick decides again.

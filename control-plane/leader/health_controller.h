@@ -66,7 +66,7 @@ class HealthController final : private EdgeReportObserver {
   void on_report(const std::string& edge) override;
   std::vector<ObserverReport> collect_observer_reports() const;
   void recount_health_votes();
-  void append_verdict(const wire::Verdict& verdict);
+  void append_verdict(const wire::RegionHealthVerdict& verdict);
 
   EventLoop& loop_;
   ClusterLog& log_;

@@ -45,7 +45,7 @@ void LeaderElection::on_timer() {
 
 void LeaderElection::try_acquire_lease() {
   renewed_ms_ = loop_.clock().mono_ms();
-  store_.acquire_lease(log_.node(),
+  store_.acquire_lease(log_.local_node_name(),
                        [this](Result<Lease> lease) { on_acquire_lease_result(std::move(lease)); });
 }
 
@@ -72,8 +72,8 @@ void LeaderElection::on_acquire_lease_result(Result<Lease> lease) {
 void LeaderElection::announce_leadership() {
   LogCommand command;
   command.kind = "leader";
-  wire::JsonWriter(command.payload).begin_object().key("node").string(log_.node()).end_object();
-  command.author = log_.node();
+  wire::JsonWriter(command.payload).begin_object().key("node").string(log_.local_node_name()).end_object();
+  command.author = log_.local_node_name();
   command.epoch = lease_->epoch;
   announcing_ = true;
   log_.append(std::move(command), [this, epoch = lease_->epoch](const Result<AppendReceipt>& receipt) {
@@ -120,7 +120,8 @@ void LeaderElection::resign(std::function<void()> done) {
 void LeaderElection::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                                         std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) bytes_ += entry.payload.size();
-  const bool is_due = state->seq() >= checkpoint_->seq() + window_.entries || bytes_ >= window_.bytes;
+  const bool is_due = state->last_applied_seq() >= checkpoint_->last_applied_seq() + window_.entries ||
+                      bytes_ >= window_.bytes;
   if (!is_due || compacting_) return;
   pending_snapshot_ = std::exchange(checkpoint_, state);
   bytes_ = 0;
@@ -140,8 +141,8 @@ void LeaderElection::compact_log() {
   compacting_ = true;
   // Serializing a large state takes hundreds of milliseconds and would stall the event streams, so use the
   // thread if there is one.
-  const auto write = [base = pending_snapshot_] { return base->to_text(); };
-  const auto replace = [this, seq = pending_snapshot_->seq()](std::string text) {
+  const auto write = [base = pending_snapshot_] { return base->to_snapshot_json(); };
+  const auto replace = [this, seq = pending_snapshot_->last_applied_seq()](std::string text) {
     store_.compact({seq, std::move(text)}, [this](const Result<void>& done) { on_compacted(done); });
   };
   if (options_.thread == nullptr) return replace(write());

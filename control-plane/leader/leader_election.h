@@ -51,11 +51,11 @@ class LeaderElection final : private LogObserver {
   bool is_leader() const { return lease_.has_value(); }
   // Returns true if, as far as this node knows, the log accepts leader-only entries from it.
   bool can_write_as_leader() const {
-    return is_leader() && log_.is_current() && log_.state()->epoch() == epoch();
+    return is_leader() && log_.is_up_to_date() && log_.state()->leader_epoch() == epoch();
   }
   // Returns the epoch of this node's lease, or 0 if it is not the leader.
   std::uint64_t epoch() const { return lease_ ? lease_->epoch : 0; }
-  std::uint64_t compactions() const { return compactions_; }
+  std::uint64_t successful_compaction_count() const { return compactions_; }
   std::uint64_t failed_compactions() const { return failed_compactions_; }
   std::uint64_t times_elected() const {
     return times_elected_;

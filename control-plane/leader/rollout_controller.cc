@@ -8,10 +8,10 @@
 namespace meridian::control {
 namespace {
 
-void write_edges(std::span<const ObservedEdge> edges, const wire::FleetConfig& fleet,
+void write_edges(std::span<const RolloutEdgeStatus> edges, const wire::FleetConfig& fleet,
                  const RolloutEvaluator& core, std::int64_t now_ms, wire::JsonWriter& to) {
   to.key("edges").begin_array();
-  for (const ObservedEdge& edge : edges) {
+  for (const RolloutEdgeStatus& edge : edges) {
     const wire::FleetConfigVersion* const wanted = fleet.version_for_edge(edge.region, edge.labels);
     to.begin_object().key("name").string(edge.name).key("region").string(edge.region);
     to.key("wanted").number(wanted == nullptr ? 0 : wanted->version);
@@ -46,7 +46,7 @@ void write_progress(const StageProgress& progress, wire::JsonWriter& to) {
 }
 
 std::string_view rollout_state_name(const ConfigHistory& config) {
-  const wire::Rollout* const rollout = config.fleet().rollout();
+  const wire::Rollout* const rollout = config.current_fleet_config().rollout();
   if (rollout != nullptr) return rollout->is_halted ? "halted" : "rolling-out";
   if (config.newest() == nullptr) return "none";
   return config.newest()->restores != 0 ? "rolled-back" : "finished";
@@ -67,27 +67,28 @@ RolloutController::RolloutController(EventLoop& loop, ClusterLog& log, const Lea
 
 void RolloutController::evaluate_rollout() {
   timer_.arm(kTickMs);
-  const std::vector<ObservedEdge> edges = edges_();
+  const std::vector<RolloutEdgeStatus> edges = edges_();
   const std::int64_t now_ms = loop_.clock().mono_ms();
   evaluator_.record_reports(now_ms, edges);
-  const RolloutDecision decision = evaluator_.decide_next_step(now_ms, log_.state()->config().fleet(), edges);
-  const bool may_act = leadership_.is_leader() && log_.is_current() && !appending_;
+  const RolloutDecision decision =
+      evaluator_.decide_next_step(now_ms, log_.state()->config_history().current_fleet_config(), edges);
+  const bool may_act = leadership_.is_leader() && log_.is_up_to_date() && !appending_;
   if (may_act && decision.kind != RolloutDecision::Kind::kNone) apply_decision(decision);
 }
 
 void RolloutController::apply_decision(const RolloutDecision& decision) {
   using Kind = RolloutDecision::Kind;
-  const ConfigHistory& config = log_.state()->config();
-  const wire::FleetConfig& fleet = config.fleet();
+  const ConfigHistory& config = log_.state()->config_history();
+  const wire::FleetConfig& fleet = config.current_fleet_config();
   const std::uint64_t version = fleet.rollout()->config_version.version;
   if (decision.kind == Kind::kRollBack) {
-    const ConfigVersion* const to = config.version(fleet.stable_version()->version);
+    const ConfigVersion* const to = config.find_version(fleet.stable_version()->version);
     if (to == nullptr || to->text == nullptr) return;
     process_logger().warning("version " + std::to_string(version) + " is rolled back: " + decision.why);
     ++counts_.rollbacks;
     appending_ = true;
     LogCommand like;
-    like.author = log_.node();
+    like.author = log_.local_node_name();
     like.epoch = leadership_.epoch();
     append_config(
         log_, like,
@@ -111,7 +112,7 @@ void RolloutController::append_rollout_entry(wire::RolloutLogEntry entry) {
   LogCommand command;
   command.kind = "rollout";
   command.payload = serialize(entry);
-  command.author = log_.node();
+  command.author = log_.local_node_name();
   command.epoch = leadership_.epoch();
   appending_ = true;
   // Ignore a failed append; the rollout is evaluated again at the next timer tick.
@@ -119,15 +120,15 @@ void RolloutController::append_rollout_entry(wire::RolloutLogEntry entry) {
 }
 
 std::string RolloutController::status_json() const {
-  const ConfigHistory& config = log_.state()->config();
-  const wire::FleetConfig& fleet = config.fleet();
+  const ConfigHistory& config = log_.state()->config_history();
+  const wire::FleetConfig& fleet = config.current_fleet_config();
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  const std::vector<ObservedEdge> edges = edges_();
+  const std::vector<RolloutEdgeStatus> edges = edges_();
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object()
       .key("version")
-      .number(fleet.version())
+      .number(fleet.latest_version_number())
       .key("state")
       .string(rollout_state_name(config));
   writer.key("stable").number(fleet.stable_version() == nullptr ? 0 : fleet.stable_version()->version);
@@ -143,7 +144,7 @@ std::string RolloutController::status_json() const {
       writer.end_object();
     }
     writer.end_array().key("waited_ms").integer(evaluator_.healthy_duration_ms(now_ms));
-    write_progress(evaluator_.progress(now_ms, *rollout, edges), writer);
+    write_progress(evaluator_.current_stage_progress(now_ms, *rollout, edges), writer);
   }
   write_edges(edges, fleet, evaluator_, now_ms, writer);
   writer.end_object();

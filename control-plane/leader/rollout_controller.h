@@ -16,7 +16,7 @@ namespace meridian::control {
 // next leader can continue it. Runs on the log's event loop; owns neither the log nor the reports.
 class RolloutController {
  public:
-  using Edges = std::function<std::vector<ObservedEdge>()>;
+  using Edges = std::function<std::vector<RolloutEdgeStatus>()>;
   static constexpr std::int64_t kTickMs = 200;
 
   struct Counts {
@@ -29,7 +29,7 @@ class RolloutController {
                     std::int64_t silent_ms, Edges edges);
 
   // Returns the fleet's edges with their latest reports.
-  std::vector<ObservedEdge> edges() const { return edges_(); }
+  std::vector<RolloutEdgeStatus> edges_with_latest_reports() const { return edges_(); }
   // Returns the baseline error rate, in parts per million, against which a rollout that starts now is
   // compared.
   std::optional<std::uint64_t> baseline_error_rate_ppm(std::uint64_t min_requests) const {
@@ -37,7 +37,7 @@ class RolloutController {
   }
   // Returns the rollout status of the newest configuration version as JSON.
   std::string status_json() const;
-  const Counts& counts() const { return counts_; }
+  const Counts& decision_counts() const { return counts_; }
 
  private:
   void evaluate_rollout();

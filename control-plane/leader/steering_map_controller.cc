@@ -24,12 +24,12 @@ bool affects_steering(const LogEntry& entry) {
 // Returns the regions that an operator is draining, or whose edges are all draining.
 std::vector<std::string> draining_regions(const ClusterState& state) {
   std::map<std::string, bool> regions;
-  for (const auto& [name, edge] : state.members().edges()) {
+  for (const auto& [name, edge] : state.membership().edges()) {
     if (!edge.has_joined()) continue;
     bool& all_drain = regions.try_emplace(edge.region, true).first->second;
     all_drain = all_drain && edge.draining;
   }
-  for (const auto& [region, drain] : state.steering().drains()) regions[region] = true;
+  for (const auto& [region, drain] : state.steering_state().drains()) regions[region] = true;
   std::vector<std::string> names;
   for (const auto& [region, drains] : regions) {
     if (drains) names.push_back(region);
@@ -72,11 +72,11 @@ SteeringSnapshot SteeringMapController::current_steering_inputs() const {
   SteeringSnapshot now = *fleet_.regions;
   now.now_ms = loop_.wall_ms();
   if (fleet_.has_health) {
-    for (const auto& [region, kept] : state.verdicts().regions())
+    for (const auto& [region, kept] : state.region_health_verdicts().verdicts_by_region())
       steering::apply_health_verdict(kept.verdict, now);
   }
   steering::mark_draining_regions(draining_regions(state), now);
-  load_.load().apply_to_snapshot(now);
+  load_.measured_client_load().apply_to_snapshot(now);
   return now;
 }
 
@@ -107,7 +107,8 @@ void SteeringMapController::recompute_if_needed() {
   has_changed_ = false;
   computed_ms_ = loop_.now_ms();
   CachedLogMap logged = logged_;
-  if (const auto& text = log_.state()->steering().map().text(); text != logged.text) logged = {text, nullptr};
+  if (const auto& text = log_.state()->steering_state().steering_map_assembler().text(); text != logged.text)
+    logged = {text, nullptr};
   const auto work = [logged, before = map_, now = current_steering_inputs()] {
     return compute_map(logged, before, now);
   };
@@ -129,7 +130,7 @@ SteeringMapController::ComputeResult SteeringMapController::compute_map(CachedLo
   made.map = std::make_shared<const SteeringMap>(steering::compute_next_steering_map(from, now));
   made.is_settled = steering::has_map_converged(from, *made.map, now);
   if (logged.map == nullptr || !steering::have_same_routing(*logged.map, *made.map))
-    made.entries = wire::SteeringMapAssembler::make_entry_payloads(to_text(*made.map));
+    made.entries = wire::SteeringMapAssembler::make_entry_payloads(serialize_steering_map(*made.map));
   made.logged = std::move(logged);
   return made;
 }
@@ -150,7 +151,7 @@ void SteeringMapController::append_map_entries(std::vector<std::string> entries)
     LogCommand command;
     command.kind = wire::SteeringMapAssembler::kKind;
     command.payload = std::move(payload);
-    command.author = log_.node();
+    command.author = log_.local_node_name();
     command.epoch = leadership_.epoch();
     log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
       // If the append failed, mark the map as changed, so that the next check writes it again.

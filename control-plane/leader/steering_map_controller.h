@@ -50,7 +50,7 @@ class SteeringMapController final : private LogObserver {
   // Returns the fleet's current steering inputs, including health verdicts, drains and client load. Requires
   // is_enabled().
   steering::SteeringSnapshot current_steering_inputs() const;
-  const steering::ClientLoad& load() const { return load_.load(); }
+  const steering::ClientLoad& measured_client_load() const { return load_.measured_client_load(); }
   // Returns how many maps this node has written as leader.
   std::uint64_t maps_written() const { return maps_written_; }
 

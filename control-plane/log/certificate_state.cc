@@ -4,7 +4,8 @@
 
 namespace meridian::control {
 
-Result<CertificateState::CertificateRequest> CertificateState::parse_request(const wire::Json& json) {
+Result<CertificateState::CertificateRequest> CertificateState::parse_certificate_request(
+    const wire::Json& json) {
   wire::JsonObjectReader fields(json, "");
   CertificateRequest request;
   request.is_on_demand = fields.read_bool("on_demand");
@@ -17,11 +18,11 @@ Result<CertificateState::CertificateRequest> CertificateState::parse_request(con
       request.hosts.push_back(host.text());
     }
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return request;
 }
 
-std::string CertificateState::make_request_payload(const CertificateRequest& request) {
+std::string CertificateState::serialize_certificate_request(const CertificateRequest& request) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("hosts").begin_array();
@@ -39,7 +40,7 @@ std::string CertificateState::make_acme_account_payload(std::string_view thumbpr
   return text;
 }
 
-std::string CertificateState::make_removal_payload(std::string_view name) {
+std::string CertificateState::serialize_certificate_removal(std::string_view name) {
   std::string text;
   wire::JsonWriter(text).begin_object().key("name").string(name).end_object();
   return text;
@@ -59,7 +60,7 @@ bool CertificateState::apply(const LogEntry& entry) {
   if (entry.kind == kRemovedKind) {
     wire::JsonObjectReader fields(*json, "");
     const std::string name = fields.read_string("name", 1, wire::kMaxAcmeTextBytes);
-    if (!fields.finish() || !records_by_name().contains(name)) return false;
+    if (!fields.finish_validation() || !records_by_name().contains(name)) return false;
     erase_record(name);
     return true;
   }
@@ -73,14 +74,14 @@ bool CertificateState::apply_acme_account_entry(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "");
   std::string thumbprint = fields.read_string("thumbprint", 1, wire::kMaxAcmeTextBytes);
   std::string key = fields.read_string("sealed", 1, wire::kMaxAcmeTextBytes);
-  if (!fields.finish() || !thumbprint_.empty()) return false;
+  if (!fields.finish_validation() || !thumbprint_.empty()) return false;
   thumbprint_ = std::move(thumbprint);
   account_key_ = std::move(key);
   return true;
 }
 
 bool CertificateState::apply_certificate_request(const wire::Json& json, std::int64_t time_ms) {
-  const Result<CertificateRequest> request = parse_request(json);
+  const Result<CertificateRequest> request = parse_certificate_request(json);
   if (!request) return false;
   const std::uint64_t before = revision_;
   for (const std::string& host : request->hosts) {
@@ -108,7 +109,7 @@ void CertificateState::erase_record(const std::string& name) {
   by_name_.erase(name);
 }
 
-void CertificateState::write(wire::JsonWriter& to) const {
+void CertificateState::write_snapshot_json(wire::JsonWriter& to) const {
   if (thumbprint_.empty() && revision_ == 0) return;
   to.key("certificates").begin_object().key("revision").number(revision_);
   if (!thumbprint_.empty()) to.key("account").raw_json(make_acme_account_payload(thumbprint_, account_key_));
@@ -119,12 +120,13 @@ void CertificateState::write(wire::JsonWriter& to) const {
   to.end_array().end_object();
 }
 
-void CertificateState::read(wire::JsonObjectReader& state) {
-  const wire::Json* const object = state.has("certificates") ? state.read_object("certificates") : nullptr;
+void CertificateState::read_snapshot_json(wire::JsonObjectReader& state) {
+  const wire::Json* const object =
+      state.has_member("certificates") ? state.read_object("certificates") : nullptr;
   if (object == nullptr) return;
   wire::JsonObjectReader fields(*object, "");
   revision_ = fields.read_number("revision");
-  const wire::Json* const account = fields.has("account") ? fields.read_object("account") : nullptr;
+  const wire::Json* const account = fields.has_member("account") ? fields.read_object("account") : nullptr;
   if (account != nullptr && !apply_acme_account_entry(*account))
     fields.report_invalid("account", "is malformed");
   if (const wire::Json* const hosts = fields.read_array("hosts", wire::kMaxManagedCertificates)) {
@@ -135,7 +137,7 @@ void CertificateState::read(wire::JsonObjectReader& state) {
       store_record(*std::move(record), row.items()[0].number().value_or(0));
     }
   }
-  if (const auto finished = fields.finish(); !finished)
+  if (const auto finished = fields.finish_validation(); !finished)
     state.report_invalid("certificates", finished.error().context);
 }
 

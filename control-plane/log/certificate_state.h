@@ -35,13 +35,13 @@ class CertificateState {
     bool is_on_demand = false;
     bool prefers_tls = false;
   };
-  [[nodiscard]] static Result<CertificateRequest> parse_request(const wire::Json& json);
-  static std::string make_request_payload(const CertificateRequest& request);
+  [[nodiscard]] static Result<CertificateRequest> parse_certificate_request(const wire::Json& json);
+  static std::string serialize_certificate_request(const CertificateRequest& request);
   static std::string make_acme_account_payload(std::string_view thumbprint, std::string_view sealed_key);
-  static std::string make_removal_payload(std::string_view name);
+  static std::string serialize_certificate_removal(std::string_view name);
 
   // Returns the ACME account key's thumbprint, or an empty string if there is no account yet.
-  const std::string& thumbprint() const { return thumbprint_; }
+  const std::string& account_key_thumbprint() const { return thumbprint_; }
   const std::string& account_key() const { return account_key_; }
 
   // A certificate record with its revision. Every change gets the next revision number, so that readers can
@@ -58,9 +58,9 @@ class CertificateState {
   // Applies a log entry. Returns false if its payload is malformed or changes nothing.
   [[nodiscard]] bool apply(const LogEntry& entry);
   // Writes the JSON member "certificates", unless no entry was ever applied.
-  void write(wire::JsonWriter& to) const;
-  // Reads the output of write().
-  void read(wire::JsonObjectReader& state);
+  void write_snapshot_json(wire::JsonWriter& to) const;
+  // Reads the output of write_snapshot_json().
+  void read_snapshot_json(wire::JsonObjectReader& state);
 
  private:
   bool apply_acme_account_entry(const wire::Json& json);

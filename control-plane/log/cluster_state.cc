@@ -72,11 +72,11 @@ bool ClusterState::is_sent_to_edges(std::string_view kind) {
   return known != nullptr && known->is_for_edges;
 }
 
-std::uint64_t ClusterState::command_digest(std::string_view kind, std::string_view payload) {
-  return wire::next_chain_checksum(0, 0, 0, kind, payload);
+std::uint64_t ClusterState::hash_command_for_idempotency(std::string_view kind, std::string_view payload) {
+  return wire::extend_log_checksum(0, 0, 0, kind, payload);
 }
 
-const ApiToken* ClusterState::token(std::string_view id) const {
+const ApiToken* ClusterState::find_api_token(std::string_view id) const {
   const auto found = tokens_->find(id);
   return found == tokens_->end() ? nullptr : &found->second;
 }
@@ -88,7 +88,7 @@ std::size_t ClusterState::admin_token_count() const {
 }
 
 bool ClusterState::is_last_admin_token(std::string_view id) const {
-  const ApiToken* const found = token(id);
+  const ApiToken* const found = find_api_token(id);
   return found != nullptr && found->role == TokenRole::kAdmin && admin_token_count() == 1;
 }
 
@@ -112,11 +112,11 @@ std::optional<ApplyError> ClusterState::apply(const LogEntry& entry) {
   seq_ = entry.seq;
   epoch_ = entry.epoch;
   if (!entry.key.empty())
-    idempotency_keys_.add(entry.key, {entry.seq, command_digest(entry.kind, entry.payload)});
+    idempotency_keys_.add(entry.key, {entry.seq, hash_command_for_idempotency(entry.kind, entry.payload)});
   if (kind->is_for_edges) {
     last_seq_sent_to_edges_ = entry.seq;
     chain_checksum_ =
-        wire::next_chain_checksum(chain_checksum_, entry.seq, entry.time_ms, entry.kind, entry.payload);
+        wire::extend_log_checksum(chain_checksum_, entry.seq, entry.time_ms, entry.kind, entry.payload);
   }
   return std::nullopt;
 }
@@ -144,7 +144,7 @@ const wire::RetainedPurge* ClusterState::find_purge(std::uint64_t seq) const {
 bool ClusterState::apply_token_created_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   Result<ApiToken> token = json ? parse_api_token(*json) : Failure(json.error());
-  if (!token || this->token(token->id) != nullptr) return false;
+  if (!token || this->find_api_token(token->id) != nullptr) return false;
   // Check the token's name and the size limits here as well as in the API, which cannot see commands that are
   // still queued.
   if (has_token_named(token->name) || !can_add_token(*token)) return false;
@@ -161,8 +161,8 @@ bool ClusterState::apply_token_revoked_entry(const LogEntry& entry) {
   if (!json) return false;
   wire::JsonObjectReader fields(*json, "");
   const std::string id = fields.read_string("id", 1, kMaxNameBytes);
-  if (!fields.finish() || is_last_admin_token(id)) return false;
-  if (const ApiToken* const revoked = token(id)) token_bytes_ -= serialize(*revoked).size();
+  if (!fields.finish_validation() || is_last_admin_token(id)) return false;
+  if (const ApiToken* const revoked = find_api_token(id)) token_bytes_ -= serialize(*revoked).size();
   auto tokens = std::make_shared<Tokens>(*tokens_);
   tokens->erase(id);
   tokens_ = std::move(tokens);
@@ -171,7 +171,7 @@ bool ClusterState::apply_token_revoked_entry(const LogEntry& entry) {
 
 bool ClusterState::apply_membership_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
-  return json && members_.apply(entry.kind, *json, entry.seq, entry.time_ms);
+  return json && members_.apply_log_entry(entry.kind, *json, entry.seq, entry.time_ms);
 }
 
 bool ClusterState::apply_leader_change_entry(const LogEntry& entry) {
@@ -179,12 +179,13 @@ bool ClusterState::apply_leader_change_entry(const LogEntry& entry) {
   if (!json) return false;
   wire::JsonObjectReader fields(*json, "");
   const std::string node = fields.read_string("node", 1, kMaxNameBytes);
-  if (!fields.finish()) return false;
+  if (!fields.finish_validation()) return false;
   leader_ = node;
   return true;
 }
 
-std::string ClusterState::new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq) {
+std::string ClusterState::make_new_log_generation_payload(std::uint64_t was, std::uint64_t seen,
+                                                          std::uint64_t seq) {
   std::string payload;
   wire::JsonWriter writer(payload);
   writer.begin_object().key("was").number(was).key("seen").number(seen).key("seq").number(seq).end_object();
@@ -201,7 +202,7 @@ bool ClusterState::apply_new_era_entry(const LogEntry& entry) {
   const std::uint64_t was = fields.read_number("was");
   const std::uint64_t seen = fields.read_number("seen");
   (void)fields.read_number("seq");
-  if (!fields.finish() || was != era_) return false;
+  if (!fields.finish_validation() || was != era_) return false;
   era_ = std::max(era_starting_at(entry), std::max(was, seen) + entry.seq + kMinStep);
   return true;
 }

@@ -40,21 +40,21 @@ std::string_view name_of(ApplyError reason);
 class ClusterState {
  public:
   // Limits on the purges that are kept so that lagging edges can catch up. Beyond these limits,
-  // wire::PurgeRetention discards old purges.
+  // wire::PurgeRetentionPolicy discards old purges.
   //
   // An edge that missed a discarded purge (one at or below last_discarded_purge_seq()) must revalidate
   // everything that it cached earlier.
   static constexpr std::size_t kMaxPurges = 50'000;
   static constexpr std::size_t kMaxPurgeBytes = 16 * 1024 * 1024;
 
-  std::uint64_t seq() const { return seq_; }
-  std::uint64_t epoch() const { return epoch_; }
+  std::uint64_t last_applied_seq() const { return seq_; }
+  std::uint64_t leader_epoch() const { return epoch_; }
   // Returns the node that acquired the lease for this epoch. The lease may have expired since.
-  const std::string& leader() const { return leader_; }
+  const std::string& leader_node_name() const { return leader_; }
 
   const std::map<std::string, ApiToken, std::less<>>& tokens() const { return *tokens_; }
   // Returns the API token with this ID, or nullptr if it does not exist or was revoked.
-  const ApiToken* token(std::string_view id) const;
+  const ApiToken* find_api_token(std::string_view id) const;
   bool has_admin_token() const { return admin_token_count() > 0; }
   // Returns true if `id` is the only remaining admin token. Revoking the last admin token is not allowed.
   bool is_last_admin_token(std::string_view id) const;
@@ -63,11 +63,11 @@ class ClusterState {
   // Returns true if the token can be added without exceeding kMaxTokens or kMaxTokenBytes.
   bool can_add_token(const ApiToken& token) const;
 
-  // last_seq_sent_to_edges() is the sequence number of the last entry sent to edges; chain_checksum() is the
-  // running checksum of all such entries (wire::next_chain_checksum).
+  // last_seq_sent_to_edges() is the sequence number of the last entry sent to edges;
+  // edge_entries_running_checksum() is the running checksum of all such entries (wire::extend_log_checksum).
   std::uint64_t last_seq_sent_to_edges() const { return last_seq_sent_to_edges_; }
-  std::uint64_t chain_checksum() const { return chain_checksum_; }
-  const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }
+  std::uint64_t edge_entries_running_checksum() const { return chain_checksum_; }
+  const CowList<wire::PurgeRetentionPolicy::Item>& purges() const { return purges_; }
   // Returns the log's era, which identifies one generation of the log. A new era begins when the log is
   // created, or resumes after losing entries. The value is the Unix time of that event in microseconds, by
   // the writer's clock.
@@ -83,15 +83,15 @@ class ClusterState {
   const wire::RetainedPurge* find_purge(std::uint64_t seq) const;
 
   // Returns the fleet configuration, with its version history and rollout state.
-  const ConfigHistory& config() const { return *config_; }
+  const ConfigHistory& config_history() const { return *config_; }
   // Returns the cluster membership: the edges and the CAs that sign their certificates. It also holds the
-  // edges' reports of purges that they could not parse (DeadLetterPurge).
-  const Membership& members() const { return members_; }
+  // edges' reports of purges that they could not parse (UnparsablePurgeReport).
+  const Membership& membership() const { return members_; }
 
   // Returns the current health verdicts: which regions are degraded, dead or partly unreachable.
-  const RegionVerdicts& verdicts() const { return verdicts_; }
+  const RegionVerdicts& region_health_verdicts() const { return verdicts_; }
   // Returns the leader's steering map and the draining regions.
-  const SteeringState& steering() const { return steering_; }
+  const SteeringState& steering_state() const { return steering_; }
   // Returns the ACME account and the host certificates.
   const CertificateState& certificates() const { return certificates_; }
 
@@ -105,14 +105,15 @@ class ClusterState {
   //
   // - `was`: the log's current era. If several entries name the same `was`, only the first is applied.
   // - `seen`, `seq`: the era and sequence number of the last entry that the edge has read.
-  static std::string new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
+  static std::string make_new_log_generation_payload(std::uint64_t was, std::uint64_t seen,
+                                                     std::uint64_t seq);
   // Returns the hash of a command's kind and payload that is stored with its idempotency key.
-  static std::uint64_t command_digest(std::string_view kind, std::string_view payload);
+  static std::uint64_t hash_command_for_idempotency(std::string_view kind, std::string_view payload);
   // Returns true if entries of this kind are sent to edges.
   static bool is_sent_to_edges(std::string_view kind);
 
   // Serializes the whole state as the store's snapshot.
-  std::string to_text() const;
+  std::string to_snapshot_json() const;
   [[nodiscard]] static Result<ClusterState> parse(std::string_view text);
   // Returns a JSON summary for the API, without token digests and with only the lengths of long lists. A
   // site-scoped `caller` sees only its own token.
@@ -154,11 +155,11 @@ class ClusterState {
   std::uint64_t epoch_ = 0;
   std::uint64_t last_seq_sent_to_edges_ = 0;
   std::uint64_t chain_checksum_ = 0;
-  wire::PurgeRetention retention_{kMaxPurges, kMaxPurgeBytes};
+  wire::PurgeRetentionPolicy retention_{kMaxPurges, kMaxPurgeBytes};
   std::size_t token_bytes_ = 0;
   std::string leader_;
   std::shared_ptr<const Tokens> tokens_;
-  CowList<wire::PurgeRetention::Item> purges_;
+  CowList<wire::PurgeRetentionPolicy::Item> purges_;
   std::shared_ptr<const ConfigHistory> config_;
   Membership members_;
   RegionVerdicts verdicts_;

@@ -25,7 +25,7 @@ const wire::Json* rows(wire::JsonObjectReader& fields, std::string_view name, st
   const wire::Json* const array = fields.read_array(name, max_rows);
   if (array == nullptr) return nullptr;
   for (const wire::Json& row : array->items()) {
-    const std::size_t has = row.is(wire::Json::Kind::kArray) ? row.items().size() : 0;
+    const std::size_t has = row.is_kind(wire::Json::Kind::kArray) ? row.items().size() : 0;
     if (has <= columns && has + less >= columns) continue;
     fields.report_invalid(name, "has a malformed row");
     return nullptr;
@@ -35,7 +35,7 @@ const wire::Json* rows(wire::JsonObjectReader& fields, std::string_view name, st
 
 }  // namespace
 
-std::string ClusterState::to_text() const {
+std::string ClusterState::to_snapshot_json() const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("format").number(kFormat).key("seq").number(seq_).key("epoch").number(epoch_);
@@ -46,27 +46,27 @@ std::string ClusterState::to_text() const {
   for (const auto& [id, token] : *tokens_)
     writer.begin_array().number(token.seq).raw_json(serialize(token)).end_array();
   writer.end_array();
-  members_.write(writer);
+  members_.write_snapshot_json(writer);
   writer.key("purges").begin_array();
   for (std::size_t i = 0; i < purges_.size(); ++i) {
     const wire::RetainedPurge& purge = *purges_[i];
     writer.begin_array().number(purge.seq).raw_json(purge.payload).integer(purge.time_ms).end_array();
   }
   writer.end_array().key("keys").begin_array();
-  for (const auto& [key, use] : idempotency_keys_.all())
+  for (const auto& [key, use] : idempotency_keys_.entries_oldest_first())
     writer.begin_array()
         .string(key)
         .number(use.seq)
         .string(wire::format_chain_checksum(use.digest))
         .end_array();
   writer.end_array();
-  if (config_->fleet().has_entries()) {
+  if (config_->current_fleet_config().has_entries()) {
     writer.key("config");
-    config_->write(writer);
+    config_->write_snapshot_json(writer);
   }
-  if (!verdicts_.empty()) verdicts_.write(writer.key("verdicts"));
-  steering_.write(writer, false);
-  certificates_.write(writer);
+  if (!verdicts_.empty()) verdicts_.write_json_array(writer.key("verdicts"));
+  steering_.write_snapshot_json(writer, false);
+  certificates_.write_snapshot_json(writer);
   writer.end_object();
   return text;
 }
@@ -97,7 +97,7 @@ Result<ClusterState> ClusterState::parse(std::string_view text) {
     }
   }
   state.tokens_ = std::move(tokens);
-  state.members_.read(fields);
+  state.members_.read_snapshot_json(fields);
   if (const wire::Json* const all = rows(fields, "purges", kMaxPurges, 3, 1)) {
     for (const wire::Json& row : all->items()) {
       const Result<wire::Purge> purge = wire::parse_purge(row.items()[1]);
@@ -115,15 +115,15 @@ Result<ClusterState> ClusterState::parse(std::string_view text) {
                                   {row.items()[1].number().value_or(0), digest.value_or(0)});
     }
   }
-  if (const wire::Json* const config = fields.has("config") ? fields.read_object("config") : nullptr) {
+  if (const wire::Json* const config = fields.has_member("config") ? fields.read_object("config") : nullptr) {
     Result<ConfigHistory> history = ConfigHistory::parse(*config);
     if (!history) return Failure(history.error());
     state.config_ = std::make_shared<const ConfigHistory>(*std::move(history));
   }
-  if (fields.has("verdicts")) state.verdicts_.read("verdicts", fields);
-  state.steering_.read(fields);
-  state.certificates_.read(fields);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (fields.has_member("verdicts")) state.verdicts_.read_json_array("verdicts", fields);
+  state.steering_.read_snapshot_json(fields);
+  state.certificates_.read_snapshot_json(fields);
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return state;
 }
 
@@ -135,15 +135,15 @@ std::string ClusterState::summary_json(const ApiToken& caller) const {
   writer.key("chain").string(wire::format_chain_checksum(chain_checksum_));
   writer.key("purges").begin_object().key("kept").number(purges_.size());
   writer.key("floor").number(last_discarded_purge_seq()).end_object();
-  const wire::FleetConfig& fleet = config_->fleet();
-  writer.key("config").begin_object().key("version").number(fleet.version());
+  const wire::FleetConfig& fleet = config_->current_fleet_config();
+  writer.key("config").begin_object().key("version").number(fleet.latest_version_number());
   if (fleet.stable_version() != nullptr) writer.key("stable").number(fleet.stable_version()->version);
   if (fleet.rollout() != nullptr) writer.key("rolling_out").number(fleet.rollout()->config_version.version);
   writer.end_object().key("idempotency_keys").number(idempotency_keys_.size()).key("tokens").begin_array();
   for (const auto& [id, token] : *tokens_) {
     if (caller.is_site_scoped() && id != caller.id) continue;
     writer.begin_object();
-    write_edge_json_fields(token, writer);
+    write_public_json_fields(token, writer);
     writer.key("seq").number(token.seq).end_object();
   }
   writer.end_array();
@@ -169,20 +169,20 @@ std::string ClusterState::snapshot_for_edges() const {
   // Edges of earlier releases expect every purge with a sequence number above "floor" to be listed unchanged.
   // So put the range in which purges were merged into per-site summaries under "older", which those edges
   // ignore.
-  write_purges(retention_.complete_after_seq(), UINT64_MAX);
-  if (retention_.complete_after_seq() > last_discarded_purge_seq()) {
+  write_purges(retention_.last_dropped_or_merged_seq(), UINT64_MAX);
+  if (retention_.last_dropped_or_merged_seq() > last_discarded_purge_seq()) {
     writer.key("older").begin_object();
-    write_purges(last_discarded_purge_seq(), retention_.complete_after_seq());
+    write_purges(last_discarded_purge_seq(), retention_.last_dropped_or_merged_seq());
     writer.end_object();
   }
   writer.end_object();
-  if (config_->fleet().has_entries()) {
+  if (config_->current_fleet_config().has_entries()) {
     writer.key("config");
-    config_->fleet().write(writer);
+    config_->current_fleet_config().write_json(writer);
   }
   members_.write_json_for_edges(writer);
-  if (!verdicts_.empty()) verdicts_.write(writer.key("verdicts"));
-  steering_.write(writer, true);
+  if (!verdicts_.empty()) verdicts_.write_json_array(writer.key("verdicts"));
+  steering_.write_snapshot_json(writer, true);
   writer.end_object();
   return text;
 }

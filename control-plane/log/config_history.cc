@@ -32,7 +32,7 @@ std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan) {
   return hash_bytes(text);
 }
 
-const ConfigVersion* ConfigHistory::version(std::uint64_t number) const {
+const ConfigVersion* ConfigHistory::find_version(std::uint64_t number) const {
   const auto found = std::find_if(versions_.begin(), versions_.end(),
                                   [&](const auto& version) { return version->number == number; });
   return found == versions_.end() ? nullptr : found->get();
@@ -63,7 +63,7 @@ bool ConfigHistory::apply(const LogEntry& entry) {
   const std::uint64_t rolling = fleet_.rollout() == nullptr ? 0 : fleet_.rollout()->config_version.version;
   const wire::FleetConfigVersion before =
       fleet_.stable_version() == nullptr ? wire::FleetConfigVersion() : *fleet_.stable_version();
-  if (!fleet_.apply(entry.kind, *json)) return false;
+  if (!fleet_.apply_log_entry(entry.kind, *json)) return false;
   if (entry.kind == "rollout" && fleet_.rollout() == nullptr)
     set_rollout_outcome(rolling, ConfigRolloutStatus::kFinished);
   if (entry.kind != "config") return true;
@@ -117,9 +117,9 @@ void ConfigHistory::evict_old_versions() {
   }
 }
 
-void ConfigHistory::write(wire::JsonWriter& to) const {
+void ConfigHistory::write_snapshot_json(wire::JsonWriter& to) const {
   to.begin_object().key("fleet");
-  fleet_.write(to);
+  fleet_.write_json(to);
   Texts texts;
   to.key("versions").begin_array();
   for (const auto& version : versions_) {
@@ -177,10 +177,10 @@ Result<ConfigHistory> ConfigHistory::parse(const wire::Json& json) {
       inner.report_invalid("outcome", "is not known");
     else
       version.outcome = static_cast<ConfigRolloutStatus>(known - kOutcomes.begin());
-    if (const auto finished = inner.finish(); !finished) return Failure(finished.error());
+    if (const auto finished = inner.finish_validation(); !finished) return Failure(finished.error());
     history.versions_.push_back(std::make_shared<const ConfigVersion>(std::move(version)));
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return history;
 }
 

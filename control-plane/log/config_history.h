@@ -43,18 +43,18 @@ class ConfigHistory {
   static constexpr std::size_t kMaxVersions = 200;
   static constexpr std::size_t kMaxTextBytes = 8 * 1024 * 1024;
 
-  const wire::FleetConfig& fleet() const { return fleet_; }
+  const wire::FleetConfig& current_fleet_config() const { return fleet_; }
   // Returns the retained versions, oldest first.
   const std::vector<std::shared_ptr<const ConfigVersion>>& versions() const { return versions_; }
   // Returns the configuration version with this number, or nullptr if it never existed or has been evicted.
-  const ConfigVersion* version(std::uint64_t number) const;
+  const ConfigVersion* find_version(std::uint64_t number) const;
   const ConfigVersion* newest() const { return versions_.empty() ? nullptr : versions_.back().get(); }
 
   // Applies a log entry of one of FleetConfig's kinds. Returns false if the entry conflicts with the current
   // state.
   [[nodiscard]] bool apply(const LogEntry& entry);
 
-  void write(wire::JsonWriter& to) const;
+  void write_snapshot_json(wire::JsonWriter& to) const;
   [[nodiscard]] static Result<ConfigHistory> parse(const wire::Json& json);
 
  private:

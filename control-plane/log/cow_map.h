@@ -25,11 +25,11 @@ class CowMap {
   // find() returns the item with this key, first_after() the first item with a greater key. Both return
   // nullptr if there is none.
   const Item* find(const Key& key) const {
-    const Item* const item = first_not_before([&key](const Key& each) { return each < key; });
+    const Item* const item = find_partition_point([&key](const Key& each) { return each < key; });
     return item != nullptr && item->first == key ? item : nullptr;
   }
   const Item* first_after(const Key& key) const {
-    return first_not_before([&key](const Key& each) { return each <= key; });
+    return find_partition_point([&key](const Key& each) { return each <= key; });
   }
   template <class Visit>
   void for_each(Visit visit) const {
@@ -51,7 +51,7 @@ class CowMap {
   using Chunks = std::vector<std::shared_ptr<const Chunk>>;  // sorted chunks of items; no chunk is empty
 
   template <class IsBefore>
-  const Item* first_not_before(IsBefore is_before) const {
+  const Item* find_partition_point(IsBefore is_before) const {
     const auto chunk = std::partition_point(chunks_->begin(), chunks_->end(),
                                             [&](const auto& each) { return is_before(each->back().first); });
     if (chunk == chunks_->end()) return nullptr;

@@ -52,7 +52,7 @@ std::vector<std::string> read_texts(wire::JsonObjectReader& fields, std::string_
   std::vector<std::string> texts;
   const wire::Json* const list = fields.read_array(name, max_items);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    if (!list->items()[i].is(wire::Json::Kind::kString))
+    if (!list->items()[i].is_kind(wire::Json::Kind::kString))
       fields.report_invalid(name, "must have strings only");
     texts.push_back(list->items()[i].text());
   }
@@ -79,7 +79,7 @@ std::string validate_edge_record(const EdgeRecord& edge) {
   return problem_with_labels(edge);
 }
 
-void write_edge_json_fields(const EdgeRecord& edge, wire::JsonWriter& to) {
+void write_public_json_fields(const EdgeRecord& edge, wire::JsonWriter& to) {
   to.key("name").string(edge.name).key("region").string(edge.region).key("addresses").begin_array();
   for (const std::string& address : edge.addresses) to.string(address);
   to.end_array().key("peer").string(edge.peer).key("labels").begin_object();
@@ -99,7 +99,7 @@ Result<EdgeRecord> parse_edge_record(const wire::Json& json, const std::vector<s
   edge.peer = fields.read_string("peer", 0, kMaxAddressBytes);
   if (const wire::Json* const labels = fields.read_object("labels")) {
     for (std::size_t i = 0; i < labels->member_names().size(); ++i) {
-      if (!labels->items()[i].is(wire::Json::Kind::kString))
+      if (!labels->items()[i].is_kind(wire::Json::Kind::kString))
         fields.report_invalid("labels", "must be strings");
       edge.labels.emplace(labels->member_names()[i], labels->items()[i].text());
     }
@@ -116,8 +116,8 @@ Result<EdgeRecord> parse_edge_record(const wire::Json& json, const std::vector<s
   if (!is_hex(edge.key)) fields.report_invalid("key", "must be hex digits");
   if (const std::string problem = validate_edge_record(edge); fields.ok() && !problem.empty())
     fields.report_invalid("", "is wrong: " + problem);
-  for (const std::string_view name : besides) fields.skip(name);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  for (const std::string_view name : besides) fields.mark_member_known(name);
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return edge;
 }
 

@@ -62,8 +62,8 @@ inline constexpr std::string_view kSelfEdgeName = "self";
 std::string validate_edge_record(const EdgeRecord& edge);
 
 // Writes the record's fields, except its token and version, into an open JSON object.
-void write_edge_json_fields(const EdgeRecord& edge, wire::JsonWriter& to);
-// Parses the output of write_edge_json_fields(). Unknown JSON members are an error, except those listed in
+void write_public_json_fields(const EdgeRecord& edge, wire::JsonWriter& to);
+// Parses the output of write_public_json_fields(). Unknown JSON members are an error, except those listed in
 // `besides`.
 [[nodiscard]] Result<EdgeRecord> parse_edge_record(const wire::Json& json,
                                                    const std::vector<std::string_view>& besides = {});

@@ -28,10 +28,10 @@ void IdempotencyKeyCache::add(const std::string& key, IdempotencyRecord record) 
     owns_young_ = true;
   }
   young_->emplace(key, record);
-  if (young_->size() == kYoung) promote_young_keys();
+  if (young_->size() == kYoung) move_keys_to_older_generation();
 }
 
-void IdempotencyKeyCache::promote_young_keys() {
+void IdempotencyKeyCache::move_keys_to_older_generation() {
   auto middle = middle_ == nullptr ? std::make_shared<Map>() : std::make_shared<Map>(*middle_);
   middle->insert(young_->begin(), young_->end());
   young_.reset();
@@ -42,7 +42,7 @@ void IdempotencyKeyCache::promote_young_keys() {
   if (old_.size() > kMaxOld) old_.erase(old_.begin());
 }
 
-std::vector<std::pair<std::string, IdempotencyRecord>> IdempotencyKeyCache::all() const {
+std::vector<std::pair<std::string, IdempotencyRecord>> IdempotencyKeyCache::entries_oldest_first() const {
   std::vector<std::pair<std::string, IdempotencyRecord>> keys;
   keys.reserve(size());
   for (const auto& map : old_) keys.insert(keys.end(), map->begin(), map->end());

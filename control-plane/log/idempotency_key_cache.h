@@ -50,11 +50,11 @@ class IdempotencyKeyCache {
   // Adds a key unless it is already present.
   void add(const std::string& key, IdempotencyRecord record);
   // Returns all keys, oldest first.
-  std::vector<std::pair<std::string, IdempotencyRecord>> all() const;
+  std::vector<std::pair<std::string, IdempotencyRecord>> entries_oldest_first() const;
 
  private:
   using Map = std::unordered_map<std::string, IdempotencyRecord>;
-  void promote_young_keys();
+  void move_keys_to_older_generation();
 
   std::shared_ptr<Map> young_;
   std::shared_ptr<const Map> middle_;

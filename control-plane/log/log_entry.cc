@@ -40,7 +40,7 @@ Result<LogEntry> parse_log_entry(std::string_view line) {
   const wire::Json* const payload = fields.read_object("payload");
   if (payload != nullptr) entry.payload = payload->to_text();
   if (fields.ok() && entry.prev >= entry.seq) fields.report_invalid("prev", "must be smaller than seq");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return entry;
 }
 

@@ -89,16 +89,16 @@ class LogStore {
 
   // Reads the entries following `after`, in order: at most `most` and kMaxRead, and fewer if they are large.
   // Yields an empty list at the end of the log, and kNotFound if some of the entries were compacted.
-  virtual void read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
-                    Done<std::vector<LogEntry>> done) = 0;
+  virtual void read_entries_after(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
+                                  Done<std::vector<LogEntry>> done) = 0;
   static constexpr std::size_t kMaxRead = 256;
 
   virtual void read_log_head(ReadConsistency freshness, Done<LogHead> done) = 0;
 
-  // Calls `changed` whenever the log may have grown or the epoch may have changed, until the next watch().
-  // Spurious calls are possible, and there is always a call after the connection to the store was
-  // interrupted.
-  virtual void watch(std::function<void()> changed) = 0;
+  // Calls `changed` whenever the log may have grown or the epoch may have changed, until the next
+  // set_change_callback(). Spurious calls are possible, and there is always a call after the connection to
+  // the store was interrupted.
+  virtual void set_change_callback(std::function<void()> changed) = 0;
 
   // Replaces all entries up to `base.seq` with the snapshot `base`, and keeps later entries. Does nothing if
   // the stored snapshot is newer.
@@ -109,7 +109,8 @@ class LogStore {
   // Initializes an empty store so that another log's entries can be copied into it. The entries will follow
   // the snapshot `base`, or start from the beginning if there is none. Pass an `epoch` no lower than the
   // highest leader epoch in those entries. Fails with kRefused if the log is not empty.
-  virtual void restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) = 0;
+  virtual void initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
+                                     Done<LogHead> done) = 0;
 
   // Acquires the leader lease for `node` and increments the epoch. Fails with kRefused if another node holds
   // the lease.

@@ -33,7 +33,7 @@ std::int64_t last_until_ms(const Membership::Edges& edges) {
 
 Membership::Membership() : ca_records_(std::make_shared<const std::vector<CaRecord>>()) {}
 
-const EdgeRecord* Membership::edge(std::string_view name) const {
+const EdgeRecord* Membership::find_edge(std::string_view name) const {
   const auto found = edges_->find(name);
   return found == edges_->end() ? nullptr : &found->second;
 }
@@ -57,12 +57,12 @@ std::string Membership::trusted_ca_pem() const {
   return pem;
 }
 
-bool Membership::apply(std::string_view kind, const wire::Json& payload, std::uint64_t seq,
-                       std::int64_t time_ms) {
+bool Membership::apply_log_entry(std::string_view kind, const wire::Json& payload, std::uint64_t seq,
+                                 std::int64_t time_ms) {
   if (kind == "edge") return apply_edge_change_entry(payload, seq, time_ms);
   if (kind == "edge-added") return apply_edge_added(payload, seq);
   if (kind == "edge-token") return apply_join_token_entry(payload, seq);
-  if (kind == "authority-key") return apply_ca_key(payload);
+  if (kind == "authority-key") return apply_ca_created_entry(payload);
   if (kind == "authority") return apply_ca_announcement(payload, seq);
   return kind == "dead-letter" && apply_dead_letter_purge(payload, seq, time_ms);
 }
@@ -76,12 +76,12 @@ bool Membership::apply_edge_added(const wire::Json& payload, std::uint64_t seq) 
   wire::JsonObjectReader fields(payload, "");
   const wire::Json* const record = fields.read_object("edge");
   const wire::Json* const token = fields.read_object("token");
-  if (!fields.finish()) return false;
+  if (!fields.finish_validation()) return false;
   Result<EdgeRecord> edge = parse_edge_record(*record);
   wire::JsonObjectReader token_fields(*token, "token");
   const JoinToken read = read_token(token_fields);
-  const bool is_new = edge && edge->serials.empty() && token_fields.finish() && edges_->size() < kMaxEdges &&
-                      !edges_->contains(edge->name);
+  const bool is_new = edge && edge->serials.empty() && token_fields.finish_validation() &&
+                      edges_->size() < kMaxEdges && !edges_->contains(edge->name);
   if (!is_new) return false;
   edge->token = read;
   edge->seq = seq;
@@ -94,8 +94,8 @@ bool Membership::apply_join_token_entry(const wire::Json& payload, std::uint64_t
   const std::string name = fields.read_string("name", 1, wire::kMaxEdgeNameBytes);
   const std::uint64_t was = fields.read_number("was");
   const JoinToken token = read_token(fields);
-  const EdgeRecord* const known = edge(name);
-  if (!fields.finish() || known == nullptr || known->seq != was) return false;
+  const EdgeRecord* const known = find_edge(name);
+  if (!fields.finish_validation() || known == nullptr || known->seq != was) return false;
   EdgeRecord changed = *known;
   changed.token = token;
   changed.seq = seq;
@@ -106,12 +106,12 @@ bool Membership::apply_join_token_entry(const wire::Json& payload, std::uint64_t
 bool Membership::apply_edge_change_entry(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms) {
   const wire::Json* const name = payload.find("name");
   const wire::Json* const was = payload.find("was");
-  const EdgeRecord* const known = name == nullptr ? nullptr : edge(name->text());
+  const EdgeRecord* const known = name == nullptr ? nullptr : find_edge(name->text());
   if (known == nullptr || was == nullptr || was->number() != known->seq) return false;
   if (payload.find("removed") != nullptr) {
     wire::JsonObjectReader fields(payload, "");
-    fields.skip("name"), fields.skip("was");
-    if (!fields.read_bool("removed") || !fields.finish()) return false;
+    fields.mark_member_known("name"), fields.mark_member_known("was");
+    if (!fields.read_bool("removed") || !fields.finish_validation()) return false;
     edges_.mutable_value().erase(name->text());
     if (since_ms_->contains(name->text())) since_ms_.mutable_value().erase(name->text());
     return true;
@@ -128,12 +128,12 @@ bool Membership::apply_edge_change_entry(const wire::Json& payload, std::uint64_
   return true;
 }
 
-bool Membership::apply_ca_key(const wire::Json& payload) {
+bool Membership::apply_ca_created_entry(const wire::Json& payload) {
   wire::JsonObjectReader fields(payload, "");
   CaRecord ca = read_ca_record(fields);
   ca.encrypted_key = fields.read_string("sealed", 1, kMaxCertificateBytes);
   const std::uint64_t last = ca_records_->empty() ? 0 : ca_records_->back().number;
-  const bool follows = fields.finish() && ca.number == last + 1 && unannounced_ca() == nullptr &&
+  const bool follows = fields.finish_validation() && ca.number == last + 1 && unannounced_ca() == nullptr &&
                        ca_records_->size() < kMaxCas;
   if (!follows) return false;
   auto updated_cas = std::make_shared<std::vector<CaRecord>>(*ca_records_);
@@ -147,7 +147,7 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
   const std::uint64_t was = fields.read_number("was");
   const std::uint64_t signs = fields.read_number("signs");
   const wire::Json* const trusted = fields.read_array("trusted", kMaxCas);
-  if (!fields.finish() || was != ca_list_version_) return false;
+  if (!fields.finish_validation() || was != ca_list_version_) return false;
   // Keep only the CAs that the entry lists in "trusted"; drop the others with their private keys. Reject the
   // entry if it lists an unknown CA.
   auto kept = std::make_shared<std::vector<CaRecord>>();
@@ -158,7 +158,7 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
       return one.number == said.number && one.certificate == said.certificate &&
              one.cross_signed_certificate == said.cross_signed_certificate;
     });
-    if (!each.finish() || known == ca_records_->end() || known->number > signs) return false;
+    if (!each.finish_validation() || known == ca_records_->end() || known->number > signs) return false;
     if (!kept->empty() && kept->back().number >= known->number) return false;
     kept->push_back(*known);
     // This CA stops signing now. Record when the last edge certificate expires, so that the CA stays trusted
@@ -177,20 +177,20 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
 
 bool Membership::apply_dead_letter_purge(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms) {
   wire::JsonObjectReader fields(payload, "");
-  DeadLetterPurge letter;
+  UnparsablePurgeReport letter;
   letter.entry = seq;
   letter.time_ms = time_ms;
   letter.edge = fields.read_string("edge", 1, wire::kMaxEdgeNameBytes);
   letter.purge = fields.read_number("purge");
   letter.to = fields.read_string("to", 1, wire::kMaxReasonBytes);
   letter.why = fields.read_string("why", 0, wire::kMaxReasonBytes);
-  if (!fields.finish()) return false;
+  if (!fields.finish_validation()) return false;
   store_dead_letter_purge(std::move(letter));
   return true;
 }
 
-void Membership::store_dead_letter_purge(DeadLetterPurge letter) {
-  dead_letter_purges_.push_back(std::make_shared<const DeadLetterPurge>(std::move(letter)));
+void Membership::store_dead_letter_purge(UnparsablePurgeReport letter) {
+  dead_letter_purges_.push_back(std::make_shared<const UnparsablePurgeReport>(std::move(letter)));
   while (dead_letter_purges_.size() > kMaxDeadLetters) dead_letter_purges_.pop_front();
 }
 

@@ -34,12 +34,12 @@ struct CaRecord {
 
 // A purge that an edge could not parse. The edge purged a wider scope instead, and reported that to the
 // control plane.
-struct DeadLetterPurge {
+struct UnparsablePurgeReport {
   std::uint64_t entry = 0;   // sequence number of the log entry that holds the edge's report
   std::int64_t time_ms = 0;  // timestamp of the reporting log entry
   std::uint64_t purge = 0;   // sequence number of the purge
   std::string edge, to, why;
-  bool operator==(const DeadLetterPurge&) const = default;
+  bool operator==(const UnparsablePurgeReport&) const = default;
 };
 
 // Cluster membership: the edges, the CAs that sign their certificates, and the purges that edges could not
@@ -70,7 +70,7 @@ class Membership {
 
   Membership();
   const Edges& edges() const { return *edges_; }
-  const EdgeRecord* edge(std::string_view name) const;
+  const EdgeRecord* find_edge(std::string_view name) const;
 
   // ca_records() returns the CAs, oldest first.
   //
@@ -86,31 +86,33 @@ class Membership {
   // this version in its JSON field "was", or it is rejected (compare-and-swap).
   std::uint64_t ca_list_version() const { return ca_list_version_; }
 
-  const CowList<std::shared_ptr<const DeadLetterPurge>>& dead_letter_purges() const {
+  const CowList<std::shared_ptr<const UnparsablePurgeReport>>& dead_letter_purges() const {
     return dead_letter_purges_;
   }
 
   // Applies a log entry. Returns false if the payload is malformed or conflicts with the current state.
-  bool apply(std::string_view kind, const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
+  bool apply_log_entry(std::string_view kind, const wire::Json& payload, std::uint64_t seq,
+                       std::int64_t time_ms);
 
-  // Writes the membership into an open JSON object: write() for the store's snapshot, write_json_for_edges()
-  // for edges.
-  void write(wire::JsonWriter& to) const;
+  // Writes the membership into an open JSON object: write_snapshot_json() for the store's snapshot,
+  // write_json_for_edges() for edges.
+  void write_snapshot_json(wire::JsonWriter& to) const;
   void write_json_for_edges(wire::JsonWriter& to) const;
   // Writes only the counts, for display to operators.
   void write_summary(wire::JsonWriter& to) const;
-  // Reads the output of write(). Members missing from an earlier version's snapshot are left empty.
-  void read(wire::JsonObjectReader& fields);
+  // Reads the output of write_snapshot_json(). Members missing from an earlier version's snapshot are left
+  // empty.
+  void read_snapshot_json(wire::JsonObjectReader& fields);
 
  private:
   bool apply_edge_added(const wire::Json& payload, std::uint64_t seq);
   bool apply_join_token_entry(const wire::Json& payload, std::uint64_t seq);
   bool apply_edge_change_entry(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
-  bool apply_ca_key(const wire::Json& payload);
+  bool apply_ca_created_entry(const wire::Json& payload);
   bool apply_ca_announcement(const wire::Json& payload, std::uint64_t seq);
   bool apply_dead_letter_purge(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
   void store_edge(EdgeRecord edge);
-  void store_dead_letter_purge(DeadLetterPurge letter);
+  void store_dead_letter_purge(UnparsablePurgeReport letter);
 
   CowValue<Edges> edges_;
   // For each edge, the time at which it started or stopped owning cache keys in its region. Only the last
@@ -122,10 +124,11 @@ class Membership {
   std::shared_ptr<const std::vector<CaRecord>> ca_records_;
   std::uint64_t signing_ca_number_ = 0;
   std::uint64_t ca_list_version_ = 0;
-  CowList<std::shared_ptr<const DeadLetterPurge>> dead_letter_purges_;
+  CowList<std::shared_ptr<const UnparsablePurgeReport>> dead_letter_purges_;
 };
 
-// These functions build the payloads of membership log entries, in the format that Membership::apply() reads.
+// These functions build the payloads of membership log entries, in the format that
+// Membership::apply_log_entry() reads.
 std::string make_edge_added_payload(const EdgeRecord& edge);
 std::string make_join_token_payload(const EdgeRecord& edge, const JoinToken& token);
 enum class EdgeChangeKind : std::uint8_t { kChange, kJoin, kRevoke };
@@ -134,6 +137,6 @@ std::string make_edge_removed_payload(const EdgeRecord& edge);
 std::string make_ca_key_payload(const CaRecord& ca);
 std::string make_ca_announcement_payload(std::uint64_t was, std::uint64_t signs,
                                          const std::vector<CaRecord>& trusted);
-std::string make_dead_letter_payload(const DeadLetterPurge& letter);
+std::string make_dead_letter_payload(const UnparsablePurgeReport& letter);
 
 }  // namespace meridian::control

@@ -21,7 +21,7 @@ void write_certificates(const CaRecord& ca, wire::JsonWriter& to) {
 const std::vector<wire::Json>& objects(wire::JsonObjectReader& fields, std::string_view name,
                                        std::size_t max_items) {
   static const std::vector<wire::Json> kNone;
-  if (!fields.has(name)) return kNone;
+  if (!fields.has_member(name)) return kNone;
   const wire::Json* const array = fields.read_array(name, max_items);
   return array == nullptr ? kNone : array->items();
 }
@@ -32,7 +32,7 @@ std::string make_edge_added_payload(const EdgeRecord& edge) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("edge").begin_object();
-  write_edge_json_fields(edge, writer);
+  write_public_json_fields(edge, writer);
   writer.end_object().key("token");
   write_token(edge.token.value_or(JoinToken()), writer);
   writer.end_object();
@@ -51,7 +51,7 @@ std::string make_edge_change_payload(const EdgeRecord& edge, EdgeChangeKind step
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
-  write_edge_json_fields(edge, writer);
+  write_public_json_fields(edge, writer);
   writer.key("was").number(edge.seq);
   if (step == EdgeChangeKind::kJoin) writer.key("join").boolean(true);
   if (step == EdgeChangeKind::kRevoke) writer.key("revoked").boolean(true);
@@ -90,7 +90,7 @@ std::string make_ca_announcement_payload(std::uint64_t was, std::uint64_t signs,
   return text;
 }
 
-std::string make_dead_letter_payload(const DeadLetterPurge& letter) {
+std::string make_dead_letter_payload(const UnparsablePurgeReport& letter) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("edge").string(letter.edge).key("purge").number(letter.purge);
@@ -98,11 +98,11 @@ std::string make_dead_letter_payload(const DeadLetterPurge& letter) {
   return text;
 }
 
-void Membership::write(wire::JsonWriter& to) const {
+void Membership::write_snapshot_json(wire::JsonWriter& to) const {
   to.key("edges").begin_array();
   for (const auto& [name, edge] : *edges_) {
     to.begin_object();
-    write_edge_json_fields(edge, to);
+    write_public_json_fields(edge, to);
     to.key("seq").number(edge.seq);
     if (edge.token) {
       to.key("token");
@@ -120,7 +120,7 @@ void Membership::write(wire::JsonWriter& to) const {
   to.end_array().key("signs").number(signing_ca_number_).key("authority_seq").number(ca_list_version_);
   to.key("dead_letters").begin_array();
   for (std::size_t i = 0; i < dead_letter_purges_.size(); ++i) {
-    const DeadLetterPurge& letter = *dead_letter_purges_[i];
+    const UnparsablePurgeReport& letter = *dead_letter_purges_[i];
     to.begin_object().key("entry").number(letter.entry).key("time_ms").integer(letter.time_ms);
     to.key("letter").raw_json(make_dead_letter_payload(letter)).end_object();
   }
@@ -133,7 +133,7 @@ void Membership::write_json_for_edges(wire::JsonWriter& to) const {
     // Omit edges that have not joined.
     if (!edge.has_joined()) continue;
     to.begin_object();
-    write_edge_json_fields(edge, to);
+    write_public_json_fields(edge, to);
     if (const auto since = since_ms_->find(name); since != since_ms_->end())
       to.key("since_ms").integer(since->second);
     to.end_object();
@@ -164,7 +164,7 @@ void Membership::write_summary(wire::JsonWriter& to) const {
   to.key("dead_letters").number(dead_letter_purges_.size());
 }
 
-void Membership::read(wire::JsonObjectReader& fields) {
+void Membership::read_snapshot_json(wire::JsonObjectReader& fields) {
   Edges edges;
   for (const wire::Json& item : objects(fields, "edges", kMaxEdges)) {
     Result<EdgeRecord> edge = parse_edge_record(item, {"seq", "token"});
@@ -177,7 +177,7 @@ void Membership::read(wire::JsonObjectReader& fields) {
       read.digest = each.read_string("digest", 64, 64);
       read.expires_ms = each.read_time_ms("expires_ms");
       read.used_key = each.read_string_or("used_key", "", 64);
-      if (const auto finished = each.finish(); !finished)
+      if (const auto finished = each.finish_validation(); !finished)
         return fields.report_invalid("edges", finished.error().context);
       edge->token = read;
     }
@@ -193,8 +193,8 @@ void Membership::read(wire::JsonObjectReader& fields) {
     ca.certificate = each.read_string("certificate", 1, kMaxCertificateBytes);
     ca.cross_signed_certificate = each.read_string("cross", 0, kMaxCertificateBytes);
     ca.encrypted_key = each.read_string("sealed", 1, kMaxCertificateBytes);
-    if (each.has("until_ms")) ca.until_ms = each.read_time_ms("until_ms");
-    if (const auto finished = each.finish(); !finished)
+    if (each.has_member("until_ms")) ca.until_ms = each.read_time_ms("until_ms");
+    if (const auto finished = each.finish_validation(); !finished)
       return fields.report_invalid("authorities", finished.error().context);
   }
   ca_records_ = std::move(parsed_cas);
@@ -205,7 +205,7 @@ void Membership::read(wire::JsonObjectReader& fields) {
     const std::uint64_t entry = each.read_number("entry");
     const auto time_ms = each.read_time_ms("time_ms");
     const wire::Json* const letter = each.read_object("letter");
-    if (letter == nullptr || !each.finish() || !apply_dead_letter_purge(*letter, entry, time_ms))
+    if (letter == nullptr || !each.finish_validation() || !apply_dead_letter_purge(*letter, entry, time_ms))
       return fields.report_invalid("dead_letters", "cannot be read");
   }
 }

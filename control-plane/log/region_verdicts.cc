@@ -21,7 +21,7 @@ void RegionVerdicts::store_verdict(VerdictRecord verdict) {
 
 bool RegionVerdicts::apply(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
-  Result<wire::Verdict> verdict = json ? wire::parse_verdict(*json) : Failure(json.error());
+  Result<wire::RegionHealthVerdict> verdict = json ? wire::parse_verdict(*json) : Failure(json.error());
   if (!verdict) return false;
   static const VerdictRecord kNeverLost;
   const VerdictRecord* const found = find(verdict->region);
@@ -32,7 +32,7 @@ bool RegionVerdicts::apply(const LogEntry& entry) {
   return true;
 }
 
-void RegionVerdicts::write(wire::JsonWriter& to) const {
+void RegionVerdicts::write_json_array(wire::JsonWriter& to) const {
   to.begin_array();
   for (const auto& [region, kept] : *regions_) {
     to.begin_object();
@@ -42,16 +42,17 @@ void RegionVerdicts::write(wire::JsonWriter& to) const {
   to.end_array();
 }
 
-void RegionVerdicts::read(std::string_view name, wire::JsonObjectReader& fields) {
+void RegionVerdicts::read_json_array(std::string_view name, wire::JsonObjectReader& fields) {
   const wire::Json* const list = fields.read_array(name, kMaxRegions);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     const wire::Json& item = list->items()[i];
-    Result<wire::Verdict> verdict = wire::parse_verdict(item);
+    Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(item);
     wire::JsonObjectReader members(item, std::string(name));
     members.allow_unknown();
     const std::uint64_t seq = members.read_number("seq");
     const std::int64_t since_ms = members.read_time_ms("since_ms");
-    if (!verdict || !members.finish()) return fields.report_invalid(name, "has a malformed verdict");
+    if (!verdict || !members.finish_validation())
+      return fields.report_invalid(name, "has a malformed verdict");
     store_verdict({*std::move(verdict), seq, since_ms});
   }
 }

@@ -15,7 +15,7 @@ namespace meridian::control {
 
 // A region's health verdict and its position in the log.
 struct VerdictRecord {
-  wire::Verdict verdict;
+  wire::RegionHealthVerdict verdict;
   std::uint64_t seq = 0;
   // When the region entered its current state; 0 if only individual addresses have ever had faults.
   std::int64_t since_ms = 0;
@@ -31,16 +31,16 @@ class RegionVerdicts {
   static constexpr std::size_t kMaxRegions = 1000;
 
   bool empty() const { return regions_->empty(); }
-  const std::map<std::string, VerdictRecord, std::less<>>& regions() const { return *regions_; }
+  const std::map<std::string, VerdictRecord, std::less<>>& verdicts_by_region() const { return *regions_; }
   // Returns the region's latest health verdict, or nullptr if the region has never been unhealthy.
   const VerdictRecord* find(std::string_view region) const;
 
   // Applies a log entry. Returns false if its payload is malformed.
   [[nodiscard]] bool apply(const LogEntry& entry);
   // Writes the verdicts as a JSON array, each with "seq" and "since_ms".
-  void write(wire::JsonWriter& to) const;
-  // Reads the output of write().
-  void read(std::string_view name, wire::JsonObjectReader& fields);
+  void write_json_array(wire::JsonWriter& to) const;
+  // Reads the output of write_json_array().
+  void read_json_array(std::string_view name, wire::JsonObjectReader& fields);
 
  private:
   void store_verdict(VerdictRecord verdict);

@@ -7,7 +7,7 @@ namespace meridian::control {
 bool SteeringState::apply_steering_map_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   const auto before = map_.text();
-  if (!json || !map_.apply(*json)) return false;
+  if (!json || !map_.apply_chunk_entry(*json)) return false;
   if (map_.text() == before) return true;
   map_seq_ = entry.seq;
   map_since_ms_ = entry.time_ms;
@@ -34,7 +34,7 @@ bool SteeringState::apply_region_drain_entry(const LogEntry& entry) {
   return true;
 }
 
-void SteeringState::write(wire::JsonWriter& to, bool is_for_edges) const {
+void SteeringState::write_snapshot_json(wire::JsonWriter& to, bool is_for_edges) const {
   if (client_load_json_ != nullptr && !is_for_edges) to.key("client_load").raw_json(*client_load_json_);
   if (!map_.empty()) {
     to.key("map").begin_object().key("seq").number(map_seq_).key("since_ms").integer(map_since_ms_);
@@ -52,19 +52,21 @@ void SteeringState::write(wire::JsonWriter& to, bool is_for_edges) const {
   to.end_array();
 }
 
-void SteeringState::read(wire::JsonObjectReader& fields) {
-  if (const wire::Json* const load = fields.has("client_load") ? fields.read_object("client_load") : nullptr)
+void SteeringState::read_snapshot_json(wire::JsonObjectReader& fields) {
+  if (const wire::Json* const load =
+          fields.has_member("client_load") ? fields.read_object("client_load") : nullptr)
     client_load_json_ = std::make_shared<const std::string>(load->to_text());
-  if (const wire::Json* const map = fields.has("map") ? fields.read_object("map") : nullptr) {
+  if (const wire::Json* const map = fields.has_member("map") ? fields.read_object("map") : nullptr) {
     wire::JsonObjectReader members(*map, "map");
     members.allow_unknown();
     map_seq_ = members.read_number("seq");
     map_since_ms_ = members.read_time_ms("since_ms");
     Result<wire::SteeringMapAssembler> read = wire::SteeringMapAssembler::parse(*map);
-    if (!members.finish() || !read) return fields.report_invalid("map", "is malformed");
+    if (!members.finish_validation() || !read) return fields.report_invalid("map", "is malformed");
     map_ = *std::move(read);
   }
-  const wire::Json* const drains = fields.has("drains") ? fields.read_array("drains", kMaxDrains) : nullptr;
+  const wire::Json* const drains =
+      fields.has_member("drains") ? fields.read_array("drains", kMaxDrains) : nullptr;
   for (std::size_t i = 0; drains != nullptr && i < drains->items().size(); ++i) {
     const wire::Json& item = drains->items()[i];
     Result<wire::RegionDrain> drain = wire::parse_region_drain(item);
@@ -73,7 +75,8 @@ void SteeringState::read(wire::JsonObjectReader& fields) {
     const std::uint64_t seq = members.read_number("seq");
     const std::int64_t since_ms = members.read_time_ms("since_ms");
     std::string author = members.read_string("author", 1, kMaxNameBytes);
-    if (!drain || !members.finish()) return fields.report_invalid("drains", "has a malformed drain");
+    if (!drain || !members.finish_validation())
+      return fields.report_invalid("drains", "has a malformed drain");
     std::string region = drain->region;
     drains_.mutable_value().insert_or_assign(
         std::move(region), DrainRecord{*std::move(drain), seq, since_ms, std::move(author)});

@@ -38,10 +38,10 @@ class SteeringState {
   static constexpr std::string_view kLoadKind = "client-load";
   using Drains = std::map<std::string, DrainRecord, std::less<>>;
 
-  const wire::SteeringMapAssembler& map() const { return map_; }
+  const wire::SteeringMapAssembler& steering_map_assembler() const { return map_; }
   // Returns the sequence number of the current map's last log entry, or 0 if there is no map.
   std::uint64_t map_seq() const { return map_seq_; }
-  std::int64_t map_since_ms() const { return map_since_ms_; }
+  std::int64_t map_updated_at_ms() const { return map_since_ms_; }
   // Returns the client load JSON written by the leader (control-plane/steering/client_load.h), or nullptr if
   // there is none yet.
   const std::shared_ptr<const std::string>& client_load_json() const { return client_load_json_; }
@@ -59,9 +59,9 @@ class SteeringState {
 
   // Writes "map", "drains" and, unless `is_for_edges`, "client_load" into an open JSON object. Empty members
   // are omitted, because older versions reject them.
-  void write(wire::JsonWriter& to, bool is_for_edges) const;
-  // Reads the output of write().
-  void read(wire::JsonObjectReader& fields);
+  void write_snapshot_json(wire::JsonWriter& to, bool is_for_edges) const;
+  // Reads the output of write_snapshot_json().
+  void read_snapshot_json(wire::JsonObjectReader& fields);
 
  private:
   wire::SteeringMapAssembler map_;

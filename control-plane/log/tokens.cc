@@ -46,8 +46,8 @@ bool is_valid_token_name(std::string_view name) {
          });
 }
 
-NewToken make_api_token(std::string name, TokenRole role, std::vector<std::string> sites) {
-  NewToken made;
+ApiTokenWithSecret make_api_token(std::string name, TokenRole role, std::vector<std::string> sites) {
+  ApiTokenWithSecret made;
   made.token.id = random_hex(kIdDigits / 2);
   made.token.name = std::move(name);
   made.token.role = role;
@@ -63,11 +63,11 @@ std::string_view extract_token_id(std::string_view text) {
   return looks_right ? text.substr(kBegin.size(), kIdDigits) : std::string_view();
 }
 
-bool verify_token_text(const ApiToken& token, std::string_view text) {
+bool verify_token_secret(const ApiToken& token, std::string_view text) {
   return equals_in_constant_time(sha256_hex(text), token.digest);
 }
 
-void write_edge_json_fields(const ApiToken& token, wire::JsonWriter& to) {
+void write_public_json_fields(const ApiToken& token, wire::JsonWriter& to) {
   to.key("id").string(token.id).key("name").string(token.name).key("role").string(name_of(token.role));
   to.key("sites").begin_array();
   for (const std::string& site : token.sites) to.string(site);
@@ -79,7 +79,7 @@ std::vector<std::string> parse_token_sites(wire::JsonObjectReader& fields) {
   const wire::Json* const sites = fields.read_array("sites", kMaxTokenSites);
   for (std::size_t i = 0; sites != nullptr && i < sites->items().size(); ++i) {
     const wire::Json& site = sites->items()[i];
-    const bool fits = site.is(wire::Json::Kind::kString) && !site.text().empty() &&
+    const bool fits = site.is_kind(wire::Json::Kind::kString) && !site.text().empty() &&
                       site.text().size() <= wire::kMaxSiteBytes;
     if (!fits) fields.report_invalid("sites", "must be names of sites");
     found.push_back(site.text());
@@ -91,7 +91,7 @@ std::string serialize(const ApiToken& token) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
-  write_edge_json_fields(token, writer);
+  write_public_json_fields(token, writer);
   writer.key("digest").string(token.digest).end_object();
   return text;
 }
@@ -112,7 +112,7 @@ Result<ApiToken> parse_api_token(const wire::Json& json) {
     fields.report_invalid("id", "and digest must be hex digits");
   if (!is_valid_token_name(token.name)) fields.report_invalid("name", "must be printable");
   token.sites = parse_token_sites(fields);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return token;
 }
 

@@ -44,19 +44,19 @@ inline constexpr std::size_t kMaxTokenSites = 64;
 
 // A newly created token: the secret text for its holder, and the record for the log. The text is "mer_", the
 // ID and 48 random hex digits (192 bits), so an unsalted hash is enough to protect it.
-struct NewToken {
+struct ApiTokenWithSecret {
   std::string text;
   ApiToken token;
 };
-NewToken make_api_token(std::string name, TokenRole role, std::vector<std::string> sites);
+ApiTokenWithSecret make_api_token(std::string name, TokenRole role, std::vector<std::string> sites);
 
 // Extracts the ID from a token's text. Returns "" if the text is not a well-formed token.
 std::string_view extract_token_id(std::string_view text);
 // Returns true if `text` is this token's secret text. Compares in constant time.
-bool verify_token_text(const ApiToken& token, std::string_view text);
+bool verify_token_secret(const ApiToken& token, std::string_view text);
 
 // Writes a token's public fields (id, name, role, sites) into an open JSON object.
-void write_edge_json_fields(const ApiToken& token, wire::JsonWriter& to);
+void write_public_json_fields(const ApiToken& token, wire::JsonWriter& to);
 // Reads the JSON member "sites". Errors are recorded in `fields`.
 std::vector<std::string> parse_token_sites(wire::JsonObjectReader& fields);
 

@@ -32,7 +32,7 @@ std::optional<HealthProbeSettings> extract_health_probe_settings(const config::F
 
 void configure_health_observer(const std::optional<HealthProbeSettings>& settings,
                                const std::shared_ptr<const OutboundAddressRules>& address_rules,
-                               probe::NodeObserver& observer) {
+                               probe::GossipingHealthObserver& observer) {
   if (!settings) return observer.configure(std::nullopt, {});
   observer.configure(
       probe::ObserverThread::Settings{settings->rules, address_rules, settings->region_addresses,

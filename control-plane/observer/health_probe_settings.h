@@ -19,7 +19,7 @@ struct HealthProbeSettings {
   std::map<std::string, std::vector<SocketAddress>> region_addresses;
   std::vector<std::string> origins;  // URLs of a sample of the origins
   std::map<std::string, std::vector<std::string>> region_host_names = {};
-  std::shared_ptr<const std::vector<health::ProbedSite>> sites = {};
+  std::shared_ptr<const std::vector<health::SiteProbeSettings>> sites = {};
 };
 // Extracts the probe settings. Returns nullopt if the fleet configuration has no `health`.
 std::optional<HealthProbeSettings> extract_health_probe_settings(const config::FleetConfig& fleet);
@@ -28,6 +28,6 @@ std::optional<HealthProbeSettings> extract_health_probe_settings(const config::F
 // origin addresses that may be contacted.
 void configure_health_observer(const std::optional<HealthProbeSettings>& settings,
                                const std::shared_ptr<const OutboundAddressRules>& address_rules,
-                               probe::NodeObserver& observer);
+                               probe::GossipingHealthObserver& observer);
 
 }  // namespace meridian::control

@@ -7,7 +7,7 @@ namespace meridian::control {
 const SocketAddress* ObserverRegistry::find_allowed_address(const SocketAddress& peer) const {
   // Compare through Cidr, which also matches the IPv4-mapped peer addresses of a dual-stack listener.
   const auto found = std::find_if(allowed_.begin(), allowed_.end(), [&](const SocketAddress& each) {
-    return Cidr::containing(each, each.family() == AF_INET6 ? 128 : 32).contains(peer);
+    return Cidr::from_address_and_prefix(each, each.family() == AF_INET6 ? 128 : 32).contains(peer);
   });
   return found == allowed_.end() ? nullptr : &*found;
 }
@@ -18,16 +18,18 @@ void ObserverRegistry::renew_registration(const SocketAddress& address, std::int
   const auto count = std::count_if(registrations_.begin(), registrations_.end(), has_same_ip);
   if (static_cast<std::size_t>(count) >= kMaxPerAddress)
     registrations_.erase(std::find_if(registrations_.begin(), registrations_.end(), has_same_ip));
-  if (registrations_.size() < probe::ObserverGroup::kMaxMembers) registrations_.push_back({address, now_ms});
+  if (registrations_.size() < probe::ObserverDiscoveryResponse::kMaxMembers)
+    registrations_.push_back({address, now_ms});
 }
 
-probe::ObserverGroup ObserverRegistry::register_observer(const SocketAddress& peer, std::uint16_t port,
-                                                         std::int64_t now_ms) {
+probe::ObserverDiscoveryResponse ObserverRegistry::register_observer(const SocketAddress& peer,
+                                                                     std::uint16_t port,
+                                                                     std::int64_t now_ms) {
   std::erase_if(registrations_, [&](const Registration& each) {
     return now_ms - each.renewed_ms > kExpiryMs || find_allowed_address(each.address) == nullptr;
   });
   const SocketAddress* const allowed = find_allowed_address(peer);
-  probe::ObserverGroup group;
+  probe::ObserverDiscoveryResponse group;
   group.self = allowed == nullptr ? peer : *allowed;
   group.self.set_port(port);
   group.is_complete = now_ms >= complete_ms_;

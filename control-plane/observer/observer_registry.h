@@ -31,7 +31,8 @@ class ObserverRegistry {
   void set_allowed_addresses(std::vector<SocketAddress> name_servers) { allowed_ = std::move(name_servers); }
   // Registers the IP address of `peer` with `port`, unless the port is 0. Returns the response for the
   // caller.
-  probe::ObserverGroup register_observer(const SocketAddress& peer, std::uint16_t port, std::int64_t now_ms);
+  probe::ObserverDiscoveryResponse register_observer(const SocketAddress& peer, std::uint16_t port,
+                                                     std::int64_t now_ms);
 
  private:
   struct Registration {

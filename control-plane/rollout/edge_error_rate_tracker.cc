@@ -4,15 +4,15 @@
 
 namespace meridian::control {
 
-void EdgeErrorRateTracker::record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges) {
+void EdgeErrorRateTracker::record_reports(std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges) {
   std::map<std::string, EdgeHistory> next;
-  for (const ObservedEdge& edge : edges) {
+  for (const RolloutEdgeStatus& edge : edges) {
     const auto old = edges_.find(edge.name);
     if (!edge.report) {
       if (old != edges_.end()) next.insert(edges_.extract(old));
       continue;
     }
-    const ObservedReport& report = *edge.report;
+    const RolloutEdgeReport& report = *edge.report;
     const ErrorCounts counts{report.requests, report.errors};
     EdgeHistory known;
     if (old == edges_.end()) {

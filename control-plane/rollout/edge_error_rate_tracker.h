@@ -7,7 +7,7 @@
 #include <span>
 #include <string>
 
-#include "control-plane/rollout/observed_edge.h"
+#include "control-plane/rollout/rollout_edge_status.h"
 
 namespace meridian::control {
 
@@ -36,7 +36,7 @@ class EdgeErrorRateTracker {
   static constexpr std::int64_t kWindowMs = 60'000;
   static constexpr std::int64_t kStepMs = 5'000;
 
-  void record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges);
+  void record_reports(std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges);
 
   // Returns an edge's counts for the last minute, or since its first report if that is more recent.
   ErrorCounts recent_counts(const std::string& edge) const;

@@ -21,32 +21,32 @@ std::string join_waiting_edges(const StageProgress& progress) {
 }  // namespace
 
 bool is_edge_in_stage_or_earlier(const wire::RolloutPlan& plan, std::uint64_t stage,
-                                 const ObservedEdge& edge) {
+                                 const RolloutEdgeStatus& edge) {
   for (std::size_t i = 0; i <= stage && i < plan.stages.size(); ++i) {
     if (plan.stages[i].includes_edge(edge.region, edge.labels)) return true;
   }
   return false;
 }
 
-void RolloutEvaluator::record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges) {
+void RolloutEvaluator::record_reports(std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges) {
   if (!warmup_start_ms_) warmup_start_ms_ = now_ms;
   rates_.record_reports(now_ms, edges);
 }
 
-std::optional<std::uint64_t> RolloutEvaluator::baseline_error_rate_ppm(std::span<const ObservedEdge> edges,
-                                                                       std::uint64_t min_requests) const {
+std::optional<std::uint64_t> RolloutEvaluator::baseline_error_rate_ppm(
+    std::span<const RolloutEdgeStatus> edges, std::uint64_t min_requests) const {
   ErrorCounts counts;
-  for (const ObservedEdge& edge : edges) counts += rates_.recent_counts(edge.name);
+  for (const RolloutEdgeStatus& edge : edges) counts += rates_.recent_counts(edge.name);
   if (counts.requests < std::max<std::uint64_t>(min_requests, 1)) return std::nullopt;
   return counts.error_rate_ppm();
 }
 
-StageProgress RolloutEvaluator::progress(std::int64_t now_ms, const wire::Rollout& rollout,
-                                         std::span<const ObservedEdge> edges) const {
+StageProgress RolloutEvaluator::current_stage_progress(std::int64_t now_ms, const wire::Rollout& rollout,
+                                                       std::span<const RolloutEdgeStatus> edges) const {
   StageProgress progress;
   ErrorCounts others;
   const std::uint64_t version = rollout.config_version.version;
-  for (const ObservedEdge& edge : edges) {
+  for (const RolloutEdgeStatus& edge : edges) {
     if (!is_edge_in_stage_or_earlier(rollout.plan, rollout.stage, edge)) {
       others += rates_.recent_counts(edge.name);
       continue;
@@ -79,7 +79,7 @@ StageProgress RolloutEvaluator::progress(std::int64_t now_ms, const wire::Rollou
 // Returns true if the stage must wait for the edge. An edge that was already silent when the stage began is
 // skipped; it gets the version when it returns. An edge that went silent later may have failed because of the
 // version, so the stage waits for it, unless it was draining.
-bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const ObservedEdge& edge,
+bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const RolloutEdgeStatus& edge,
                                           std::uint64_t version) const {
   if (!edge.report) return false;
   if (!has_stopped_reporting(now_ms, edge)) return edge.report->config_version != version;
@@ -87,17 +87,17 @@ bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const ObservedEdg
 }
 
 bool RolloutEvaluator::has_finished_startup_wait(std::int64_t now_ms,
-                                                 std::span<const ObservedEdge> edges) const {
-  const auto has_reported = [](const ObservedEdge& edge) { return edge.report.has_value(); };
+                                                 std::span<const RolloutEdgeStatus> edges) const {
+  const auto has_reported = [](const RolloutEdgeStatus& edge) { return edge.report.has_value(); };
   return std::all_of(edges.begin(), edges.end(), has_reported) ||
          now_ms - warmup_start_ms_.value_or(now_ms) >= silent_ms_;
 }
 
 RolloutDecision RolloutEvaluator::decide_stage_advance(const wire::Rollout& rollout,
-                                                       std::span<const ObservedEdge> edges) const {
+                                                       std::span<const RolloutEdgeStatus> edges) const {
   if (rollout.stage + 1 == rollout.plan.stages.size()) return {DecisionKind::kFinish, "", {}};
   ErrorCounts joining;
-  for (const ObservedEdge& edge : edges) {
+  for (const RolloutEdgeStatus& edge : edges) {
     const bool joins = !is_edge_in_stage_or_earlier(rollout.plan, rollout.stage, edge) &&
                        is_edge_in_stage_or_earlier(rollout.plan, rollout.stage + 1, edge);
     if (joins) joining += rates_.recent_counts(edge.name);
@@ -109,7 +109,7 @@ RolloutDecision RolloutEvaluator::decide_stage_advance(const wire::Rollout& roll
 }
 
 RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wire::FleetConfig& fleet,
-                                                   std::span<const ObservedEdge> edges) {
+                                                   std::span<const RolloutEdgeStatus> edges) {
   const wire::Rollout* const rollout = fleet.rollout();
   if (rollout == nullptr) {
     version_ = 0;
@@ -123,7 +123,7 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wi
     good_since_ms_.reset();
   }
   if (rollout->is_halted) return {};
-  const StageProgress progress = this->progress(now_ms, *rollout, edges);
+  const StageProgress progress = this->current_stage_progress(now_ms, *rollout, edges);
   const DecisionKind on_failure =
       fleet.stable_version() == nullptr ? DecisionKind::kHalt : DecisionKind::kRollBack;
   if (!progress.refused_by.empty())

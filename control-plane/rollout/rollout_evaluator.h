@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "control-plane/rollout/edge_error_rate_tracker.h"
-#include "control-plane/rollout/observed_edge.h"
+#include "control-plane/rollout/rollout_edge_status.h"
 #include "lib/wire/fleet_config.h"
 
 namespace meridian::control {
@@ -58,21 +58,21 @@ class RolloutEvaluator {
   // `silent_ms` is how long an edge may go without a report before it counts as silent. The same limit bounds
   // the wait after this node starts, when it needs a first report from each edge to learn which are alive.
   explicit RolloutEvaluator(std::int64_t silent_ms) : silent_ms_(silent_ms) {}
-  bool has_stopped_reporting(std::int64_t now_ms, const ObservedEdge& edge) const {
+  bool has_stopped_reporting(std::int64_t now_ms, const RolloutEdgeStatus& edge) const {
     return !edge.report || now_ms - edge.last_report_ms > silent_ms_;
   }
 
   // Records the edges' latest reports. Call regularly on every node, even when no rollout is active.
-  void record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges);
+  void record_reports(std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges);
   // Returns the leader's next step. Call after record_reports(), with the same edges.
   RolloutDecision decide_next_step(std::int64_t now_ms, const wire::FleetConfig& fleet,
-                                   std::span<const ObservedEdge> edges);
+                                   std::span<const RolloutEdgeStatus> edges);
   // Returns the progress of the current stage, which is also shown to operators.
-  StageProgress progress(std::int64_t now_ms, const wire::Rollout& rollout,
-                         std::span<const ObservedEdge> edges) const;
+  StageProgress current_stage_progress(std::int64_t now_ms, const wire::Rollout& rollout,
+                                       std::span<const RolloutEdgeStatus> edges) const;
   // Returns the fleet's recent error rate, as the baseline for a rollout that starts now. Returns nullopt if
   // there were too few requests.
-  std::optional<std::uint64_t> baseline_error_rate_ppm(std::span<const ObservedEdge> edges,
+  std::optional<std::uint64_t> baseline_error_rate_ppm(std::span<const RolloutEdgeStatus> edges,
                                                        std::uint64_t min_requests) const;
   // Returns how long all edges of the stage have run the version without problems, or 0 if they have not.
   std::int64_t healthy_duration_ms(std::int64_t now_ms) const {
@@ -81,10 +81,10 @@ class RolloutEvaluator {
 
  private:
   RolloutDecision decide_stage_advance(const wire::Rollout& rollout,
-                                       std::span<const ObservedEdge> edges) const;
+                                       std::span<const RolloutEdgeStatus> edges) const;
 
-  bool has_finished_startup_wait(std::int64_t now_ms, std::span<const ObservedEdge> edges) const;
-  bool must_wait_for_edge(std::int64_t now_ms, const ObservedEdge& edge, std::uint64_t version) const;
+  bool has_finished_startup_wait(std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges) const;
+  bool must_wait_for_edge(std::int64_t now_ms, const RolloutEdgeStatus& edge, std::uint64_t version) const;
 
   const std::int64_t silent_ms_;
   EdgeErrorRateTracker rates_;
@@ -100,6 +100,6 @@ class RolloutEvaluator {
 
 // Returns true if the edge belongs to `stage` or an earlier stage.
 bool is_edge_in_stage_or_earlier(const wire::RolloutPlan& plan, std::uint64_t stage,
-                                 const ObservedEdge& edge);
+                                 const RolloutEdgeStatus& edge);
 
 }  // namespace meridian::control

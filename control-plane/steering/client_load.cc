@@ -147,7 +147,7 @@ Result<ClientLoad> ClientLoad::parse(std::string_view text) {
   const auto areas = wire::parse_area_traffic(fields.read_string("areas", 0, kMaxTextBytes));
   if (!areas) fields.report_invalid("areas", "is malformed");
   const wire::Json* const rtts = fields.read_array("ways", meridian::steering::kMaxRegions);
-  if (auto read = fields.finish(); !read) return Failure(read.error());
+  if (auto read = fields.finish_validation(); !read) return Failure(read.error());
   for (const wire::AreaTraffic& each : *areas) {
     if (const auto area = geo::find_area(each.area))
       load.loads_[*area].held = static_cast<double>(each.requests) / 1000;
@@ -158,7 +158,7 @@ Result<ClientLoad> ClientLoad::parse(std::string_view text) {
     const std::string region = members.read_string("region", 1, 255);
     const auto known = wire::parse_area_traffic(members.read_string("areas", 1, kMaxTextBytes));
     if (!known) members.report_invalid("areas", "is malformed");
-    if (auto read = members.finish(); !read) return Failure(read.error());
+    if (auto read = members.finish_validation(); !read) return Failure(read.error());
     load.add_traffic(region, *known);
   }
   for (AreaLoad& each : load.loads_) each.counted = 0;

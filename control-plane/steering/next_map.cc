@@ -61,7 +61,7 @@ bool is_time_to_step(const SteeringMap& before, const SteeringSnapshot& now) {
 
 std::vector<RegionConstraint> region_constraints(const SteeringModel& world) {
   std::vector<RegionConstraint> all;
-  for (const SteeringModel::SiteClassInfo& each : world.classes()) all.push_back(each.region_constraint);
+  for (const SteeringModel::SiteClassInfo& each : world.site_classes()) all.push_back(each.region_constraint);
   return all;
 }
 
@@ -77,7 +77,8 @@ SteeringMap compute_next_steering_map(const SteeringMap& before, const SteeringS
   plan.assign_unassigned_clients();
   std::int64_t stepped_ms = before.last_rebalance_ms();
   if (is_time_to_step(before, now) && plan.run_rebalancing_step()) stepped_ms = now.now_ms;
-  return SteeringMap(std::move(regions), region_constraints(world), plan.shares(), stepped_ms);
+  return SteeringMap(std::move(regions), region_constraints(world), plan.region_shares_per_area(),
+                     stepped_ms);
 }
 
 SteeringMap compute_converged_map(SteeringMap map, SteeringSnapshot& now) {
@@ -120,7 +121,7 @@ SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapsho
   }
   TrafficAssignment plan(world, before, ramps(regions, now));
   plan.assign_unassigned_clients();
-  return SteeringMap(std::move(regions), region_constraints(world), plan.shares(),
+  return SteeringMap(std::move(regions), region_constraints(world), plan.region_shares_per_area(),
                      before.last_rebalance_ms());
 }
 
@@ -143,7 +144,7 @@ Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot
   }
   TrafficAssignment plan(world, map, ramps(carry_over_regions(map, world, now), now));
   const double served = plan.region_load(*id);
-  for (const SteeringModel::SiteClassInfo& each : world.classes()) {
+  for (const SteeringModel::SiteClassInfo& each : world.site_classes()) {
     const auto others = std::count(each.allows.begin(), each.allows.end(), true) - (each.allows[*id] ? 1 : 0);
     if (others == 0) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,

@@ -45,9 +45,9 @@ bool have_same_routing(const SteeringMap& a, const SteeringMap& b);
 // configuration that adds regions or `serve_from` restrictions.
 SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now);
 
-// Returns the region to which an operator has pinned some clients (geo::Place::region). Returns nullptr,
-// leaving the choice to the map, if that region does not exist, is excluded by the region constraint, is
-// unhealthy or is draining.
+// Returns the region to which an operator has pinned some clients (geo::GeoLocation::region). Returns
+// nullptr, leaving the choice to the map, if that region does not exist, is excluded by the region
+// constraint, is unhealthy or is draining.
 const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstraint& constraint,
                                  std::string_view name);
 

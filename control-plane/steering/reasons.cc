@@ -10,11 +10,11 @@ namespace {
 
 std::vector<double> loads(const SteeringMap& map, const SteeringModel& world) {
   std::vector<double> sums(world.regions().size());
-  for (std::size_t of = 0; of < world.classes().size(); ++of) {
+  for (std::size_t of = 0; of < world.site_classes().size(); ++of) {
     for (std::size_t area = 0; area < world.area_count(); ++area) {
-      for (const SteeringShare& share :
+      for (const RegionTrafficShare& share :
            map.region_shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(area)))
-        sums[share.region] += world.classes()[of].demand[area] * share.parts;
+        sums[share.region] += world.site_classes()[of].demand[area] * share.parts;
     }
   }
   return sums;
@@ -47,22 +47,22 @@ std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const
   for (const SteeringModel::RegionId each : world.regions_by_rtt(area)) {
     const Region& nearer = *world.regions()[each];
     if (nearer.name == region) break;
-    const std::string why = !world.classes()[of].allows[each] ? "may not serve the site, by its `serve_from`"
-                            : !world.is_reachable_from(each, area)
-                                ? "cannot be reached from there"
-                                : why_not(nearer, map.regions()[each], load[each], now.now_ms);
+    const std::string why =
+        !world.site_classes()[of].allows[each] ? "may not serve the site, by its `serve_from`"
+        : !world.is_reachable_from(each, area) ? "cannot be reached from there"
+                                               : why_not(nearer, map.regions()[each], load[each], now.now_ms);
     passed.push_back({nearer.name, why});
   }
   return passed;
 }
 
-std::vector<ClientMove> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
-                                          const SteeringMap& after, SteeringMap::ClassId of_after) {
-  std::vector<ClientMove> all;
+std::vector<ClientRegionChange> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
+                                                  const SteeringMap& after, SteeringMap::ClassId of_after) {
+  std::vector<ClientRegionChange> all;
   for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
-    std::span<const SteeringShare> old = before.region_shares(of_before, area),
-                                   now = after.region_shares(of_after, area);
+    std::span<const RegionTrafficShare> old = before.region_shares(of_before, area),
+                                        now = after.region_shares(of_after, area);
     unsigned old_end = old.front().parts, now_end = now.front().parts;
     for (unsigned place = 0; place < SteeringMap::kParts;) {
       const unsigned end = std::min(old_end, now_end);

@@ -21,13 +21,13 @@ std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const
                                                    std::string_view region);
 
 // Clients of one area that a new map sends to a different region.
-struct ClientMove {
+struct ClientRegionChange {
   geo::AreaId area = 0;
   std::string from, to;
   unsigned parts = 0;  // share of the area's clients, out of SteeringMap::kParts
 };
 // Returns the differences between two maps for one class of sites, whose ID may differ between the maps.
-std::vector<ClientMove> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
-                                          const SteeringMap& after, SteeringMap::ClassId of_after);
+std::vector<ClientRegionChange> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
+                                                  const SteeringMap& after, SteeringMap::ClassId of_after);
 
 }  // namespace meridian::control::steering

@@ -15,7 +15,7 @@ void set_faults(const std::vector<wire::AddressFault>& faults, Region& region) {
 
 }  // namespace
 
-void apply_health_verdict(const wire::Verdict& verdict, SteeringSnapshot& to) {
+void apply_health_verdict(const wire::RegionHealthVerdict& verdict, SteeringSnapshot& to) {
   const auto region = std::find_if(to.regions.begin(), to.regions.end(),
                                    [&](const Region& each) { return each.name == verdict.region; });
   if (region == to.regions.end()) return;
@@ -30,7 +30,7 @@ void mark_draining_regions(std::span<const std::string> regions, SteeringSnapsho
     region.draining = std::find(regions.begin(), regions.end(), region.name) != regions.end();
 }
 
-SteeringSnapshot copy_health_and_drains(const SteeringSnapshot& now, SteeringSnapshot other) {
+SteeringSnapshot with_region_health_and_drains(const SteeringSnapshot& now, SteeringSnapshot other) {
   other.now_ms = now.now_ms;
   for (Region& region : other.regions) {
     const auto known = std::find_if(now.regions.begin(), now.regions.end(),

@@ -9,11 +9,11 @@
 namespace meridian::control::steering {
 
 // Applies a health verdict to its region. Does nothing if the snapshot has no such region.
-void apply_health_verdict(const wire::Verdict& verdict, SteeringSnapshot& to);
+void apply_health_verdict(const wire::RegionHealthVerdict& verdict, SteeringSnapshot& to);
 // Marks exactly the named regions as draining.
 void mark_draining_regions(std::span<const std::string> regions, SteeringSnapshot& to);
 
 // Returns `other`, a snapshot of another configuration, with the time, health verdicts and drains of `now`.
-SteeringSnapshot copy_health_and_drains(const SteeringSnapshot& now, SteeringSnapshot other);
+SteeringSnapshot with_region_health_and_drains(const SteeringSnapshot& now, SteeringSnapshot other);
 
 }  // namespace meridian::control::steering

@@ -15,8 +15,8 @@
 namespace meridian::control::steering {
 
 using meridian::steering::RegionConstraint;
+using meridian::steering::RegionTrafficShare;
 using meridian::steering::SteeringMap;
-using meridian::steering::SteeringShare;
 using wire::RegionHealthState;
 
 struct Region {

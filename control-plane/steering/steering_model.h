@@ -32,7 +32,7 @@ class SteeringModel {
   std::optional<RegionId> find_region(std::string_view name) const;
   // Returns the site classes, sorted. A class groups the sites that may be served from the same regions. The
   // first class always allows all regions, even if no site belongs to it.
-  const std::vector<SiteClassInfo>& classes() const { return classes_; }
+  const std::vector<SiteClassInfo>& site_classes() const { return classes_; }
   std::size_t area_count() const { return area_count_; }
 
   // Returns the measured or estimated RTT between a region and an area, in milliseconds. Negative if the

@@ -22,8 +22,8 @@ constexpr double kMinGainMs = 5;
 constexpr unsigned kReturnStep = 10;
 constexpr double kAllOfThem = -std::numeric_limits<double>::infinity();
 
-unsigned parts_at(const std::vector<SteeringShare>& at, SteeringModel::RegionId region) {
-  for (const SteeringShare& share : at) {
+unsigned parts_at(const std::vector<RegionTrafficShare>& at, SteeringModel::RegionId region) {
+  for (const RegionTrafficShare& share : at) {
     if (share.region == region) return share.parts;
   }
   return 0;
@@ -34,9 +34,9 @@ unsigned parts_at(const std::vector<SteeringShare>& at, SteeringModel::RegionId 
 TrafficAssignment::TrafficAssignment(const SteeringModel& model, const SteeringMap& before,
                                      const std::vector<unsigned>& ramps)
     : model_(model), loads_(model.regions().size()) {
-  for (const SteeringModel::SiteClassInfo& each : model.classes())
+  for (const SteeringModel::SiteClassInfo& each : model.site_classes())
     rules_.push_back(make_region_limits(each, ramps));
-  cells_.resize(model.classes().size() * model.area_count());
+  cells_.resize(model.site_classes().size() * model.area_count());
   import_previous_map(before);
 }
 
@@ -71,51 +71,53 @@ void TrafficAssignment::import_previous_map(const SteeringMap& before) {
       // Look up where the previous map sent these sites' clients. If their set of allowed regions is new,
       // fall back to class 0, the sites that any region may serve.
       const SteeringMap::ClassId of =
-          before.find_site_class(model_.classes()[i / model_.area_count()].region_constraint).value_or(0);
-      for (const SteeringShare& share : before.region_shares(of, cell_area(i)))
+          before.find_site_class(model_.site_classes()[i / model_.area_count()].region_constraint)
+              .value_or(0);
+      for (const RegionTrafficShare& share : before.region_shares(of, geo_area_for_cell_index(i)))
         cell.previous.push_back({ids[share.region], share.parts});
     }
-    if (cell_region_limits(i).all_dead) {
+    if (applicable_region_limits(i).all_dead) {
       assign_to_nearest_region(i);
       continue;
     }
     cell.unassigned = SteeringMap::kParts;
-    for (const SteeringShare& share : cell.previous) {
-      if (share.region == kNowhere || !can_region_serve_cell(i, share.region)) continue;
-      assign_traffic_parts(i, share.region, share.parts);
+    for (const RegionTrafficShare& share : cell.previous) {
+      if (share.region == kNowhere || !can_region_serve_clients(i, share.region)) continue;
+      assign_traffic_percent_to_region(i, share.region, share.parts);
       cell.unassigned -= share.parts;
     }
   }
 }
 
 void TrafficAssignment::assign_to_nearest_region(std::size_t cell) {
-  for (const RegionId region : model_.regions_by_rtt(cell_area(cell))) {
-    if (cell_region_limits(cell).is_open[region])
-      return assign_traffic_parts(cell, region, SteeringMap::kParts);
+  for (const RegionId region : model_.regions_by_rtt(geo_area_for_cell_index(cell))) {
+    if (applicable_region_limits(cell).is_open[region])
+      return assign_traffic_percent_to_region(cell, region, SteeringMap::kParts);
   }
 }
 
-bool TrafficAssignment::can_region_serve_cell(std::size_t cell, RegionId region) const {
-  const std::vector<bool>& is_open = cell_region_limits(cell).is_open;
+bool TrafficAssignment::can_region_serve_clients(std::size_t cell, RegionId region) const {
+  const std::vector<bool>& is_open = applicable_region_limits(cell).is_open;
   if (!is_open[region]) return false;
-  if (model_.is_reachable_from(region, cell_area(cell))) return true;
+  if (model_.is_reachable_from(region, geo_area_for_cell_index(cell))) return true;
   // This region appears unreachable from the clients' location. Use it anyway if all other permitted regions
   // do too, because moving the clients would gain nothing.
   for (std::size_t i = 0; i < is_open.size(); ++i) {
-    if (is_open[i] && model_.is_reachable_from(static_cast<RegionId>(i), cell_area(cell))) return false;
+    if (is_open[i] && model_.is_reachable_from(static_cast<RegionId>(i), geo_area_for_cell_index(cell)))
+      return false;
   }
   return true;
 }
 
-unsigned TrafficAssignment::free_capacity_in_parts(std::size_t cell, RegionId region,
-                                                   const SearchCriteria& search) const {
-  if (!can_region_serve_cell(cell, region)) return 0;
-  const unsigned limit = cell_region_limits(cell).accept_limit[region];
+unsigned TrafficAssignment::acceptable_traffic_percent(std::size_t cell, RegionId region,
+                                                       const SearchCriteria& search) const {
+  if (!can_region_serve_clients(cell, region)) return 0;
+  const unsigned limit = applicable_region_limits(cell).accept_limit[region];
   if (search.among == Candidates::kHealthy && limit == 0) return 0;
   const unsigned here = parts_at(cells_[cell].current, region);
   const unsigned max_parts = search.among == Candidates::kWithinWeight ? limit : SteeringMap::kParts;
   const unsigned parts = max_parts - std::min(max_parts, here);
-  const double capacity = model_.regions()[region]->capacity, demand = cell_demand_per_part(cell);
+  const double capacity = model_.regions()[region]->capacity, demand = request_rate_per_traffic_percent(cell);
   if (capacity <= 0 || demand <= 0) return parts;
   constexpr double kRounding = 1e-6;
   const double fitting =
@@ -125,17 +127,17 @@ unsigned TrafficAssignment::free_capacity_in_parts(std::size_t cell, RegionId re
 
 std::optional<TrafficAssignment::RegionId> TrafficAssignment::nearest_available_region(
     std::size_t cell, RegionId except, const SearchCriteria& search) const {
-  const geo::AreaId area = cell_area(cell);
+  const geo::AreaId area = geo_area_for_cell_index(cell);
   for (const RegionId region : model_.regions_by_rtt(area)) {
     if (model_.rtt_cost_ms(region, area) >= search.nearer_than) break;
-    if (region != except && free_capacity_in_parts(cell, region, search) > 0) return region;
+    if (region != except && acceptable_traffic_percent(cell, region, search) > 0) return region;
   }
   return std::nullopt;
 }
 
-void TrafficAssignment::assign_traffic_parts(std::size_t cell, RegionId region, unsigned parts) {
-  loads_[region] += cell_demand_per_part(cell) * parts;
-  for (SteeringShare& share : cells_[cell].current) {
+void TrafficAssignment::assign_traffic_percent_to_region(std::size_t cell, RegionId region, unsigned parts) {
+  loads_[region] += request_rate_per_traffic_percent(cell) * parts;
+  for (RegionTrafficShare& share : cells_[cell].current) {
     if (share.region != region) continue;
     share.parts = static_cast<std::uint16_t>(share.parts + parts);
     return;
@@ -143,24 +145,24 @@ void TrafficAssignment::assign_traffic_parts(std::size_t cell, RegionId region, 
   cells_[cell].current.push_back({region, static_cast<std::uint16_t>(parts)});
 }
 
-unsigned TrafficAssignment::move_traffic_parts(std::size_t cell, RegionId from, unsigned parts,
-                                               const SearchCriteria& search) {
+unsigned TrafficAssignment::move_traffic_to_nearest_regions(std::size_t cell, RegionId from, unsigned parts,
+                                                            const SearchCriteria& search) {
   unsigned sent = 0;
   while (sent < parts) {
     const std::optional<RegionId> to = nearest_available_region(cell, from, search);
     if (!to) break;
-    const unsigned now = std::min(parts - sent, free_capacity_in_parts(cell, *to, search));
-    assign_traffic_parts(cell, *to, now);
+    const unsigned now = std::min(parts - sent, acceptable_traffic_percent(cell, *to, search));
+    assign_traffic_percent_to_region(cell, *to, now);
     sent += now;
   }
   if (from == kNowhere) {
     cells_[cell].unassigned -= sent;
     return sent;
   }
-  loads_[from] -= cell_demand_per_part(cell) * sent;
-  std::vector<SteeringShare>& at = cells_[cell].current;
+  loads_[from] -= request_rate_per_traffic_percent(cell) * sent;
+  std::vector<RegionTrafficShare>& at = cells_[cell].current;
   const auto old =
-      std::find_if(at.begin(), at.end(), [&](const SteeringShare& each) { return each.region == from; });
+      std::find_if(at.begin(), at.end(), [&](const RegionTrafficShare& each) { return each.region == from; });
   old->parts = static_cast<std::uint16_t>(old->parts - sent);
   if (old->parts == 0) at.erase(old);
   return sent;
@@ -168,12 +170,12 @@ unsigned TrafficAssignment::move_traffic_parts(std::size_t cell, RegionId from, 
 
 // Returns the indexes in `cells_` that have unassigned clients, in priority order. The priority is the RTT
 // gap between the nearest and second-nearest available region, largest first.
-std::vector<std::size_t> TrafficAssignment::cells_with_unassigned_traffic(
+std::vector<std::size_t> TrafficAssignment::unassigned_traffic_by_priority(
     const SearchCriteria& search) const {
   std::vector<std::pair<double, std::size_t>> found;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     if (cells_[i].unassigned == 0) continue;
-    const geo::AreaId area = cell_area(i);
+    const geo::AreaId area = geo_area_for_cell_index(i);
     const auto first = nearest_available_region(i, kNowhere, search);
     if (!first) continue;
     const auto second = nearest_available_region(i, *first, search);
@@ -191,17 +193,17 @@ std::vector<std::size_t> TrafficAssignment::cells_with_unassigned_traffic(
 void TrafficAssignment::assign_unassigned_clients() {
   for (const Candidates among : {Candidates::kWithinWeight, Candidates::kHealthy, Candidates::kAll}) {
     const SearchCriteria search{.among = among};
-    for (const std::size_t cell : cells_with_unassigned_traffic(search))
-      move_traffic_parts(cell, kNowhere, cells_[cell].unassigned, search);
+    for (const std::size_t cell : unassigned_traffic_by_priority(search))
+      move_traffic_to_nearest_regions(cell, kNowhere, cells_[cell].unassigned, search);
   }
-  for (std::size_t i = 0; i < cells_.size(); ++i) spread_overload(i);
+  for (std::size_t i = 0; i < cells_.size(); ++i) spread_overload_across_regions(i);
 }
 
 // Assigns clients for which no region has capacity. Overloads the regions in proportion to their capacity, so
 // that none fails before the others.
-void TrafficAssignment::spread_overload(std::size_t cell) {
+void TrafficAssignment::spread_overload_across_regions(std::size_t cell) {
   constexpr unsigned kAtOnce = 10;
-  const std::vector<unsigned>& limit = cell_region_limits(cell).accept_limit;
+  const std::vector<unsigned>& limit = applicable_region_limits(cell).accept_limit;
   const bool is_any_well =
       nearest_available_region(
           cell, kNowhere,
@@ -210,13 +212,13 @@ void TrafficAssignment::spread_overload(std::size_t cell) {
   while (cells_[cell].unassigned > 0) {
     RegionId to = kNowhere;
     double min_utilization = 0;
-    for (const RegionId region : model_.regions_by_rtt(cell_area(cell))) {
-      if (!can_region_serve_cell(cell, region) || (is_any_well && limit[region] == 0)) continue;
+    for (const RegionId region : model_.regions_by_rtt(geo_area_for_cell_index(cell))) {
+      if (!can_region_serve_clients(cell, region) || (is_any_well && limit[region] == 0)) continue;
       const double utilization = loads_[region] / model_.regions()[region]->capacity;
       if (to == kNowhere || utilization < min_utilization) to = region, min_utilization = utilization;
     }
     const unsigned parts = std::min(cells_[cell].unassigned, kAtOnce);
-    assign_traffic_parts(cell, to, parts);
+    assign_traffic_percent_to_region(cell, to, parts);
     cells_[cell].unassigned -= parts;
   }
 }
@@ -228,10 +230,11 @@ bool TrafficAssignment::run_rebalancing_step() {
 }
 
 void TrafficAssignment::add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell,
-                                           const SteeringShare& from, const SearchCriteria& search) const {
+                                           const RegionTrafficShare& from,
+                                           const SearchCriteria& search) const {
   const std::optional<RegionId> to = nearest_available_region(cell, from.region, search);
   if (!to) return;
-  const geo::AreaId area = cell_area(cell);
+  const geo::AreaId area = geo_area_for_cell_index(cell);
   candidates.push_back(
       {model_.rtt_cost_ms(*to, area) - model_.rtt_cost_ms(from.region, area), cell, from, search});
 }
@@ -245,12 +248,13 @@ bool TrafficAssignment::apply_candidate_moves(std::vector<CandidateMove> candida
   bool moved = false;
   for (const CandidateMove& candidate : candidates) {
     Cell& cell = cells_[candidate.cell];
-    const double excess =
-        std::ceil((loads_[candidate.from.region] - down_to) / cell_demand_per_part(candidate.cell));
+    const double excess = std::ceil((loads_[candidate.from.region] - down_to) /
+                                    request_rate_per_traffic_percent(candidate.cell));
     if (excess <= 0) break;
     unsigned parts = std::min<unsigned>(candidate.from.parts, kMaxPartsPerStep - cell.moved);
     if (excess < parts) parts = static_cast<unsigned>(excess);
-    const unsigned sent = move_traffic_parts(candidate.cell, candidate.from.region, parts, candidate.search);
+    const unsigned sent =
+        move_traffic_to_nearest_regions(candidate.cell, candidate.from.region, parts, candidate.search);
     cell.moved += sent;
     moved = moved || sent > 0;
   }
@@ -261,9 +265,10 @@ bool TrafficAssignment::apply_candidate_moves(std::vector<CandidateMove> candida
 bool TrafficAssignment::enforce_share_limits() {
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
-    if (cell_region_limits(i).all_dead) continue;
-    for (const SteeringShare& share : cells_[i].current) {
-      const unsigned stay = std::min<unsigned>(share.parts, cell_region_limits(i).retain_limit[share.region]);
+    if (applicable_region_limits(i).all_dead) continue;
+    for (const RegionTrafficShare& share : cells_[i].current) {
+      const unsigned stay =
+          std::min<unsigned>(share.parts, applicable_region_limits(i).retain_limit[share.region]);
       if (stay < share.parts)
         add_candidate_move(candidates, i, {share.region, static_cast<std::uint16_t>(share.parts - stay)}, {});
     }
@@ -277,7 +282,8 @@ bool TrafficAssignment::shed_overload(RegionId region) {
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     const unsigned parts = parts_at(cells_[i].current, region);
-    if (parts == 0 || cell_demand_per_part(i) <= 0 || cell_region_limits(i).all_dead) continue;
+    if (parts == 0 || request_rate_per_traffic_percent(i) <= 0 || applicable_region_limits(i).all_dead)
+      continue;
     add_candidate_move(candidates, i, {region, static_cast<std::uint16_t>(parts)}, {});
   }
   return apply_candidate_moves(std::move(candidates), capacity);
@@ -287,9 +293,9 @@ bool TrafficAssignment::shed_overload(RegionId region) {
 bool TrafficAssignment::return_to_nearer_regions() {
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
-    if (cell_region_limits(i).all_dead) continue;
-    for (const SteeringShare& share : cells_[i].current) {
-      const double cost = model_.rtt_cost_ms(share.region, cell_area(i));
+    if (applicable_region_limits(i).all_dead) continue;
+    for (const RegionTrafficShare& share : cells_[i].current) {
+      const double cost = model_.rtt_cost_ms(share.region, geo_area_for_cell_index(i));
       const double gain = std::max(kMinGainMs, std::abs(cost) * kMinGain);
       const auto parts = std::min<std::uint16_t>(share.parts, kReturnStep);
       add_candidate_move(candidates, i, {share.region, parts},
@@ -304,36 +310,37 @@ double TrafficAssignment::drain_region(RegionId region) {
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     for (const Candidates among : {Candidates::kWithinWeight, Candidates::kHealthy}) {
       const unsigned parts = parts_at(cells_[i].current, region);
-      if (parts > 0) move_traffic_parts(i, region, parts, {.among = among});
+      if (parts > 0) move_traffic_to_nearest_regions(i, region, parts, {.among = among});
     }
-    rest += parts_at(cells_[i].current, region) * cell_demand_per_part(i);
+    rest += parts_at(cells_[i].current, region) * request_rate_per_traffic_percent(i);
   }
   return rest;
 }
 
-std::vector<std::vector<SteeringShare>> TrafficAssignment::shares() const {
-  std::vector<std::vector<SteeringShare>> all;
+std::vector<std::vector<RegionTrafficShare>> TrafficAssignment::region_shares_per_area() const {
+  std::vector<std::vector<RegionTrafficShare>> all;
   all.reserve(cells_.size());
   for (const Cell& cell : cells_) {
     if (cell.current.size() == 1) {
       all.push_back(cell.current);
       continue;
     }
-    std::vector<SteeringShare> wanted = cell.current;
+    std::vector<RegionTrafficShare> wanted = cell.current;
     std::sort(wanted.begin(), wanted.end(),
-              [](const SteeringShare& a, const SteeringShare& b) { return a.region < b.region; });
+              [](const RegionTrafficShare& a, const RegionTrafficShare& b) { return a.region < b.region; });
     std::array<RegionId, SteeringMap::kParts> places;
     places.fill(kNowhere);
     std::size_t place = 0;
-    for (const SteeringShare& old : cell.previous) {
-      const auto now = std::find_if(wanted.begin(), wanted.end(),
-                                    [&](const SteeringShare& each) { return each.region == old.region; });
+    for (const RegionTrafficShare& old : cell.previous) {
+      const auto now = std::find_if(wanted.begin(), wanted.end(), [&](const RegionTrafficShare& each) {
+        return each.region == old.region;
+      });
       for (unsigned i = 0; i < old.parts; ++i, ++place) {
         if (now != wanted.end() && now->parts > 0) places[place] = old.region, --now->parts;
       }
     }
     auto next = wanted.begin();
-    std::vector<SteeringShare>& shares = all.emplace_back();
+    std::vector<RegionTrafficShare>& shares = all.emplace_back();
     for (RegionId& region : places) {
       while (region == kNowhere && next->parts == 0) ++next;
       if (region == kNowhere) region = next->region, --next->parts;

@@ -36,7 +36,7 @@ class TrafficAssignment {
   // Returns the assignment in the steering map's format. Each geographic area's clients are hashed into
   // SteeringMap::kParts buckets. As many buckets as possible keep their previous region, so that few clients
   // move.
-  std::vector<std::vector<SteeringShare>> shares() const;
+  std::vector<std::vector<RegionTrafficShare>> region_shares_per_area() const;
 
  private:
   // Per-region limits for serving one class of sites.
@@ -53,8 +53,9 @@ class TrafficAssignment {
   struct Cell {
     // How the previous steering map split this area's clients among regions, in that map's order. kNowhere
     // marks a region that no longer exists.
-    std::vector<SteeringShare> previous;
-    std::vector<SteeringShare> current;  // percentage of the clients that each region serves now; unsorted
+    std::vector<RegionTrafficShare> previous;
+    std::vector<RegionTrafficShare>
+        current;  // percentage of the clients that each region serves now; unsorted
     unsigned unassigned = 0;
     unsigned moved = 0;  // percentage of the area's clients moved in this rebalancing step
   };
@@ -69,7 +70,7 @@ class TrafficAssignment {
   struct CandidateMove {
     double loss = 0;  // added RTT at the other region; moves with the smallest increase go first
     std::size_t cell = 0;
-    SteeringShare from;
+    RegionTrafficShare from;
     SearchCriteria search;
   };
   static constexpr RegionId kNowhere = UINT16_MAX;
@@ -79,36 +80,37 @@ class TrafficAssignment {
   void import_previous_map(const SteeringMap& before);
   void assign_to_nearest_region(std::size_t cell);
 
-  geo::AreaId cell_area(std::size_t cell) const {
+  geo::AreaId geo_area_for_cell_index(std::size_t cell) const {
     return static_cast<geo::AreaId>(cell % model_.area_count());
   }
-  const RegionLimits& cell_region_limits(std::size_t cell) const {
+  const RegionLimits& applicable_region_limits(std::size_t cell) const {
     return rules_[cell / model_.area_count()];
   }
-  double cell_demand_per_part(std::size_t cell) const {
-    return model_.classes()[cell / model_.area_count()].demand[cell_area(cell)];
+  double request_rate_per_traffic_percent(std::size_t cell) const {
+    return model_.site_classes()[cell / model_.area_count()].demand[geo_area_for_cell_index(cell)];
   }
-  bool can_region_serve_cell(std::size_t cell, RegionId region) const;
+  bool can_region_serve_clients(std::size_t cell, RegionId region) const;
   // Returns how much more of the cell's traffic the region can accept, in percent. A cell is one geographic
   // area's traffic for one group of sites.
-  unsigned free_capacity_in_parts(std::size_t cell, RegionId region, const SearchCriteria& search) const;
+  unsigned acceptable_traffic_percent(std::size_t cell, RegionId region, const SearchCriteria& search) const;
   std::optional<RegionId> nearest_available_region(std::size_t cell, RegionId except,
                                                    const SearchCriteria& search) const;
 
-  void assign_traffic_parts(std::size_t cell, RegionId region, unsigned parts);
+  void assign_traffic_percent_to_region(std::size_t cell, RegionId region, unsigned parts);
   // Moves up to `parts` percent of the traffic in `cells_[cell]` from region `from` to the nearest regions
   // that accept it. Returns the percentage moved.
-  unsigned move_traffic_parts(std::size_t cell, RegionId from, unsigned parts, const SearchCriteria& search);
-  void spread_overload(std::size_t cell);
+  unsigned move_traffic_to_nearest_regions(std::size_t cell, RegionId from, unsigned parts,
+                                           const SearchCriteria& search);
+  void spread_overload_across_regions(std::size_t cell);
 
-  std::vector<std::size_t> cells_with_unassigned_traffic(const SearchCriteria& search) const;
+  std::vector<std::size_t> unassigned_traffic_by_priority(const SearchCriteria& search) const;
   bool enforce_share_limits();
   bool shed_overload(RegionId region);
   bool return_to_nearer_regions();
   // Appends a proposal to move the clients in share `from` out of their region, if another region would
   // accept them.
-  void add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell, const SteeringShare& from,
-                          const SearchCriteria& search) const;
+  void add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell,
+                          const RegionTrafficShare& from, const SearchCriteria& search) const;
   // Applies `candidates`, smallest RTT increase first. Stops once the region that the clients are leaving is
   // down to `down_to` requests/s. Returns true if any clients moved.
   bool apply_candidate_moves(std::vector<CandidateMove> candidates, double down_to);

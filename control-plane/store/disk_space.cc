@@ -9,7 +9,7 @@
 
 namespace meridian::control {
 
-std::string check_free_space(const std::string& path, std::uint64_t bytes, bool try_allocate) {
+std::string low_disk_space_message(const std::string& path, std::uint64_t bytes, bool try_allocate) {
   const std::string sentence = path + ": the disk has no room for more: ";
   const std::string trial = path + "-room";
   struct statvfs disk {};

@@ -39,7 +39,7 @@ struct EtcdError {
 EtcdError parse_etcd_error(const http::ClientResponse& response) {
   const Result<wire::Json> json = wire::Json::parse(response.body);
   const wire::Json* const message = json ? json->find("message") : nullptr;
-  const bool has_words = message != nullptr && message->is(wire::Json::Kind::kString);
+  const bool has_words = message != nullptr && message->is_kind(wire::Json::Kind::kString);
   // The gateway responds with JSON even for 404, so a 404 without JSON means that there is no gateway.
   if (response.status == 404 && !has_words)
     return {"the server has no JSON gateway; start etcd without --enable-grpc-gateway=false", true};
@@ -73,7 +73,7 @@ class EtcdClient::PendingRequest {
  private:
   void attempt() {
     std::size_t server = 0;
-    http::Client& client = owner_.preferred_server(server);
+    http::HttpClient& client = owner_.preferred_server(server);
     operation_ = client.send(request_, [this, server](Result<http::ClientResponse> response) {
       on_response(server, std::move(response));
     });
@@ -117,7 +117,7 @@ class EtcdClient::PendingRequest {
   Done done_;
   std::size_t attempts_ = 0;
   std::map<std::size_t, std::string> errors_;  // last error per server index
-  std::unique_ptr<Operation> operation_;
+  std::unique_ptr<AsyncOperation> operation_;
   Timer pause_;
 };
 
@@ -136,15 +136,15 @@ class EtcdClient::Watch {
   void begin() {
     std::string body;
     wire::JsonWriter writer(body);
-    writer.begin_object().key("create_request").begin_object().key("key").string(base64(key_));
+    writer.begin_object().key("create_request").begin_object().key("key").string(to_base64(key_));
     writer.end_object().end_object();
     http::ClientRequest request = request_for("/v3/watch", std::move(body));
     // With this header, a server that has lost its leader ends the watch instead of going silent.
     http::append_field(request.fields, "Grpc-Metadata-Hasleader", "true");
     request.timeout_ms = owner_.options_.attempt_ms * 3;
     request.idle_timeout_ms = kMaxSilenceMs;
-    http::Client& client = owner_.preferred_server(server_);
-    http::Client::StreamHandlers handlers;
+    http::HttpClient& client = owner_.preferred_server(server_);
+    http::HttpClient::StreamHandlers handlers;
     // The first chunk confirms the watch. It also triggers the callback, to pick up earlier changes.
     is_confirmed_ = false;
     handlers.on_head = [this](const http::ResponseHead& head) { watches_ = head.status == 200; };
@@ -170,19 +170,19 @@ class EtcdClient::Watch {
   std::size_t server_ = 0;
   bool watches_ = false;  // true if the server's response indicates an active watch
   bool is_confirmed_ = false;
-  std::unique_ptr<Operation> operation_;
+  std::unique_ptr<AsyncOperation> operation_;
   Timer again_;
 };
 
 EtcdClient::EtcdClient(EventLoop& loop, Resolver& resolver, const EtcdOptions& options)
     : loop_(loop), options_(options) {
   for (const http::ServerEndpoint& server : options.endpoints)
-    clients_.push_back(std::make_unique<http::Client>(loop, resolver, server));
+    clients_.push_back(std::make_unique<http::HttpClient>(loop, resolver, server));
 }
 
 EtcdClient::~EtcdClient() = default;
 
-http::Client& EtcdClient::preferred_server(std::size_t& index) {
+http::HttpClient& EtcdClient::preferred_server(std::size_t& index) {
   index = preferred_;
   return *clients_[preferred_];
 }
@@ -209,7 +209,7 @@ void EtcdClient::finish_request(PendingRequest& pending, Result<wire::Json> answ
   // from the request's own callback.
   std::shared_ptr<PendingRequest> last = std::move(found->second);
   pending_requests_.erase(found);
-  loop_.at_end_of_iteration([last] {});
+  loop_.defer_to_end_of_iteration([last] {});
   const Done done = pending.take_done();
   done(std::move(answer));
 }

@@ -52,13 +52,13 @@ class EtcdClient {
 
   // preferred_server() returns the server to try next; on_server_failed() records that a server did not
   // respond.
-  http::Client& preferred_server(std::size_t& index);
+  http::HttpClient& preferred_server(std::size_t& index);
   void on_server_failed(std::size_t index);
   void finish_request(PendingRequest& pending, Result<wire::Json> answer);
 
   EventLoop& loop_;
   const EtcdOptions options_;
-  std::vector<std::unique_ptr<http::Client>> clients_;
+  std::vector<std::unique_ptr<http::HttpClient>> clients_;
   std::size_t preferred_ = 0;
   std::unordered_map<PendingRequest*, std::unique_ptr<PendingRequest>> pending_requests_;
   std::unique_ptr<Watch> watch_;

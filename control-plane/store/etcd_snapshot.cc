@@ -54,7 +54,7 @@ class EtcdStore::SnapshotWriter {
   // `done` receives true if the preconditions in `place` held and the snapshot was committed.
   SnapshotWriter(EtcdStore& store, LogSnapshot base, CommitSpec place, Done<bool> done)
       : store_(store), base_(std::move(base)), place_(std::move(place)), done_(std::move(done)) {
-    manifest_ = {base_.seq, etcd::zero_padded(base_.seq) + "-" + std::to_string(random_u64()),
+    manifest_ = {base_.seq, etcd::format_zero_padded_number(base_.seq) + "-" + std::to_string(random_u64()),
                  (base_.state.size() + kPieceBytes - 1) / kPieceBytes, sha256_hex(base_.state)};
   }
 
@@ -68,8 +68,8 @@ class EtcdStore::SnapshotWriter {
   // in fact committed and only the response was lost.
   std::string rollback_transaction() const {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
-    return etcd::transaction_body(
-        {etcd::compare_value_equals(store_.prefixed_key("base"), serialize(manifest_))}, {},
+    return etcd::make_transaction_request_body(
+        {etcd::make_value_equals_condition(store_.prefixed_key("base"), serialize(manifest_))}, {},
         {etcd::make_delete_range_operation(own, etcd::prefix_range_end(own))});
   }
   // Returns the transaction that deletes obsolete data: all other snapshots' chunks, and the log entries that
@@ -77,24 +77,25 @@ class EtcdStore::SnapshotWriter {
   // node is delayed, another may have written a newer snapshot, whose chunks must survive.
   std::string cleanup_transaction() const {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
-    return etcd::transaction_body(
-        {etcd::compare_value_equals(store_.prefixed_key("base"), serialize(manifest_))},
+    return etcd::make_transaction_request_body(
+        {etcd::make_value_equals_condition(store_.prefixed_key("base"), serialize(manifest_))},
         {etcd::make_delete_range_operation(store_.prefixed_key("base/"), own),
          etcd::make_delete_range_operation(etcd::prefix_range_end(own),
                                            etcd::prefix_range_end(store_.prefixed_key("base/"))),
-         etcd::make_delete_range_operation(store_.log_key(0), store_.log_key(manifest_.seq + 1))});
+         etcd::make_delete_range_operation(store_.log_entry_key(0),
+                                           store_.log_entry_key(manifest_.seq + 1))});
   }
 
  private:
   std::string piece_key(std::size_t i) const {
-    return store_.prefixed_key("base/") + manifest_.id + "/" + etcd::zero_padded(i);
+    return store_.prefixed_key("base/") + manifest_.id + "/" + etcd::format_zero_padded_number(i);
   }
   static void put_piece(const std::shared_ptr<SnapshotWriter>& self, std::size_t i) {
     if (i == self->manifest_.pieces) return put_manifest(self);
     const std::string piece = self->base_.state.substr(i * kPieceBytes, kPieceBytes);
     self->store_.run_transaction(
-        etcd::transaction_body({}, {etcd::make_put_operation(self->piece_key(i), piece)}), kLongAttemptMs,
-        [self, i](Result<etcd::TransactionResponse> answer) {
+        etcd::make_transaction_request_body({}, {etcd::make_put_operation(self->piece_key(i), piece)}),
+        kLongAttemptMs, [self, i](Result<etcd::TransactionResponse> answer) {
           if (!answer) return self->done_(Failure(answer.error()));
           put_piece(self, i + 1);
         });
@@ -105,21 +106,21 @@ class EtcdStore::SnapshotWriter {
     EtcdStore& store = self->store_;
     std::vector<std::string> compare = self->place_.compare;
     for (std::size_t i = 0; i < self->manifest_.pieces; ++i)
-      compare.push_back(etcd::compare_key_present(self->piece_key(i)));
+      compare.push_back(etcd::make_key_present_condition(self->piece_key(i)));
     std::vector<std::string> changes = self->place_.changes;
     changes.push_back(etcd::make_put_operation(store.prefixed_key("base"), serialize(self->manifest_)));
     changes.push_back(
         etcd::make_put_operation(store.prefixed_key("first"), std::to_string(self->base_.seq + 1)));
     // If an attempt succeeded but its response was lost, the retry finds our own manifest.
-    store.run_transaction(
-        etcd::transaction_body(compare, changes, {etcd::make_get_operation(store.prefixed_key("base"))}),
-        [self](Result<etcd::TransactionResponse> answer) {
-          if (!answer) return self->done_(Failure(answer.error()));
-          const bool is_ours = !answer->succeeded && !answer->results.empty() &&
-                               !answer->results[0].empty() &&
-                               answer->results[0][0].value == serialize(self->manifest_);
-          self->done_(answer->succeeded || is_ours);
-        });
+    store.run_transaction(etcd::make_transaction_request_body(
+                              compare, changes, {etcd::make_get_operation(store.prefixed_key("base"))}),
+                          [self](Result<etcd::TransactionResponse> answer) {
+                            if (!answer) return self->done_(Failure(answer.error()));
+                            const bool is_ours = !answer->succeeded && !answer->results.empty() &&
+                                                 !answer->results[0].empty() &&
+                                                 answer->results[0][0].value == serialize(self->manifest_);
+                            self->done_(answer->succeeded || is_ours);
+                          });
   }
 
   EtcdStore& store_;
@@ -135,9 +136,9 @@ void EtcdStore::compact(LogSnapshot base, Done<void> done) {
     if (!head) return done(Failure(head.error()));
     if (base.seq < head->first || base.seq > head->seq) return done({});
     SnapshotWriter::CommitSpec place;
-    place.compare.push_back(
-        head->first == 1 ? etcd::compare_key_absent(prefixed_key("first"))
-                         : etcd::compare_value_equals(prefixed_key("first"), std::to_string(head->first)));
+    place.compare.push_back(head->first == 1 ? etcd::make_key_absent_condition(prefixed_key("first"))
+                                             : etcd::make_value_equals_condition(
+                                                   prefixed_key("first"), std::to_string(head->first)));
     // The completion callback needs the SnapshotWriter's cleanup transactions. Capturing the writer, which
     // owns the callback, would create a shared_ptr cycle, so pass them through `remains`.
     struct Remains {
@@ -160,7 +161,8 @@ void EtcdStore::compact(LogSnapshot base, Done<void> done) {
   });
 }
 
-void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) {
+void EtcdStore::initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
+                                      Done<LogHead> done) {
   const LogHead to = base ? LogHead{base->seq, epoch, base->seq + 1} : LogHead{0, epoch, 1};
   const auto finish = [to, done](Result<bool> written) {
     if (!written) return done(Failure(written.error()));
@@ -169,24 +171,25 @@ void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Do
     done(to);
   };
   SnapshotWriter::CommitSpec place;
-  place.compare = {etcd::compare_key_absent(prefixed_key("head")),
-                   etcd::compare_key_absent(prefixed_key("first"))};
+  place.compare = {etcd::make_key_absent_condition(prefixed_key("head")),
+                   etcd::make_key_absent_condition(prefixed_key("first"))};
   // The "head" key stores the log's last sequence number and epoch. Do not write it if both are 0, because
-  // head_equals_condition() expects the key to be absent then.
+  // make_log_head_unchanged_condition() expects the key to be absent then.
   if (to != LogHead())
     place.changes = {etcd::make_put_operation(prefixed_key("head"), format_head_value(to.seq, to.epoch))};
   if (base)
     return SnapshotWriter::begin(std::make_shared<SnapshotWriter>(*this, *std::move(base), place, finish));
-  run_transaction(
-      etcd::transaction_body(place.compare, place.changes, {etcd::make_get_operation(prefixed_key("head"))}),
-      [finish, to](Result<etcd::TransactionResponse> answer) {
-        if (!answer) return finish(Failure(answer.error()));
-        // Count it as success if the "head" key already has the value that we meant to write. An earlier
-        // attempt then succeeded, and only its response was lost.
-        const bool is_ours = !answer->succeeded && !answer->results.empty() && !answer->results[0].empty() &&
-                             answer->results[0][0].value == format_head_value(to.seq, to.epoch);
-        finish(answer->succeeded || is_ours);
-      });
+  run_transaction(etcd::make_transaction_request_body(place.compare, place.changes,
+                                                      {etcd::make_get_operation(prefixed_key("head"))}),
+                  [finish, to](Result<etcd::TransactionResponse> answer) {
+                    if (!answer) return finish(Failure(answer.error()));
+                    // Count it as success if the "head" key already has the value that we meant to write. An
+                    // earlier attempt then succeeded, and only its response was lost.
+                    const bool is_ours = !answer->succeeded && !answer->results.empty() &&
+                                         !answer->results[0].empty() &&
+                                         answer->results[0][0].value == format_head_value(to.seq, to.epoch);
+                    finish(answer->succeeded || is_ours);
+                  });
 }
 
 // Reads the snapshot's manifest and then its chunks. A missing chunk means that there is a newer manifest, so
@@ -198,7 +201,7 @@ class EtcdStore::SnapshotReader {
 
   static void begin(const std::shared_ptr<SnapshotReader>& self) {
     self->store_.run_transaction(
-        etcd::transaction_body(
+        etcd::make_transaction_request_body(
             {}, {etcd::make_get_operation(self->store_.prefixed_key("base"), self->is_local_)}),
         [self](Result<etcd::TransactionResponse> answer) {
           if (!answer) return self->done_(Failure(answer.error()));
@@ -218,10 +221,10 @@ class EtcdStore::SnapshotReader {
   static void get_piece(const std::shared_ptr<SnapshotReader>& self, std::size_t i) {
     if (i == self->manifest_.pieces) return self->finish();
     const std::string piece =
-        self->store_.prefixed_key("base/") + self->manifest_.id + "/" + etcd::zero_padded(i);
+        self->store_.prefixed_key("base/") + self->manifest_.id + "/" + etcd::format_zero_padded_number(i);
     self->store_.run_transaction(
-        etcd::transaction_body({}, {etcd::make_get_operation(piece, self->is_local_)}), kLongAttemptMs,
-        [self, i](Result<etcd::TransactionResponse> answer) {
+        etcd::make_transaction_request_body({}, {etcd::make_get_operation(piece, self->is_local_)}),
+        kLongAttemptMs, [self, i](Result<etcd::TransactionResponse> answer) {
           if (!answer) return self->done_(Failure(answer.error()));
           if (answer->results.size() != 1 || answer->results[0].empty()) {
             if (++self->tries_ < kMaxTries) return begin(self);

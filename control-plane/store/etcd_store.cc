@@ -96,9 +96,9 @@ std::string EtcdStore::format_head_value(std::uint64_t seq, std::uint64_t epoch)
   return std::to_string(seq) + " " + std::to_string(epoch);
 }
 
-std::string EtcdStore::head_equals_condition(const LogHead& head) const {
-  if (head.seq == 0 && head.epoch == 0) return etcd::compare_key_absent(prefixed_key("head"));
-  return etcd::compare_value_equals(prefixed_key("head"), format_head_value(head.seq, head.epoch));
+std::string EtcdStore::make_log_head_unchanged_condition(const LogHead& head) const {
+  if (head.seq == 0 && head.epoch == 0) return etcd::make_key_absent_condition(prefixed_key("head"));
+  return etcd::make_value_equals_condition(prefixed_key("head"), format_head_value(head.seq, head.epoch));
 }
 
 void EtcdStore::run_transaction(std::string body, std::int64_t attempt_ms, TransactionCallback done) {
@@ -115,7 +115,7 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
   std::string first_line;
   for (const LogEntry& entry : entries) {
     std::string line = serialize(entry);
-    changes.push_back(etcd::make_put_operation(log_key(entry.seq), line));
+    changes.push_back(etcd::make_put_operation(log_entry_key(entry.seq), line));
     if (first_line.empty()) first_line = std::move(line);
   }
   const std::uint64_t last = after.seq + entries.size();
@@ -123,7 +123,7 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
   changes.push_back(etcd::make_get_operation(prefixed_key("first")));
   const std::vector<std::string> what_is_there = {etcd::make_get_operation(prefixed_key("head")),
                                                   etcd::make_get_operation(prefixed_key("first")),
-                                                  etcd::make_get_operation(log_key(after.seq + 1))};
+                                                  etcd::make_get_operation(log_entry_key(after.seq + 1))};
   const auto settle = [after, last, first_line](const etcd::TransactionResponse& answer) -> AppendResult {
     const std::size_t least = answer.succeeded ? 1 : 3;
     if (answer.results.size() < least)
@@ -149,24 +149,23 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
     const bool is_unchanged = found.status == AppendStatus::kConflict && found.head.seq == after.seq;
     return is_unchanged ? AppendResult{AppendStatus::kFull, {}, why} : found;
   };
-  run_transaction(etcd::transaction_body({head_equals_condition(after)}, changes, what_is_there),
-                  [this, settle, settle_full, lookup_body = etcd::transaction_body({}, what_is_there),
-                   done = std::move(done)](const Result<etcd::TransactionResponse>& answer) {
-                    if (answer) return done(settle(*answer));
-                    const std::string why = answer.error().context;
-                    if (answer.error().code != ErrorCode::kTooLarge)
-                      return done({AppendStatus::kUnavailable, {}, why});
-                    full_ = kNoSpace;
-                    run_transaction(lookup_body,
-                                    [settle_full, why, done](Result<etcd::TransactionResponse> there) {
-                                      done(there ? settle_full(*std::move(there), why)
-                                                 : AppendResult{AppendStatus::kUnavailable, {}, why});
-                                    });
-                  });
+  run_transaction(
+      etcd::make_transaction_request_body({make_log_head_unchanged_condition(after)}, changes, what_is_there),
+      [this, settle, settle_full, lookup_body = etcd::make_transaction_request_body({}, what_is_there),
+       done = std::move(done)](const Result<etcd::TransactionResponse>& answer) {
+        if (answer) return done(settle(*answer));
+        const std::string why = answer.error().context;
+        if (answer.error().code != ErrorCode::kTooLarge) return done({AppendStatus::kUnavailable, {}, why});
+        full_ = kNoSpace;
+        run_transaction(lookup_body, [settle_full, why, done](Result<etcd::TransactionResponse> there) {
+          done(there ? settle_full(*std::move(there), why)
+                     : AppendResult{AppendStatus::kUnavailable, {}, why});
+        });
+      });
 }
 
-void EtcdStore::read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
-                     Done<std::vector<LogEntry>> done) {
+void EtcdStore::read_entries_after(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
+                                   Done<std::vector<LogEntry>> done) {
   const std::size_t count = std::min(max_entries, read_batch_size_);
   if (count <= kSafeReadBatchSize) return read_batch(after, count, freshness, std::move(done));
   read_batch(after, count, freshness,
@@ -183,13 +182,13 @@ void EtcdStore::read_batch(std::uint64_t after, std::size_t max_entries, ReadCon
   const bool is_local = freshness == ReadConsistency::kLocal;
   // Bound the range by a key rather than by the end of the log, because etcd counts the whole range
   // regardless of the limit.
-  const std::string begin = after == UINT64_MAX ? log_key(after) : log_key(after + 1);
+  const std::string begin = after == UINT64_MAX ? log_entry_key(after) : log_entry_key(after + 1);
   const bool is_near_end = after >= UINT64_MAX - max_entries;
   const std::string end =
-      is_near_end ? etcd::prefix_range_end(prefixed_key("log/")) : log_key(after + max_entries + 1);
-  std::string body =
-      etcd::transaction_body({}, {etcd::make_get_operation(prefixed_key("first"), is_local),
-                                  etcd::make_range_operation(begin, end, max_entries, is_local)});
+      is_near_end ? etcd::prefix_range_end(prefixed_key("log/")) : log_entry_key(after + max_entries + 1);
+  std::string body = etcd::make_transaction_request_body(
+      {}, {etcd::make_get_operation(prefixed_key("first"), is_local),
+           etcd::make_range_operation(begin, end, max_entries, is_local)});
   run_transaction(
       std::move(body), options_.attempt_ms * kReadAttempts,
       [this, after, done = std::move(done)](Result<etcd::TransactionResponse> answer) {
@@ -211,16 +210,17 @@ void EtcdStore::read_batch(std::uint64_t after, std::size_t max_entries, ReadCon
 
 void EtcdStore::read_log_head(ReadConsistency freshness, Done<LogHead> done) {
   const bool is_local = freshness == ReadConsistency::kLocal;
-  run_transaction(etcd::transaction_body({}, {etcd::make_get_operation(prefixed_key("head"), is_local),
-                                              etcd::make_get_operation(prefixed_key("first"), is_local)}),
-                  [done = std::move(done)](Result<etcd::TransactionResponse> answer) {
-                    if (!answer) return done(Failure(answer.error()));
-                    if (answer->results.size() != 2) return done(damaged("etcd's answer is incomplete"));
-                    done(parse_head(answer->results[0], answer->results[1]));
-                  });
+  run_transaction(
+      etcd::make_transaction_request_body({}, {etcd::make_get_operation(prefixed_key("head"), is_local),
+                                               etcd::make_get_operation(prefixed_key("first"), is_local)}),
+      [done = std::move(done)](Result<etcd::TransactionResponse> answer) {
+        if (!answer) return done(Failure(answer.error()));
+        if (answer->results.size() != 2) return done(damaged("etcd's answer is incomplete"));
+        done(parse_head(answer->results[0], answer->results[1]));
+      });
 }
 
-void EtcdStore::watch(std::function<void()> changed) {
+void EtcdStore::set_change_callback(std::function<void()> changed) {
   client_.watch(prefixed_key("head"), std::move(changed));
 }
 
@@ -234,14 +234,14 @@ class EtcdStore::LeaseAcquisition {
   // Checks the current holder first with a cheap local read, because waiting nodes poll repeatedly.
   static void begin(const std::shared_ptr<LeaseAcquisition>& self) {
     EtcdStore& store = self->store_;
-    store.run_transaction(
-        etcd::transaction_body({}, {etcd::make_get_operation(store.prefixed_key("lease"), true)}),
-        [self](Result<etcd::TransactionResponse> answer) {
-          if (!answer) return self->done_(Failure(answer.error()));
-          if (answer->results.size() == 1 && !answer->results[0].empty())
-            return self->done_(held_by(answer->results[0][0].value));
-          grant(self);
-        });
+    store.run_transaction(etcd::make_transaction_request_body(
+                              {}, {etcd::make_get_operation(store.prefixed_key("lease"), true)}),
+                          [self](Result<etcd::TransactionResponse> answer) {
+                            if (!answer) return self->done_(Failure(answer.error()));
+                            if (answer->results.size() == 1 && !answer->results[0].empty())
+                              return self->done_(held_by(answer->results[0][0].value));
+                            grant(self);
+                          });
   }
 
  private:
@@ -256,7 +256,7 @@ class EtcdStore::LeaseAcquisition {
     wire::JsonWriter(body).begin_object().key("TTL").string(std::to_string(seconds)).end_object();
     self->store_.client_.send_request("/v3/lease/grant", std::move(body), [self](Result<wire::Json> json) {
       if (!json) return self->done_(Failure(json.error()));
-      const Result<std::uint64_t> id = etcd::parse_number(*json, "ID");
+      const Result<std::uint64_t> id = etcd::parse_json_integer_member(*json, "ID");
       if (!id) return self->done_(Failure(id.error()));
       self->lease_.id = *id;
       read_head(self);
@@ -272,8 +272,9 @@ class EtcdStore::LeaseAcquisition {
     EtcdStore& store = self->store_;
     self->lease_.epoch = head.epoch + 1;
     self->lease_.node = self->node_;
-    std::string body = etcd::transaction_body(
-        {etcd::compare_key_absent(store.prefixed_key("lease")), store.head_equals_condition(head)},
+    std::string body = etcd::make_transaction_request_body(
+        {etcd::make_key_absent_condition(store.prefixed_key("lease")),
+         store.make_log_head_unchanged_condition(head)},
         {etcd::make_put_operation(store.prefixed_key("lease"), self->value(), self->lease_.id),
          etcd::make_put_operation(store.prefixed_key("head"), format_head_value(head.seq, head.epoch + 1))},
         {etcd::make_get_operation(store.prefixed_key("lease"))});
@@ -318,7 +319,7 @@ void EtcdStore::renew_lease(const Lease& lease, Done<void> done) {
         if (!json) return done(Failure(json.error()));
         const wire::Json* const result = json->find("result");
         const Result<std::uint64_t> ttl =
-            result == nullptr ? Result<std::uint64_t>(0U) : etcd::parse_number(*result, "TTL");
+            result == nullptr ? Result<std::uint64_t>(0U) : etcd::parse_json_integer_member(*result, "TTL");
         if (ttl && *ttl > 0) return done({});
         done(fail(ErrorCode::kRefused, ErrorSource::kOperator, "the lease has expired"));
       });

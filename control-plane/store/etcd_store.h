@@ -26,13 +26,14 @@ class EtcdStore final : public LogStore {
 
   void append(const LogHead& after, std::vector<LogEntry> entries,
               std::function<void(AppendResult)> done) override;
-  void read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
-            Done<std::vector<LogEntry>> done) override;
+  void read_entries_after(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
+                          Done<std::vector<LogEntry>> done) override;
   void read_log_head(ReadConsistency freshness, Done<LogHead> done) override;
-  void watch(std::function<void()> changed) override;
+  void set_change_callback(std::function<void()> changed) override;
   void compact(LogSnapshot base, Done<void> done) override;
   void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) override;
-  void restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) override;
+  void initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
+                             Done<LogHead> done) override;
   void acquire_lease(std::string node, Done<Lease> done) override;
   void renew_lease(const Lease& lease, Done<void> done) override;
   void release_lease(const Lease& lease, Done<void> done) override;
@@ -53,8 +54,10 @@ class EtcdStore final : public LogStore {
   void run_transaction(std::string body, std::int64_t attempt_ms, TransactionCallback done);
 
   std::string prefixed_key(std::string_view name) const { return options_.prefix + std::string(name); }
-  std::string log_key(std::uint64_t seq) const { return prefixed_key("log/") + etcd::zero_padded(seq); }
-  std::string head_equals_condition(const LogHead& head) const;
+  std::string log_entry_key(std::uint64_t seq) const {
+    return prefixed_key("log/") + etcd::format_zero_padded_number(seq);
+  }
+  std::string make_log_head_unchanged_condition(const LogHead& head) const;
   static std::string format_head_value(std::uint64_t seq, std::uint64_t epoch);
 
   // Polls etcd for the NOSPACE alarm, which means that its quota is exhausted.

@@ -18,8 +18,8 @@ std::string in_object(std::string_view name, const std::string& object) {
 std::string range_request(std::string_view begin, std::string_view end, std::size_t limit, bool is_local) {
   std::string text;
   JsonWriter writer(text);
-  writer.begin_object().key("key").string(base64(begin));
-  if (!end.empty()) writer.key("range_end").string(base64(end));
+  writer.begin_object().key("key").string(to_base64(begin));
+  if (!end.empty()) writer.key("range_end").string(to_base64(end));
   if (limit > 0) writer.key("limit").string(std::to_string(limit));
   if (is_local) writer.key("serializable").boolean(true);
   writer.end_object();
@@ -30,7 +30,7 @@ std::string compare(std::string_view key, std::string_view target, std::string_v
                     std::string_view name, std::string_view value) {
   std::string text;
   JsonWriter writer(text);
-  writer.begin_object().key("key").string(base64(key)).key("target").string(target);
+  writer.begin_object().key("key").string(to_base64(key)).key("target").string(target);
   writer.key("result").string(result).key(name).string(value).end_object();
   return text;
 }
@@ -62,7 +62,7 @@ Result<KeyValue> parse_key_value(const Json& json) {
 std::string make_put_operation(std::string_view key, std::string_view value, std::uint64_t lease) {
   std::string text;
   JsonWriter writer(text);
-  writer.begin_object().key("key").string(base64(key)).key("value").string(base64(value));
+  writer.begin_object().key("key").string(to_base64(key)).key("value").string(to_base64(value));
   if (lease != 0) writer.key("lease").string(std::to_string(lease));
   writer.end_object();
   return in_object("request_put", text);
@@ -81,20 +81,21 @@ std::string make_delete_range_operation(std::string_view begin, std::string_view
   return in_object("request_delete_range", range_request(begin, end, 0, false));
 }
 
-std::string compare_value_equals(std::string_view key, std::string_view value) {
-  return compare(key, "VALUE", "EQUAL", "value", base64(value));
+std::string make_value_equals_condition(std::string_view key, std::string_view value) {
+  return compare(key, "VALUE", "EQUAL", "value", to_base64(value));
 }
 
-std::string compare_key_absent(std::string_view key) {
+std::string make_key_absent_condition(std::string_view key) {
   return compare(key, "CREATE", "EQUAL", "create_revision", "0");
 }
 
-std::string compare_key_present(std::string_view key) {
+std::string make_key_present_condition(std::string_view key) {
   return compare(key, "CREATE", "GREATER", "create_revision", "0");
 }
 
-std::string transaction_body(const std::vector<std::string>& compare, const std::vector<std::string>& success,
-                             const std::vector<std::string>& failure) {
+std::string make_transaction_request_body(const std::vector<std::string>& compare,
+                                          const std::vector<std::string>& success,
+                                          const std::vector<std::string>& failure) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object();
@@ -125,7 +126,7 @@ Result<TransactionResponse> parse_transaction_response(const Json& json) {
   return answer;
 }
 
-Result<std::uint64_t> parse_number(const Json& json, std::string_view name) {
+Result<std::uint64_t> parse_json_integer_member(const Json& json, std::string_view name) {
   const Json* const value = json.find(name);
   if (value == nullptr) return std::uint64_t{0};
   const auto number = wire::parse_number(value->text());
@@ -139,7 +140,7 @@ std::string prefix_range_end(std::string prefix) {
   return prefix;
 }
 
-std::string zero_padded(std::uint64_t number) {
+std::string format_zero_padded_number(std::uint64_t number) {
   const std::string digits = std::to_string(number);
   return std::string(20 - digits.size(), '0') + digits;
 }

@@ -35,11 +35,11 @@ Result<ClusterState> read_state(SqliteLogFile& file) {
   if (!base) return Failure(base.error());
   if (*base) {
     Result<ClusterState> parsed = ClusterState::parse((*base)->state);
-    if (!parsed || parsed->seq() != (*base)->seq) return refuse("the log's base cannot be read");
+    if (!parsed || parsed->last_applied_seq() != (*base)->seq) return refuse("the log's base cannot be read");
     state = *std::move(parsed);
   }
   while (true) {
-    const auto entries = file.read(state.seq(), LogStore::kMaxRead);
+    const auto entries = file.read(state.last_applied_seq(), LogStore::kMaxRead);
     if (!entries) return Failure(entries.error());
     if (entries->empty()) return state;
     for (const LogEntry& entry : *entries) {
@@ -123,8 +123,8 @@ Result<std::uint64_t> verify_log_backup(const std::string& path) {
   if (!file) return Failure(file.error());
   const Result<ClusterState> state = read_state(**file);
   if (!state) return Failure(state.error());
-  if (state->seq() == 0) return refuse("the log in it is empty");
-  return state->seq();
+  if (state->last_applied_seq() == 0) return refuse("the log in it is empty");
+  return state->last_applied_seq();
 }
 
 Result<RestoredLog> restore_backup(const std::string& backup, const std::string& path) {
@@ -168,23 +168,24 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
   return restored;
 }
 
-Result<std::uint64_t> start_era_after_restore(SqliteLogFile& file, const std::string& node,
-                                              std::int64_t wall_ms) {
+Result<std::uint64_t> start_log_generation_after_restore(SqliteLogFile& file, const std::string& node,
+                                                         std::int64_t wall_ms) {
   const Result<ClusterState> state = read_state(file);
   if (!state) return Failure(state.error());
   const Result<LogHead> head = file.head();
   if (!head) return Failure(head.error());
   if (head->seq > 0) {
-    const LogEntry entry{.seq = head->seq + 1,
-                         .prev = head->seq,
-                         .epoch = head->epoch,
-                         .time_ms = wall_ms,
-                         .node = node,
-                         .author = node,
-                         .from = "",
-                         .key = "",
-                         .kind = "era",
-                         .payload = ClusterState::new_era_payload(state->era(), state->era(), head->seq)};
+    const LogEntry entry{
+        .seq = head->seq + 1,
+        .prev = head->seq,
+        .epoch = head->epoch,
+        .time_ms = wall_ms,
+        .node = node,
+        .author = node,
+        .from = "",
+        .key = "",
+        .kind = "era",
+        .payload = ClusterState::make_new_log_generation_payload(state->era(), state->era(), head->seq)};
     const AppendResult appended = file.append(*head, {entry});
     if (appended.status != AppendStatus::kAppended)
       return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, appended.why);

@@ -24,7 +24,8 @@ struct RestoredLog {
 // lost entries. Without a new era, a new purge could get a number that edges have already passed, and would
 // miss responses cached since then. Returns the sequence number of the era entry, or 0 if the log is empty
 // and needs none.
-[[nodiscard]] Result<std::uint64_t> start_era_after_restore(SqliteLogFile& file, const std::string& node,
-                                                            std::int64_t wall_ms);
+[[nodiscard]] Result<std::uint64_t> start_log_generation_after_restore(SqliteLogFile& file,
+                                                                       const std::string& node,
+                                                                       std::int64_t wall_ms);
 
 }  // namespace meridian::control

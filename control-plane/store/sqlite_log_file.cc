@@ -388,7 +388,7 @@ Result<std::uint64_t> SqliteLogFile::increment_epoch() {
   const LogHead next{head_.seq, head_.epoch + 1, head_.first};
   if (const auto stored = store_head(next); !stored) return Failure(stored.error());
   head_ = next;
-  if (!has_replaced_another_log_ && checkpoint()) write_epoch_marker(path_, head_.epoch);
+  if (!has_replaced_another_log_ && checkpoint()) write_leader_epoch_marker_file(path_, head_.epoch);
   return head_.epoch;
 }
 
@@ -397,9 +397,9 @@ void SqliteLogFile::on_new_era() {
   clear_replacement_marker(path_);
 }
 
-Result<std::unique_ptr<SqliteCopy>> SqliteLogFile::begin_online_backup(const std::string& path) {
+Result<std::unique_ptr<SqliteOnlineBackup>> SqliteLogFile::begin_online_backup(const std::string& path) {
   if (const auto ok = check_usable(); !ok) return Failure(ok.error());
-  return SqliteCopy::begin(database_.get(), path);
+  return SqliteOnlineBackup::begin(database_.get(), path);
 }
 
 }  // namespace meridian::control

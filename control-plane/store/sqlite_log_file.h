@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "control-plane/log/log_store.h"
-#include "control-plane/store/sqlite_copy.h"
+#include "control-plane/store/sqlite_online_backup.h"
 
 struct sqlite3;
 
@@ -57,7 +57,7 @@ class SqliteLogFile {
   bool has_replaced_another_log() const { return has_replaced_another_log_; }
   void on_new_era();
   // Starts an online copy to `path`. This object must outlive the copy operation.
-  [[nodiscard]] Result<std::unique_ptr<SqliteCopy>> begin_online_backup(const std::string& path);
+  [[nodiscard]] Result<std::unique_ptr<SqliteOnlineBackup>> begin_online_backup(const std::string& path);
 
  private:
   class Statement;

@@ -76,7 +76,7 @@ std::string immutable_sqlite_uri(const std::string& path) {
   std::string name = path.starts_with('/') ? "file://" : "file:";
   for (const char c : path) {
     if (c == '%' || c == '?' || c == '#') {
-      name.append("%").append(hex(std::string_view(&c, 1)));
+      name.append("%").append(to_hex(std::string_view(&c, 1)));
     } else {
       name += c;
     }
@@ -108,7 +108,7 @@ Result<bool> detect_replaced_log(const std::string& path) {
 
 void clear_replacement_marker(const std::string& path) { (void)remove_if_there(epoch_marker_path(path)); }
 
-void write_epoch_marker(const std::string& path, std::uint64_t epoch) {
+void write_leader_epoch_marker_file(const std::string& path, std::uint64_t epoch) {
   // Ignore a write failure. Without this file, a replaced log is still detected later, when an edge reports
   // an entry that the log lacks.
   (void)write_private_file(epoch_marker_path(path), std::to_string(epoch));

@@ -30,7 +30,7 @@ std::string immutable_sqlite_uri(const std::string& path);
 void clear_replacement_marker(const std::string& path);
 
 // Records an epoch that has been checkpointed into the database file itself.
-void write_epoch_marker(const std::string& path, std::uint64_t epoch);
+void write_leader_epoch_marker_file(const std::string& path, std::uint64_t epoch);
 
 // Returns true if another process has the database open.
 bool is_database_in_use(const std::string& path);

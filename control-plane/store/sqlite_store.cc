@@ -36,7 +36,7 @@ void SqliteStore::poll_free_space() {
   // `full_` is set while the disk is considered full. In that case, test it by really allocating space, and
   // clear `full_` only if the allocation succeeds.
   const auto check_space = [path = path_, tries = !full_.empty()] {
-    return std::pair(tries, check_free_space(path, kMinFreeBytes, tries));
+    return std::pair(tries, low_disk_space_message(path, kMinFreeBytes, tries));
   };
   thread_.submit_job(check_space, [this](std::pair<bool, std::string> looked) {
     if (looked.first || full_.empty()) full_ = std::move(looked.second);
@@ -55,8 +55,8 @@ void SqliteStore::append(const LogHead& after, std::vector<LogEntry> entries,
                      });
 }
 
-void SqliteStore::read(std::uint64_t after, std::size_t max_entries, ReadConsistency,
-                       Done<std::vector<LogEntry>> done) {
+void SqliteStore::read_entries_after(std::uint64_t after, std::size_t max_entries, ReadConsistency,
+                                     Done<std::vector<LogEntry>> done) {
   thread_.submit_job(
       [this, after, max_entries = std::min(max_entries, kMaxRead)] {
         return file_->read(after, max_entries);
@@ -76,7 +76,8 @@ void SqliteStore::load_snapshot(ReadConsistency, Done<std::optional<LogSnapshot>
   thread_.submit_job([this] { return file_->load_snapshot(); }, std::move(done));
 }
 
-void SqliteStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) {
+void SqliteStore::initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
+                                        Done<LogHead> done) {
   thread_.submit_job([this, base = std::move(base), epoch] { return file_->restore(base, epoch); },
                      std::move(done));
 }

@@ -17,14 +17,15 @@ class SqliteStore final : public LogStore, public LogBackupSource {
 
   void append(const LogHead& after, std::vector<LogEntry> entries,
               std::function<void(AppendResult)> done) override;
-  void read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
-            Done<std::vector<LogEntry>> done) override;
+  void read_entries_after(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
+                          Done<std::vector<LogEntry>> done) override;
   void read_log_head(ReadConsistency freshness, Done<LogHead> done) override;
   // Calls `changed` after this store's own appends, since no other process can change the log.
-  void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
+  void set_change_callback(std::function<void()> changed) override { changed_ = std::move(changed); }
   void compact(LogSnapshot base, Done<void> done) override;
   void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) override;
-  void restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) override;
+  void initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
+                             Done<LogHead> done) override;
   void acquire_lease(std::string node, Done<Lease> done) override;
   void renew_lease(const Lease& lease, Done<void> done) override;
   void release_lease(const Lease& lease, Done<void> done) override;
@@ -48,7 +49,7 @@ class SqliteStore final : public LogStore, public LogBackupSource {
   bool held_ = false;             // true while the leader lease is held or being acquired
   std::uint64_t held_epoch_ = 0;  // epoch of the held lease; 0 if none is held
   Timer free_space_timer_;
-  std::unique_ptr<SqliteCopy> copy_;  // set while a copy is in progress; accessed only on `thread_`
+  std::unique_ptr<SqliteOnlineBackup> copy_;  // set while a copy is in progress; accessed only on `thread_`
   BlockingThread thread_;  // declared last, so that it stops before the files that it uses are destroyed
 };
 

@@ -87,7 +87,7 @@ void BgpRouteTable::apply_route_change(const nlmsghdr& change) {
     if (each->rta_type == RTA_GATEWAY) gateway = value;
   }
   if (to.empty()) return;
-  const Cidr network = Cidr::containing(address_from_bytes(to), route->rtm_dst_len);
+  const Cidr network = Cidr::from_address_and_prefix(address_from_bytes(to), route->rtm_dst_len);
   std::erase_if(routes_, [&](const Route& known) { return known.network == network; });
   if (change.nlmsg_type == RTM_NEWROUTE)
     routes_.push_back({network, network_index_of_address(gateway, kAnyPlace)});

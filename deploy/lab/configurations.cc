@@ -149,7 +149,7 @@ std::vector<std::string> etcd_command_line(const LabLayout& layout, const LabSer
 
 template <class Where>
 std::string where(const Where& place) {
-  std::string text = ", country: " + place.country.text();
+  std::string text = ", country: " + place.country.iso_code();
   if (place.location)
     text += ", location: [" + std::to_string(place.location->latitude) + ", " +
             std::to_string(place.location->longitude) + "]";

@@ -191,7 +191,7 @@ class FleetAdapter {
       min_km = km;
     }
     if (!region.location)
-      notes_.push_back(region.name + " has no country or location; the lab puts it in " + nearest.text());
+      notes_.push_back(region.name + " has no country or location; the lab puts it in " + nearest.iso_code());
     return nearest;
   }
 
@@ -220,7 +220,7 @@ class FleetAdapter {
   // Returns the region that has an address in the same /24 or /48 as the server, or "".
   std::string region_sharing_network(const config::NameServerConfig& server) {
     for (const SocketAddress& address : server.addresses) {
-      const Cidr network = Cidr::containing(address, address.family() == AF_INET ? 24 : 48);
+      const Cidr network = Cidr::from_address_and_prefix(address, address.family() == AF_INET ? 24 : 48);
       std::vector<std::string> found;
       for (const config::FleetRegionConfig& region : fleet_.regions) {
         if (std::any_of(region.addresses.begin(), region.addresses.end(),
@@ -262,7 +262,7 @@ class FleetAdapter {
     for (std::size_t i = 0; i < regions.size(); ++i) {
       regions[i].set("addresses", YamlTree::list(layout_.region_addresses(i)));
       if (fleet_.regions[i].country.is_unknown() && !fleet_.regions[i].location)
-        regions[i].set("country", YamlTree::scalar(layout_.world.regions[i].country.text()));
+        regions[i].set("country", YamlTree::scalar(layout_.world.regions[i].country.iso_code()));
       if (regions[i].erase("stand_in"))
         layout_.notes.push_back(layout_.network_names[i] +
                                 ": stand_in is dropped: the lab does not reroute a region's addresses");
@@ -360,7 +360,7 @@ class FleetAdapter {
       const std::size_t network = layout_.world.regions.size() + i;
       YamlTree& entry = places.emplace_back();
       entry.set("networks", YamlTree::list({lab_ipv4_prefix(network), lab_ipv6_prefix(network)}));
-      entry.set("country", YamlTree::scalar(place.country.text()));
+      entry.set("country", YamlTree::scalar(place.country.iso_code()));
       if (!place.location) continue;
       entry.set("location", YamlTree::list({std::to_string(place.location->latitude),
                                             std::to_string(place.location->longitude)}));

@@ -86,7 +86,7 @@ void add_options(CLI::App& app, Flags& flags) {
          "applies")
       ->type_name("WAYS=SHAPE")
       ->needs(region);
-  app.set_version_flag("--version", version_line("meridian-lab"));
+  app.set_version_flag("--version", format_version_line("meridian-lab"));
 }
 
 }  // namespace
@@ -111,7 +111,7 @@ config::CommandDescription command_text() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-lab"};
   add_options(app, flags);
-  return config::describe(app);
+  return config::describe_cli_command(app);
 }
 
 }  // namespace meridian::lab

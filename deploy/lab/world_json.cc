@@ -81,7 +81,7 @@ class WorldWriter {
     json_.end_array();
   }
   void place(std::size_t place, const config::WorldPlaceConfig& config) {
-    text("country", config.country.text());
+    text("country", config.country.iso_code());
     if (config.location) {
       json_.key("location").begin_array();
       json_.raw_json(std::to_string(config.location->latitude))

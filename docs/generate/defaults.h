@@ -21,7 +21,7 @@ std::string format_default_value(Kind kind, const typename Kind::Value& value) {
     for (const std::string& member : value) list += (list.empty() ? "`" : ", `") + member + "`";
     return list.empty() ? "none" : list;
   } else if constexpr (std::is_same_v<Kind, config::Address>) {
-    return value.valid() ? "`" + value.to_string() + "`" : "none";
+    return value.is_valid() ? "`" + value.to_string() + "`" : "none";
   } else {
     return "none";
   }

@@ -218,7 +218,7 @@ std::vector<GeneratedPage> manual_pages() {
   return {
       {"docs/man/meridian.1", command_page(cli::describe_commands(), kTool)},
       {"docs/man/meridian-control.1", command_page(control::describe_command_line(), kControl)},
-      {"docs/man/meridian-dns.1", command_page(name_server::command_text(), kDns)},
+      {"docs/man/meridian-dns.1", command_page(name_server::describe_command_line_options(), kDns)},
       {"docs/man/meridian-edge.1", command_page(edge::describe_command_line(), kEdge)},
       {"docs/man/meridian-lab.1", command_page(lab::command_text(), kLab)},
       {"docs/man/meridian-origin.1", command_page(origin::describe_command_line(), kOrigin)},

@@ -44,13 +44,13 @@ struct SentSignature {
     return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_akamai_acl(token);
   }
   // Appends the cache key. A line feed is a safe separator, because no part of a request can contain it.
-  void append_cache_key(const signing::Url& url, std::string& to) const {
+  void append_cache_key(const signing::SignedUrlParts& url, std::string& to) const {
     for (const std::string_view part : parts) to.append(part) += '\n';
     to.append(token);
     if (is_for_one_url())
       to.append("\n").append(url.scheme).append("\n").append(url.authority).append("\n").append(url.target);
   }
-  Verification verify(const signing::Url& url, const signing::Keys& keys) const {
+  Verification verify(const signing::SignedUrlParts& url, const signing::Keys& keys) const {
     auto grant = is_cloudfront() ? signing::verify_cloudfront_signature(parts, url, keys)
                                  : signing::verify_akamai_token(token, url.target, keys);
     if (grant) return VerifiedCredential{*std::move(grant)};
@@ -60,7 +60,7 @@ struct SentSignature {
   }
 };
 
-Verification verify_token(std::string_view token, KeySource& source, const signing::Keys& keys) {
+Verification verify_token(std::string_view token, AuthKeySource& source, const signing::Keys& keys) {
   auto read = signing::verify_jwt(token, keys);
   if (read) {
     return VerifiedCredential{{.begins_s = read->begins_s, .expires_s = read->expires_s},
@@ -109,7 +109,7 @@ bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHea
 
 }  // namespace
 
-void AdmittedRequest::clear() {
+void AuthenticationResult::clear() {
   parameters.clear();
   cookies.clear();
   has_cloudfront_cookies = has_authorization = is_personal = false;
@@ -117,7 +117,7 @@ void AdmittedRequest::clear() {
   headers.clear();
 }
 
-void CredentialChecker::begin_cache_key(const KeySource& source, char format) {
+void CredentialChecker::begin_credential_cache_key(const AuthKeySource& source, char format) {
   version_ = source.version();
   cache_key_.assign(reinterpret_cast<const char*>(&version_), sizeof(version_)) += format;
 }
@@ -129,18 +129,18 @@ const VerifiedCredential& CredentialChecker::cache_verified_credential(VerifiedC
   return kept;
 }
 
-// The signing keys may change between begin_cache_key() and this call. That is harmless: the result is cached
-// under the old version, which no later request looks up.
+// The signing keys may change between begin_credential_cache_key() and this call. That is harmless: the
+// result is cached under the old version, which no later request looks up.
 template <class Verify>
 Expected<const VerifiedCredential*, AccessDenialReason> CredentialChecker::find_or_verify_credential(
-    const KeySource& source, stats::Credential credential, const AccessCheckInput& input,
+    const AuthKeySource& source, stats::Credential credential, const AccessCheckInput& input,
     const Verify& verify) {
   if (version_ == 0) return Denial(AccessDenialReason::kKeysUnavailable);
   if (const VerifiedCredential* const known = cache_.find(cache_key_, input.max_cache_bytes)) {
     counters_.add(stats::kAccessChecks, credential, stats::CredentialCheck::kRemembered);
     return known;
   }
-  const std::shared_ptr<const KeySource::Content> content = source.content();
+  const std::shared_ptr<const AuthKeySource::Content> content = source.current_keys_and_users();
   if (!content) return Denial(AccessDenialReason::kKeysUnavailable);
   counters_.add(stats::kAccessChecks, credential, stats::CredentialCheck::kComputed);
   Verification verified = verify(content->keys);
@@ -152,7 +152,7 @@ CredentialChecker::Refusal CredentialChecker::check_url_signature(const AccessRe
                                                                   const AccessCheckInput& input,
                                                                   std::optional<Cidr>& network) {
   const std::string_view token_name = requirement.config.signature->token_name;
-  signing::Url url{input.scheme, input.authority, input.head.path};
+  signing::SignedUrlParts url{input.scheme, input.authority, input.head.path};
   SentSignature sent;
   for_each_query_parameter(
       url.target, [&](auto name, auto value, auto) { sent.add_parameter(name, value, "", token_name); });
@@ -175,7 +175,7 @@ CredentialChecker::Refusal CredentialChecker::check_url_signature(const AccessRe
   }
   admitted_request_.has_cloudfront_cookies = true;
   admitted_request_.cookies.push_back(token_name);
-  begin_cache_key(*requirement.signature_keys, 's');
+  begin_credential_cache_key(*requirement.signature_keys, 's');
   sent.append_cache_key(url, cache_key_);
   const auto verified =
       find_or_verify_credential(*requirement.signature_keys, stats::Credential::kSignature, input,
@@ -218,8 +218,8 @@ CredentialChecker::Refusal CredentialChecker::check_jwt(const AccessRequirement&
   const std::string_view token = extract_token(jwt, input.head);
   if (token.empty()) return AccessDenialReason::kTokenMissing;
   if (jwt.passes_token && has_other_token(jwt, input.head, token)) return AccessDenialReason::kTokenMalformed;
-  KeySource& source = *requirement.token_keys;
-  begin_cache_key(source, 't');
+  AuthKeySource& source = *requirement.token_keys;
+  begin_credential_cache_key(source, 't');
   cache_key_.append(token);
   const auto verified =
       find_or_verify_credential(source, stats::Credential::kJwt, input,
@@ -243,7 +243,7 @@ CredentialChecker::Refusal CredentialChecker::check_basic_auth(
   if (!http::equals_ignoring_case(field.substr(0, kScheme.size()), kScheme))
     return AccessDenialReason::kLoginMissing;
   // Hash the credentials, so that the cache holds no plaintext password.
-  begin_cache_key(*requirement.users, 'l');
+  begin_credential_cache_key(*requirement.users, 'l');
   cache_key_.append(sha256(field));
   if (version_ == 0) return AccessDenialReason::kKeysUnavailable;
   if (const VerifiedCredential* const known = cache_.find(cache_key_, input.max_cache_bytes)) {
@@ -254,7 +254,7 @@ CredentialChecker::Refusal CredentialChecker::check_basic_auth(
   const std::string pair = from_base64(http::trim(field.substr(kScheme.size()))).value_or("");
   const std::size_t colon = pair.find(':');
   if (colon == std::string::npos || pair.size() > kMaxBytes) return AccessDenialReason::kLoginWrong;
-  const std::shared_ptr<const KeySource::Content> content = requirement.users->content();
+  const std::shared_ptr<const AuthKeySource::Content> content = requirement.users->current_keys_and_users();
   if (!content) return AccessDenialReason::kKeysUnavailable;
   user_ = pair.substr(0, colon);
   const HtpasswdUsers::Entry entry = content->users.find(user_);
@@ -265,7 +265,8 @@ CredentialChecker::Refusal CredentialChecker::check_basic_auth(
   return std::nullopt;
 }
 
-void CredentialChecker::accept_login(const AccessRequirement& requirement, const AccessCheckInput& input) {
+void CredentialChecker::on_password_verified(const AccessRequirement& requirement,
+                                             const AccessCheckInput& input) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_object().key("sub").string(user_).end_object();

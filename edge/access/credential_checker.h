@@ -29,7 +29,7 @@ struct AccessCheckInput {
 
 // The result of checking a request's credentials, used by later request stages. The names point into the
 // configuration.
-struct AdmittedRequest {
+struct AuthenticationResult {
   // The query parameters and cookies that carried credentials. They are removed from the cache key and from
   // the origin request.
   std::vector<std::string_view> parameters;
@@ -58,23 +58,23 @@ class CredentialChecker {
   Refusal check_url_signature(const AccessRequirement& requirement, const AccessCheckInput& input,
                               std::optional<Cidr>& network);
   Refusal check_jwt(const AccessRequirement& requirement, const AccessCheckInput& input);
-  // Checks Basic credentials. Sets `pending_check` if the password is not cached; call accept_login() once it
-  // has been verified.
+  // Checks Basic credentials. Sets `pending_check` if the password is not cached; call on_password_verified()
+  // once it has been verified.
   Refusal check_basic_auth(const AccessRequirement& requirement, const AccessCheckInput& input,
                            std::optional<PasswordChecker::CheckRequest>& pending_check);
-  void accept_login(const AccessRequirement& requirement, const AccessCheckInput& input);
+  void on_password_verified(const AccessRequirement& requirement, const AccessCheckInput& input);
 
-  AdmittedRequest& admitted_request() { return admitted_request_; }
+  AuthenticationResult& authentication_result() { return admitted_request_; }
 
  private:
   // Starts building `cache_key_`, under which a verified credential is cached. Writes the version of `source`
   // and the credential type `format`.
-  void begin_cache_key(const KeySource& source, char format);
+  void begin_credential_cache_key(const AuthKeySource& source, char format);
   // Looks up the credential in the cache under `cache_key_`. On a miss, calls `verify` with the signing keys
   // from `source`, and caches a successful result.
   template <class Verify>
   Expected<const VerifiedCredential*, AccessDenialReason> find_or_verify_credential(
-      const KeySource& source, stats::Credential credential, const AccessCheckInput& input,
+      const AuthKeySource& source, stats::Credential credential, const AccessCheckInput& input,
       const Verify& verify);
   const VerifiedCredential& cache_verified_credential(VerifiedCredential verified,
                                                       const AccessCheckInput& input);
@@ -84,7 +84,7 @@ class CredentialChecker {
 
   CredentialCache& cache_;
   stats::ThreadCounters& counters_;
-  AdmittedRequest admitted_request_;
+  AuthenticationResult admitted_request_;
   std::string cache_key_;
   std::uint64_t version_ = 0;  // key source version in the current cache key
   std::string target_;         // request target without the signature parameters

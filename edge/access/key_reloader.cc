@@ -26,9 +26,9 @@ class KeyReloader::WatcherSet {
 
   void poll_sources() {
     constexpr std::int64_t kEveryMs = 250;
-    const std::vector<std::shared_ptr<KeySource>> sources = registry_.sources_in_use();
+    const std::vector<std::shared_ptr<AuthKeySource>> sources = registry_.sources_in_use();
     std::erase_if(watches_, [](const auto& each) { return !each.second.is_in_use(); });
-    for (const std::shared_ptr<KeySource>& source : sources) {
+    for (const std::shared_ptr<AuthKeySource>& source : sources) {
       KeySourceWatcher& watch =
           watches_.try_emplace(source.get(), loop_, *resolver_, stored_, source).first->second;
       watch.refresh_if_due(logger_);
@@ -42,7 +42,7 @@ class KeyReloader::WatcherSet {
   const Logger& logger_;
   std::unique_ptr<Resolver> resolver_;
   StoredKeySets stored_{"", KeyFetchSchedule::kMaxKeyAgeMs};
-  std::map<const KeySource*, KeySourceWatcher> watches_;
+  std::map<const AuthKeySource*, KeySourceWatcher> watches_;
   Timer timer_;
 };
 
@@ -73,12 +73,12 @@ void KeyReloader::apply_config(const config::EdgeConfig& config) {
 
 void KeyReloader::await_initial_key_fetches() {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(3);
-  for (const std::shared_ptr<KeySource>& source : key_registry_.sources_in_use())
+  for (const std::shared_ptr<AuthKeySource>& source : key_registry_.sources_in_use())
     source->await_first_load_attempt(end);
 }
 
 std::size_t KeyReloader::failing_source_count() {
-  const std::vector<std::shared_ptr<KeySource>> sources = key_registry_.sources_in_use();
+  const std::vector<std::shared_ptr<AuthKeySource>> sources = key_registry_.sources_in_use();
   return static_cast<std::size_t>(std::count_if(
       sources.begin(), sources.end(), [](const auto& source) { return !source->last_error().empty(); }));
 }

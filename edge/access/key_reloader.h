@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "config/edge_config.h"
-#include "edge/access/key_source.h"
+#include "edge/access/auth_key_source.h"
 #include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 

@@ -35,9 +35,9 @@ void KeyFetchSchedule::record_result(std::int64_t now_ms, bool has_succeeded) {
 }
 
 void KeySourceWatcher::refresh_if_due(const Logger& logger) {
-  const std::shared_ptr<KeySource> source = source_.lock();
+  const std::shared_ptr<AuthKeySource> source = source_.lock();
   if (!source) return;
-  if (source->location().kind != KeySource::Kind::kUrl) {
+  if (source->location().kind != AuthKeySource::Kind::kUrl) {
     reload_file_if_changed(*source);
   } else if (!fetch_ && schedule_.should_fetch(loop_.now_ms(), source->consume_refresh_request())) {
     if (const Result<void> begun = start_key_fetch(source->location()); !begun)
@@ -58,13 +58,13 @@ void KeySourceWatcher::refresh_if_due(const Logger& logger) {
 
 // Reads a changed file only once it has been stable since the last poll, because htpasswd truncates the file
 // before writing.
-void KeySourceWatcher::reload_file_if_changed(KeySource& source) {
-  const FileStamp stamp = FileStamp::from_path(source.location().name);
+void KeySourceWatcher::reload_file_if_changed(AuthKeySource& source) {
+  const FileStatSnapshot stamp = FileStatSnapshot::from_path(source.location().name);
   if (std::exchange(seen_, stamp) == stamp && (stamp != source.file_stamp() || source.version() == 0))
     source.read_file();
 }
 
-Result<void> KeySourceWatcher::start_key_fetch(const KeySource::Location& place) {
+Result<void> KeySourceWatcher::start_key_fetch(const AuthKeySource::Location& place) {
   const std::string& url = place.name;
   const std::size_t path = http::split_url(url, http::AuthorityEnd::kSlashOrQuery).origin.size();
   std::shared_ptr<TlsClientContext> tls;
@@ -77,14 +77,14 @@ Result<void> KeySourceWatcher::start_key_fetch(const KeySource::Location& place)
   }
   Result<http::ServerEndpoint> server = http::parse_server_url(url.substr(0, path), std::move(tls));
   if (!server) return Failure(server.error());
-  http::Client::Limits limits;
+  http::HttpClient::Limits limits;
   limits.body_bytes = StoredKeySets::kMaxBytes;
-  client_ = std::make_unique<http::Client>(loop_, place.allowed_addresses ? allowed_ : resolver_,
-                                           *std::move(server), limits);
+  client_ = std::make_unique<http::HttpClient>(loop_, place.allowed_addresses ? allowed_ : resolver_,
+                                               *std::move(server), limits);
   http::ClientRequest request;
   request.target = (url.compare(path, 1, "/") == 0 ? "" : "/") + url.substr(path);
   http::append_field(request.fields, "Accept", "application/jwk-set+json, application/json");
-  http::append_field(request.fields, "User-Agent", user_agent("meridian-edge"));
+  http::append_field(request.fields, "User-Agent", make_user_agent("meridian-edge"));
   fetch_ = client_->send(std::move(request), [this](Result<http::ClientResponse> response) {
     on_fetch_done(key_set_from_response(std::move(response)));
     fetch_.reset();
@@ -93,20 +93,20 @@ Result<void> KeySourceWatcher::start_key_fetch(const KeySource::Location& place)
 }
 
 void KeySourceWatcher::on_fetch_done(const Result<std::string>& text) {
-  const std::shared_ptr<KeySource> source = source_.lock();
+  const std::shared_ptr<AuthKeySource> source = source_.lock();
   if (!source) return;
   source->apply_fetch_result(text, schedule_.may_keep_old_keys(loop_.now_ms()));
   schedule_.record_result(loop_.now_ms(), source->last_error().empty());
   if (text && source->last_error().empty()) save_keys_to_disk(*source, *text);
 }
 
-void KeySourceWatcher::restore_keys_from_disk(KeySource& source) {
+void KeySourceWatcher::restore_keys_from_disk(AuthKeySource& source) {
   const std::optional<StoredKeySets::StoredKeySet> stored = stored_.read(source.location(), loop_.wall_ms());
   if (stored && source.restore_stored_key_set(stored->text))
     schedule_.set_key_expiry(loop_.now_ms() + stored->left_ms);
 }
 
-void KeySourceWatcher::save_keys_to_disk(const KeySource& source, const std::string& text) {
+void KeySourceWatcher::save_keys_to_disk(const AuthKeySource& source, const std::string& text) {
   if (source.version() == stored_version_ && loop_.now_ms() < store_again_ms_) return;
   stored_version_ = source.version();
   store_again_ms_ = loop_.now_ms() + kStoreKeySetAgainMs;

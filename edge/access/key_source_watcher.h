@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "edge/access/key_source.h"
+#include "edge/access/auth_key_source.h"
 #include "edge/access/stored_key_sets.h"
 #include "lib/base/logger.h"
 #include "lib/http/client.h"
@@ -49,14 +49,14 @@ class KeyFetchSchedule {
 class KeySourceWatcher {
  public:
   KeySourceWatcher(EventLoop& loop, Resolver& resolver, const StoredKeySets& stored,
-                   const std::shared_ptr<KeySource>& source)
+                   const std::shared_ptr<AuthKeySource>& source)
       : loop_(loop),
         resolver_(resolver),
         stored_(stored),
         allowed_(resolver, source->location().allowed_addresses),
         source_(source),
         schedule_(source->location().refresh_ms) {
-    if (source->location().kind == KeySource::Kind::kUrl) restore_keys_from_disk(*source);
+    if (source->location().kind == AuthKeySource::Kind::kUrl) restore_keys_from_disk(*source);
   }
 
   // Returns false if no site uses the source any more.
@@ -65,21 +65,21 @@ class KeySourceWatcher {
   void refresh_if_due(const Logger& logger);
 
  private:
-  void reload_file_if_changed(KeySource& source);
-  [[nodiscard]] Result<void> start_key_fetch(const KeySource::Location& place);
+  void reload_file_if_changed(AuthKeySource& source);
+  [[nodiscard]] Result<void> start_key_fetch(const AuthKeySource::Location& place);
   void on_fetch_done(const Result<std::string>& text);
-  void restore_keys_from_disk(KeySource& source);
-  void save_keys_to_disk(const KeySource& source, const std::string& text);
+  void restore_keys_from_disk(AuthKeySource& source);
+  void save_keys_to_disk(const AuthKeySource& source, const std::string& text);
 
   EventLoop& loop_;
   Resolver& resolver_;
   const StoredKeySets& stored_;
   probe::FilteringResolver allowed_;
-  const std::weak_ptr<KeySource> source_;
-  std::optional<FileStamp> seen_;
+  const std::weak_ptr<AuthKeySource> source_;
+  std::optional<FileStatSnapshot> seen_;
   KeyFetchSchedule schedule_;
-  std::unique_ptr<http::Client> client_;
-  std::unique_ptr<Operation> fetch_;
+  std::unique_ptr<http::HttpClient> client_;
+  std::unique_ptr<AsyncOperation> fetch_;
   std::string logged_error_;
   std::uint64_t stored_version_ = 0;  // version of the content last written to disk
   std::int64_t store_again_ms_ = 0;

@@ -55,7 +55,7 @@ std::string apache_md5(const std::string& password, const std::string& salt) {
 
 }  // namespace
 
-Result<HtpasswdUsers> HtpasswdUsers::read(std::string_view text) {
+Result<HtpasswdUsers> HtpasswdUsers::parse(std::string_view text) {
   HtpasswdUsers read;
   read.seed_ = hash_bytes(sha256(text));
   for (unsigned number = 1; !text.empty(); ++number) {
@@ -93,7 +93,7 @@ HtpasswdUsers::Entry HtpasswdUsers::find(std::string_view name) const {
 bool verify_password(const std::string& hash, const std::string& password) {
   if (password.find('\0') != std::string::npos) return false;
   if (hash.starts_with(kPlainSha1))
-    return equals_in_constant_time(hash, std::string(kPlainSha1) + base64(sha1(password)));
+    return equals_in_constant_time(hash, std::string(kPlainSha1) + to_base64(sha1(password)));
   if (hash.starts_with(kApacheMd5)) {
     const std::string salt = hash.substr(kApacheMd5.size(), hash.rfind('$') - kApacheMd5.size());
     return equals_in_constant_time(hash, apache_md5(password, salt));

@@ -15,7 +15,7 @@ class HtpasswdUsers {
  public:
   // Parses "name:hash" lines; lines that start with "#" are comments. An error gives the line number but not
   // the line's content.
-  [[nodiscard]] static Result<HtpasswdUsers> read(std::string_view text);
+  [[nodiscard]] static Result<HtpasswdUsers> parse(std::string_view text);
 
   struct Entry {
     // The hash to check the password against; another user's hash if the name is unknown, so it is empty only

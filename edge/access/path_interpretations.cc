@@ -104,7 +104,7 @@ bool UrlPathInterpretations::compute_for_path(std::string_view path) {
 
 std::string_view UrlPathInterpretations::most_normalized_path() const {
   std::string_view shortest = readings_[0];
-  for (const std::string_view reading : all()) {
+  for (const std::string_view reading : interpreted_paths()) {
     if (reading.size() < shortest.size()) shortest = reading;
   }
   return shortest;
@@ -144,7 +144,7 @@ std::vector<std::string> normalize_path_pattern(std::string_view pattern) {
   return patterns;
 }
 
-std::vector<std::string> patterns_with_subpaths(std::string_view pattern) {
+std::vector<std::string> normalize_pattern_with_subpaths(std::string_view pattern) {
   std::vector<std::string> patterns = normalize_path_pattern(pattern);
   if (patterns.front() != "/" && !patterns.front().ends_with('*'))
     patterns.push_back(patterns.front() + "/*");

@@ -19,7 +19,7 @@ class UrlPathInterpretations {
   // results. Returns false if any reading has a "." or ".." segment or a NUL, because applications resolve
   // these in too many ways to enumerate.
   bool compute_for_path(std::string_view path);
-  std::span<const std::string_view> all() const { return {readings_.data(), count_}; }
+  std::span<const std::string_view> interpreted_paths() const { return {readings_.data(), count_}; }
   // Returns the shortest, most normalized version of the path, which is the same for all its spellings.
   std::string_view most_normalized_path() const;
 
@@ -47,6 +47,6 @@ std::string_view strip_cgi_path_info(std::string_view reading, std::span<const s
 std::vector<std::string> normalize_path_pattern(std::string_view pattern);
 // Like normalize_path_pattern(), but also covers subpaths, because many servers route "/admin.php/x" to
 // "/admin.php".
-std::vector<std::string> patterns_with_subpaths(std::string_view pattern);
+std::vector<std::string> normalize_pattern_with_subpaths(std::string_view pattern);
 
 }  // namespace meridian::edge

@@ -24,7 +24,7 @@ inline constexpr AccessDenialText kAccessRefusals[] = {
 #undef REFUSAL
 };
 
-inline const AccessDenialText& describe(AccessDenialReason refusal) {
+inline const AccessDenialText& access_denial_text(AccessDenialReason refusal) {
   return kAccessRefusals[static_cast<std::size_t>(refusal)];
 }
 

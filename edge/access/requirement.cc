@@ -13,17 +13,18 @@ bool matches_one_of(const std::vector<std::string>& patterns, std::string_view p
                      [path](const std::string& pattern) { return http::matches_pattern(pattern, path); });
 }
 
-KeySource::Location jwt_key_location(const config::RequireJwtConfig& jwt,
-                                     const std::shared_ptr<const OutboundAddressRules>& allowed_addresses) {
-  if (jwt.keys_url.empty()) return {KeySource::Kind::kKeyFile, jwt.keys_file};
-  return {KeySource::Kind::kUrl, jwt.keys_url, jwt.ca_file, jwt.refresh_ms, allowed_addresses};
+AuthKeySource::Location jwt_key_location(
+    const config::RequireJwtConfig& jwt,
+    const std::shared_ptr<const OutboundAddressRules>& allowed_addresses) {
+  if (jwt.keys_url.empty()) return {AuthKeySource::Kind::kKeyFile, jwt.keys_file};
+  return {AuthKeySource::Kind::kUrl, jwt.keys_url, jwt.ca_file, jwt.refresh_ms, allowed_addresses};
 }
 
 }  // namespace
 
 bool AccessRequirement::is_path_exempt(std::string_view path, const UrlPathInterpretations& readings) const {
   return matches_one_of(config.except, path) &&
-         std::all_of(readings.all().begin(), readings.all().end(),
+         std::all_of(readings.interpreted_paths().begin(), readings.interpreted_paths().end(),
                      [this](std::string_view reading) { return matches_one_of(exempt_patterns, reading); });
 }
 
@@ -31,16 +32,16 @@ Result<AccessRequirement> make_access_requirement(
     const config::RequireConfig& config, const std::shared_ptr<const OutboundAddressRules>& allowed_addresses,
     KeySourceRegistry& registry) {
   AccessRequirement made{config};
-  std::vector<std::pair<KeySource::Location, std::shared_ptr<KeySource>*>> sources;
+  std::vector<std::pair<AuthKeySource::Location, std::shared_ptr<AuthKeySource>*>> sources;
   if (config.signature)
-    sources.emplace_back(KeySource::Location{KeySource::Kind::kKeyFile, config.signature->keys_file},
+    sources.emplace_back(AuthKeySource::Location{AuthKeySource::Kind::kKeyFile, config.signature->keys_file},
                          &made.signature_keys);
   if (config.jwt) sources.emplace_back(jwt_key_location(*config.jwt, allowed_addresses), &made.token_keys);
   if (config.login)
-    sources.emplace_back(KeySource::Location{KeySource::Kind::kUserFile, config.login->users_file},
+    sources.emplace_back(AuthKeySource::Location{AuthKeySource::Kind::kUserFile, config.login->users_file},
                          &made.users);
   for (const auto& [place, to] : sources) {
-    Result<std::shared_ptr<KeySource>> source = registry.open(place);
+    Result<std::shared_ptr<AuthKeySource>> source = registry.find_or_create_source(place);
     if (!source) return Failure(source.error());
     *to = *std::move(source);
   }

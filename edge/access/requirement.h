@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/access/key_source.h"
+#include "edge/access/auth_key_source.h"
 #include "edge/access/path_interpretations.h"
 #include "lib/base/result.h"
 
@@ -17,9 +17,9 @@ struct AccessRequirement {
   config::RequireConfig config;
   // The sources of URL signature keys, JWT keys and htpasswd users. Each is set only if that credential type
   // is configured.
-  std::shared_ptr<KeySource> signature_keys = {};
-  std::shared_ptr<KeySource> token_keys = {};
-  std::shared_ptr<KeySource> users = {};
+  std::shared_ptr<AuthKeySource> signature_keys = {};
+  std::shared_ptr<AuthKeySource> token_keys = {};
+  std::shared_ptr<AuthKeySource> users = {};
   std::vector<std::string> exempt_patterns = {};
 
   // Returns true if the path is exempt from this requirement. Both the literal path and every way in which an

@@ -18,7 +18,7 @@ constexpr std::int64_t kMaxClockStepMs = 60'000;
 
 // Returns the file for a key set. Its name hashes the URL and the CA file, so that keys fetched under another
 // CA are not reused.
-std::string StoredKeySets::file_path_for(const KeySource::Location& place) const {
+std::string StoredKeySets::file_path_for(const AuthKeySource::Location& place) const {
   return folder_ + "/" + sha256_hex(place.name + "\n" + place.ca_file).append(kKeySetEnding);
 }
 
@@ -35,12 +35,12 @@ std::optional<StoredKeySets::StoredKeySet> StoredKeySets::read_file(const std::s
   return StoredKeySet{text.substr(line_end + 1), left_ms};
 }
 
-std::optional<StoredKeySets::StoredKeySet> StoredKeySets::read(const KeySource::Location& place,
+std::optional<StoredKeySets::StoredKeySet> StoredKeySets::read(const AuthKeySource::Location& place,
                                                                std::int64_t now_ms) const {
   return folder_.empty() ? std::nullopt : read_file(file_path_for(place), now_ms);
 }
 
-Result<void> StoredKeySets::write(const KeySource::Location& place, std::string_view text,
+Result<void> StoredKeySets::write(const AuthKeySource::Location& place, std::string_view text,
                                   std::int64_t now_ms) const {
   if (folder_.empty()) return {};
   std::error_code error;

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "edge/access/key_source.h"
+#include "edge/access/auth_key_source.h"
 #include "lib/base/result.h"
 
 namespace meridian::edge {
@@ -25,13 +25,13 @@ class StoredKeySets {
     std::int64_t left_ms = 0;  // time until the stored key set expires
   };
   // Reads the stored key set for `place`. Returns nullopt if it is missing, corrupt or expired.
-  std::optional<StoredKeySet> read(const KeySource::Location& place, std::int64_t now_ms) const;
+  std::optional<StoredKeySet> read(const AuthKeySource::Location& place, std::int64_t now_ms) const;
   // Stores a key set, and removes expired sets.
-  [[nodiscard]] Result<void> write(const KeySource::Location& place, std::string_view text,
+  [[nodiscard]] Result<void> write(const AuthKeySource::Location& place, std::string_view text,
                                    std::int64_t now_ms) const;
 
  private:
-  std::string file_path_for(const KeySource::Location& place) const;
+  std::string file_path_for(const AuthKeySource::Location& place) const;
   std::optional<StoredKeySet> read_file(const std::string& file, std::int64_t now_ms) const;
 
   std::string folder_;

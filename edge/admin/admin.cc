@@ -35,10 +35,10 @@ std::string config_version_json(const config::EdgeConfig& config) {
 AdminApi::AdminApi(EventLoop& loop, Server& server, ListenSocket socket)
     : server_(server),
       pages_(
-          loop, std::move(socket), server.registry(),
+          loop, std::move(socket), server.metrics_registry(),
           [this](const http::RequestHead& head) { return handle_request(head); }, server.admin_tls()) {}
 
-Result<std::unique_ptr<AdminApi>> AdminApi::open(EventLoop& loop, Server& server, ListenSocket socket) {
+Result<std::unique_ptr<AdminApi>> AdminApi::create(EventLoop& loop, Server& server, ListenSocket socket) {
   auto admin = std::unique_ptr<AdminApi>(new AdminApi(loop, server, std::move(socket)));
   if (auto token = admin->reload_token(); !token) return Failure(token.error());
   server.set_admin_port(admin->address().port());
@@ -71,7 +71,7 @@ http::BufferedResponse AdminApi::handle_request(const http::RequestHead& head) {
   const bool reads = head.method == http::Method::kGet || head.method == http::Method::kHead;
   if (path == "/metrics" || path == "/healthz" || path == "/readyz" || path == "/certificates") {
     if (!reads)
-      return http::method_not_allowed(problem(405, "this path allows only GET and HEAD"), "GET, HEAD");
+      return http::make_405_response(problem(405, "this path allows only GET and HEAD"), "GET, HEAD");
     if (path == "/metrics") return {.is_metrics = true};
     if (path == "/certificates")
       return {200, "application/json", server_.managed_certificates().status_json(system_clock().wall_ms())};
@@ -101,7 +101,7 @@ http::BufferedResponse AdminApi::handle_command(const http::RequestHead& head, s
     return http::BufferedResponse{200, "application/json", wire::pretty_print_json(json) + "\n"};
   };
   const auto wrong_method = [](std::string_view allowed) {
-    return http::method_not_allowed(
+    return http::make_405_response(
         problem(405, "this path does not allow this method; the header Allow lists those that it does"),
         allowed);
   };
@@ -110,7 +110,7 @@ http::BufferedResponse AdminApi::handle_command(const http::RequestHead& head, s
     if (path == "/v1/origins") return body(origin_status_json(server_.sites()));
     if (path == "/v1/cache") return body(cache_tier_stats_json(server_.cache()));
     if (path == "/v1/cache/mrc")
-      return body(miss_ratio_curve_json(server_.cache().miss_ratio(), server_.cache().ram().stats()));
+      return body(miss_ratio_curve_json(server_.cache().miss_ratio_curve(), server_.cache().ram().stats()));
     return body(config_version_json(server_.config()));
   }
   if (path == "/v1/reload") {

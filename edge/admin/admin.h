@@ -13,8 +13,8 @@ namespace meridian::edge {
 // authentication; commands need a bearer token. Never blocks the workers.
 class AdminApi {
  public:
-  [[nodiscard]] static Result<std::unique_ptr<AdminApi>> open(EventLoop& loop, Server& server,
-                                                              ListenSocket socket);
+  [[nodiscard]] static Result<std::unique_ptr<AdminApi>> create(EventLoop& loop, Server& server,
+                                                                ListenSocket socket);
   AdminApi(const AdminApi&) = delete;
   AdminApi& operator=(const AdminApi&) = delete;
   const SocketAddress& address() const { return pages_.address(); }

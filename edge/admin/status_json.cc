@@ -57,7 +57,7 @@ void write_tier_counts(const TierStats& stats, wire::JsonWriter& json) {
 void write_certificate_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   const std::int64_t now_ms = system_clock().wall_ms();
-  for (const BoundListener& entry : *server.listeners().current()) {
+  for (const BoundListener& entry : *server.listeners().active_listeners()) {
     const auto [file, validity] = entry.earliest_certificate_expiry();
     if (validity.not_after_ms == 0) continue;
     json.begin_object();
@@ -94,11 +94,11 @@ void write_failing_names(const Server& server, wire::JsonWriter& json) {
 
 // Writes the status of the control plane connection, which readiness does not depend on.
 void write_link_status(const Server& server, wire::JsonWriter& json) {
-  if (server.control() == nullptr) {
+  if (server.control_thread() == nullptr) {
     json.null();
     return;
   }
-  const ControlLinkStatus link = server.control()->status();
+  const ControlLinkStatus link = server.control_thread()->status();
   json.begin_object();
   json.key("applied_seq").number(link.durable.seq);
   json.key("distrusts_stored").boolean(link.distrusts_cache);
@@ -121,7 +121,7 @@ void write_announce_status(const Server& server, wire::JsonWriter& json) {
     return;
   }
   json.begin_object().key("addresses").begin_array();
-  for (const RouteAnnouncer::AnnouncedAddress& each : server.announcer().announced_addresses()) {
+  for (const RouteAnnouncer::AnnouncedAddress& each : server.route_announcer().announced_addresses()) {
     json.begin_object();
     json.key("address").string(each.address.ip());
     json.key("network").string(each.network.to_string());
@@ -130,14 +130,15 @@ void write_announce_status(const Server& server, wire::JsonWriter& json) {
     json.end_object();
   }
   json.end_array();
-  if (!server.announcer().last_error().empty()) json.key("trouble").string(server.announcer().last_error());
+  if (!server.route_announcer().last_error().empty())
+    json.key("trouble").string(server.route_announcer().last_error());
   json.end_object();
 }
 
 // Writes the status of the geolocation databases.
 void write_geo_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
-  for (const geo::DatabaseReloader::WatchedFile& file : server.geo().files()) {
+  for (const geo::DatabaseReloader::WatchedFile& file : server.geo_databases().files()) {
     const bool in_use = file.database.table != nullptr;
     json.begin_object();
     if (in_use) json.key("built_s").integer(file.database.built_s);
@@ -153,7 +154,7 @@ void write_geo_status(const Server& server, wire::JsonWriter& json) {
 
 // Writes the active version of the fleet configuration, and the rejected version if there is any.
 void write_fleet_status(const Server& server, wire::JsonWriter& json) {
-  if (server.control() == nullptr) {
+  if (server.control_thread() == nullptr) {
     json.null();
     return;
   }
@@ -221,7 +222,7 @@ std::string origin_status_json(const SiteTable& sites) {
   return text;
 }
 
-std::string cache_tier_stats_json(const CacheStack& cache) {
+std::string cache_tier_stats_json(const TieredCache& cache) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_array();
@@ -237,7 +238,7 @@ std::string cache_tier_stats_json(const CacheStack& cache) {
   if (const SsdTierController* ssd_controller = cache.ssd()) {
     const SsdTier* ssd = cache.cold_tiers().ssd();
     write_tier_counts(ssd != nullptr ? ssd->stats() : TierStats(), json.begin_object());
-    json.key("state").string(ssd_controller->state());
+    json.key("state").string(ssd_controller->status_text());
     json.key("tier").string("ssd").end_object();
   }
   json.end_array();
@@ -250,7 +251,7 @@ std::string miss_ratio_curve_json(const MissRatioCurve& sampled, const TierStats
   for (double times = kMin; times < kMax * 1.001; times *= kStep) {
     sizes.push_back(static_cast<std::uint64_t>(times * static_cast<double>(tier.capacity_bytes)));
   }
-  const MissRatioCurve::Curve curve = sampled.evaluate_at(sizes);
+  const MissRatioCurve::Curve curve = sampled.estimate_miss_ratios(sizes);
   std::string text;
   wire::JsonWriter json(text);
   json.begin_object();

@@ -15,7 +15,7 @@ std::string readiness_json(const Server& server, std::string_view status);
 // Returns the JSON body of /v1/origins: the health and counters of each origin.
 std::string origin_status_json(const SiteTable& sites);
 // Returns the JSON body of /v1/cache: the statistics of each cache tier.
-std::string cache_tier_stats_json(const CacheStack& cache);
+std::string cache_tier_stats_json(const TieredCache& cache);
 // Returns the body of /v1/cache/mrc: the estimated miss ratio for RAM sizes from 1/16 to 64 times the current
 // size.
 std::string miss_ratio_curve_json(const MissRatioCurve& sampled, const TierStats& tier);

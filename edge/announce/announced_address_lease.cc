@@ -9,7 +9,7 @@ namespace meridian::edge {
 AnnouncedAddressLease::AnnouncedAddressLease(const std::vector<Worker>& workers, Logger logger)
     : logger_(std::move(logger)) {
   for (const Worker& worker : workers) watched_.push_back({worker});
-  thread_ = std::thread([this] { run(); });
+  thread_ = std::thread([this] { run_renewal_loop(); });
 }
 
 AnnouncedAddressLease::~AnnouncedAddressLease() {
@@ -64,7 +64,7 @@ Result<void> AnnouncedAddressLease::renew_addresses(unsigned lifetime_s, bool re
   return {};
 }
 
-void AnnouncedAddressLease::run() {
+void AnnouncedAddressLease::run_renewal_loop() {
   constexpr std::int64_t kLifetimeMs = std::int64_t{kLifetimeS} * 1000;
   const Clock& clock = system_clock();
   std::int64_t renewed_ms = clock.mono_ms();

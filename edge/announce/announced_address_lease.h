@@ -53,7 +53,7 @@ class AnnouncedAddressLease {
     std::uint64_t progress = 0;
     std::shared_ptr<std::atomic<bool>> has_answered = std::make_shared<std::atomic<bool>>(true);
   };
-  void run() EXCLUDES(mutex_);
+  void run_renewal_loop() EXCLUDES(mutex_);
   bool check_workers_alive();
   [[nodiscard]] Result<void> renew_addresses(unsigned lifetime_s, bool restores) REQUIRES(mutex_);
 

@@ -34,7 +34,7 @@ Result<void> RouteAnnouncer::add_local_addresses(const std::optional<config::Ann
     if (find_address_state(address, address_states_) == nullptr)
       address_states_.push_back({address, RoutePreference::kNone, until_ms});
   }
-  if (until_ms != 0 && !timer_.armed()) timer_.arm(config_.settle_ms + 1);
+  if (until_ms != 0 && !timer_.is_armed()) timer_.arm(config_.settle_ms + 1);
   if (auto opened = open_devices(); !opened) return opened;
   return sync_device_addresses(false);
 }
@@ -130,7 +130,7 @@ void RouteAnnouncer::update_address_lease(std::span<const std::vector<DeviceAddr
     std::optional<TunDevice>& device = devices_[preference_index(preference)];
     if (!device) continue;
     device->set_lifetime(AnnouncedAddressLease::kLifetimeS);
-    leased.push_back({device->index(), by_preference[preference_index(preference)]});
+    leased.push_back({device->interface_index(), by_preference[preference_index(preference)]});
   }
   if (lease_ == nullptr && !leased.empty())
     lease_ = std::make_unique<AnnouncedAddressLease>(workers_, logger_);
@@ -180,7 +180,7 @@ void RouteAnnouncer::on_timer() {
   if (auto arranged = reconcile_addresses(); !arranged) logger_.error(arranged.error().context);
 }
 
-void RouteAnnouncer::hand_over_devices() {
+void RouteAnnouncer::hand_devices_to_new_process() {
   is_ending_ = true;
   timer_.cancel();
   if (lease_ != nullptr) lease_->make_permanent();
@@ -214,7 +214,7 @@ std::vector<RouteAnnouncer::AnnouncedAddress> RouteAnnouncer::announced_addresse
 void RouteAnnouncer::report_metrics(stats::MetricSink& to) const {
   for (const AnnouncedAddress& each : announced_addresses()) {
     for (const RoutePreference preference : kPreferences)
-      to.set(
+      to.report_value(
           stats::SourcedMetric::kAnnounced, each.preference == preference ? 1 : 0,
           {each.address.ip(), each.network.to_string(), names_of(preference)[preference_index(preference)]});
   }

@@ -34,7 +34,9 @@ class RouteAnnouncer {
   void share_devices_with_old_process() { sharing_ = TunDevice::Sharing::kWithPredecessor; }
   // Sets the workers to watch. The announced addresses have a short lifetime in the kernel, which is renewed
   // only while all these workers respond (see AnnouncedAddressLease). Call before announce().
-  void watch_workers(std::vector<AnnouncedAddressLease::Worker> workers) { workers_ = std::move(workers); }
+  void set_workers_to_monitor(std::vector<AnnouncedAddressLease::Worker> workers) {
+    workers_ = std::move(workers);
+  }
   // Stops extending the kernel lifetime of the announced addresses, so that they expire. Call before the
   // workers stop.
   void stop_renewing_addresses();
@@ -50,7 +52,7 @@ class RouteAnnouncer {
   // closing listeners.
   void withdraw_gracefully(std::function<void()> done);
   // Hands the devices over to the new process. Completes a pending withdraw_gracefully() immediately.
-  void hand_over_devices();
+  void hand_devices_to_new_process();
 
   struct AnnouncedAddress {
     SocketAddress address;

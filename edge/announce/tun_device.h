@@ -21,7 +21,7 @@ class TunDevice {
   TunDevice& operator=(TunDevice&& other) noexcept;
   ~TunDevice();
 
-  unsigned index() const { return index_; }
+  unsigned interface_index() const { return index_; }
   // Sets the lifetime of addresses that are added from now on.
   void set_lifetime(unsigned seconds) { lifetime_s_ = seconds; }
   // Adds the addresses in `wanted` that the device lacks.

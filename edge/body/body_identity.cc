@@ -81,7 +81,8 @@ bool BodyIdentity::has_matching_headers(const http::FieldList& fields, std::int6
   return !digests_.empty() && describe_representation(fields) == description_;
 }
 
-bool BodyIdentity::matches(const Object& object, std::string_view via_name, std::int64_t now_s) const {
+bool BodyIdentity::matches_cached_object(const Object& object, std::string_view via_name,
+                                         std::int64_t now_s) const {
   if (is_stored_compressed(object.meta()) || object.meta().status != status_ ||
       object.body_size() != length_.value_or(object.body_size()))
     return false;

@@ -41,7 +41,7 @@ class BodyIdentity {
   const std::vector<PrefixDigest>& digests() const { return digests_; }
 
   // Returns true if the cached object contains the whole body that this identity describes.
-  bool matches(const Object& object, std::string_view via_name, std::int64_t now_s) const;
+  bool matches_cached_object(const Object& object, std::string_view via_name, std::int64_t now_s) const;
   // Checks the response to a request for the bytes from `offset` on. Returns the offset at which its body
   // starts, or nullopt if it is a different representation. The caller must still verify digests().
   std::optional<std::uint64_t> refetched_body_start_offset(const FillHead& head, std::uint64_t offset,

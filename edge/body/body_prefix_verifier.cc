@@ -23,7 +23,7 @@ BodyReadResult BodyPrefixVerifier::read(BodySource& source, const BodyReadReques
   }
   if (held_.has_data() && held_.offset != wanted.offset) held_ = {};
   if (!held_.has_data()) return source.read(wanted);
-  return wanted.is_poll() ? BodyReadResult::pending() : std::exchange(held_, {});
+  return wanted.is_status_only() ? BodyReadResult::pending() : std::exchange(held_, {});
 }
 
 // Hashes the next body bytes. Returns false if a digest that ends within them does not match.

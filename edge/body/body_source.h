@@ -21,7 +21,7 @@ struct BodyReadRequest {
   std::size_t max_bytes = SIZE_MAX;
   bool is_last_range = true;
 
-  bool is_poll() const { return max_bytes == 0; }
+  bool is_status_only() const { return max_bytes == 0; }
 };
 
 struct BodyReadResult {
@@ -125,7 +125,7 @@ class BodySource {
   // Returns a non-empty piece that starts at `wanted.offset`. A source that cannot split its pieces may
   // return more than requested.
   virtual BodyReadResult read(const BodyReadRequest& wanted) = 0;
-  virtual ClientQueueLimits limits() const = 0;
+  virtual ClientQueueLimits client_queue_limits() const = 0;
   // Frees the body buffers that stay in memory for a client that has stopped reading, if the data can be read
   // again later from the cache or the origin.
   virtual StallReleaseAction release_for_stalled_client(const ClientStall& stall) = 0;

@@ -14,10 +14,10 @@ constexpr std::size_t kCommittedBytes = std::size_t{32} << 10U;
 
 }  // namespace
 
-BodyWriter::Progress BodyWriter::write() {
+BodyWriter::Progress BodyWriter::write_until_blocked() {
   if (state_ != State::kWriting || is_paused_) return Progress::kWaiting;
   const std::size_t max_piece_bytes = length_ ? SIZE_MAX : ClientQueueLimits::kChunkedBytes;
-  ClientQueueLimits limits = source_->limits();
+  ClientQueueLimits limits = source_->client_queue_limits();
   while (!range_cursor_.is_done()) {
     const std::size_t limit_bytes = std::min(limits.read_bytes, max_piece_bytes);
     const bool has_capacity = exchange_->queued_bytes() <= limit_bytes;
@@ -30,7 +30,7 @@ BodyWriter::Progress BodyWriter::write() {
     if (!write_piece(std::move(piece))) return Progress::kAborted;
     if (range_cursor_.is_done()) break;
     if (is_caught_up) return Progress::kWaiting;
-    limits = source_->limits();
+    limits = source_->client_queue_limits();
   }
   if (limits.finish_bytes != SIZE_MAX && exchange_->queued_bytes() > limits.finish_bytes)
     return wait_for_queue_to_drain(limits.finish_bytes);

@@ -34,11 +34,12 @@ class BodyWriter {
     kWaiting,   // blocked on the client or the source
     kAborted,   // the response was aborted; see error()
   };
-  Progress write();
+  Progress write_until_blocked();
   // Releases memory for a client that has read nothing for `duration_ms`. This may discard queued bytes, even
-  // after kComplete; write() resends them after on_drained(). Returns false if the response was aborted.
+  // after kComplete; write_until_blocked() resends them after on_drained(). Returns false if the response was
+  // aborted.
   bool on_client_stalled(std::int64_t duration_ms);
-  // Call when the client's queue has drained. Returns true if write() must be called next.
+  // Call when the client's queue has drained. Returns true if write_until_blocked() must be called next.
   bool on_drained();
 
   const std::string& error() const { return error_; }

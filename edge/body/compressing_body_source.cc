@@ -22,18 +22,19 @@ std::string without_digests(std::string_view trailers) {
 
 BodyReadResult CompressingBodySource::read(const BodyReadRequest& wanted) {
   for (;;) {
-    if (!read_input(wanted.is_poll())) return BodyReadResult::failed();
+    if (!read_input(wanted.is_status_only())) return BodyReadResult::failed();
     // All output is produced, possibly by another request that shares the compressor. Still wait until
     // `input_` has ended too, because it supplies the trailers.
     if (has_all_output_)
       return has_all_input_ ? BodyReadResult::end(output_bytes_) : BodyReadResult::pending();
-    if (wanted.is_poll()) return BodyReadResult::pending();
+    if (wanted.is_status_only()) return BodyReadResult::pending();
     if (!variant_->has_piece(output_pieces_)) break;
     BodyReadResult piece = next_compressed_piece();
     if (!piece.has_data() || piece.bytes.size > 0) return piece;
   }
   if (has_input_to_encode() && !std::exchange(is_encoding_, true))
-    context_.loop().at_end_of_iteration(make_weak_callback(&CompressingBodySource::compress_pending_input));
+    context_.loop().defer_to_end_of_iteration(
+        make_weak_callback(&CompressingBodySource::compress_pending_input));
   return BodyReadResult::pending();
 }
 
@@ -92,7 +93,7 @@ void CompressingBodySource::compress_pending_input() {
     for (const SharedBytes& part : pending_) plain.append(part.view().substr(0, kPieceBytes - plain.size()));
     variant_->compress_next_piece(std::move(plain), has_all_input_ && pending_bytes <= kPieceBytes);
   }
-  variant_->wait_for_piece(make_weak_callback(&CompressingBodySource::wake_listener));
+  variant_->notify_when_piece_ready(make_weak_callback(&CompressingBodySource::wake_listener));
 }
 
 void CompressingBodySource::wake_listener() {

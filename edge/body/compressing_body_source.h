@@ -31,7 +31,7 @@ class CompressingBodySource final : public BodySource {
       : context_(context), listener_(listener), input_(input), variant_(std::move(variant)) {}
 
   BodyReadResult read(const BodyReadRequest& wanted) override;
-  ClientQueueLimits limits() const override { return {ClientQueueLimits::kChunkedBytes}; }
+  ClientQueueLimits client_queue_limits() const override { return {ClientQueueLimits::kChunkedBytes}; }
   StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string_view trailers() const override { return trailers_; }
   std::string error() const override { return error_.empty() ? input_.error() : error_; }

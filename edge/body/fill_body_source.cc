@@ -9,7 +9,7 @@ BodyReadResult FillBodySource::read(const BodyReadRequest& wanted) {
   if (wanted.offset < base_) return fail(Failure::kDropped);
   fill_.seek(wanted.offset - base_);
   SharedBytes piece;
-  const FanoutBuffer::ReadResult progress = fill_.read(&piece, wanted.is_poll() ? 0 : 1);
+  const FanoutBuffer::ReadResult progress = fill_.read(&piece, wanted.is_status_only() ? 0 : 1);
   if (progress.is_in_backing) return read_from_ssd(wanted);
   chunks_.clear();
   if (progress.pieces > 0) {
@@ -40,7 +40,7 @@ BodyReadResult FillBodySource::fail(Failure failure) {
   return BodyReadResult::failed();
 }
 
-ClientQueueLimits FillBodySource::limits() const {
+ClientQueueLimits FillBodySource::client_queue_limits() const {
   const FillHead& head = fill_.fill().head();
   if (head.stored)
     return {ClientQueueLimits::kSharedBytes, head.length ? ClientQueueLimits::kCopyBytes : SIZE_MAX};

@@ -18,11 +18,11 @@ class FillBodySource final : public BodySource {
  public:
   // The fill's response head must be published, and `fill` must stay subscribed while this source is used.
   // `base` is the body offset of the fill's first byte.
-  FillBodySource(Store& store, BodyListener& listener, FillSubscription& fill, std::uint64_t base = 0)
+  FillBodySource(TieredStore& store, BodyListener& listener, FillSubscription& fill, std::uint64_t base = 0)
       : fill_(fill), base_(base), chunks_(store, listener) {}
 
   BodyReadResult read(const BodyReadRequest& wanted) override;
-  ClientQueueLimits limits() const override;
+  ClientQueueLimits client_queue_limits() const override;
   StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string_view trailers() const override;
   std::string error() const override;

@@ -4,7 +4,7 @@ namespace meridian::edge {
 
 BodyReadResult MemoryBodySource::read(const BodyReadRequest& wanted) {
   if (wanted.offset >= end()) return BodyReadResult::end(end());
-  if (wanted.is_poll()) return BodyReadResult::pending();
+  if (wanted.is_status_only()) return BodyReadResult::pending();
   if (wanted.offset < piece_offset_) {
     piece_ = 0;
     piece_offset_ = base_;

@@ -19,7 +19,7 @@ class MemoryBodySource final : public BodySource {
   BodyReadResult read(const BodyReadRequest& wanted) override;
   // Allows 1 MiB to be queued for the client. The queue only references the object, so a long queue costs no
   // memory and saves system calls.
-  ClientQueueLimits limits() const override { return {std::size_t{1} << 20U}; }
+  ClientQueueLimits client_queue_limits() const override { return {std::size_t{1} << 20U}; }
   StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     return StallReleaseAction::kKeep;
   }

@@ -15,10 +15,10 @@ constexpr std::uint64_t kRestAlignmentBytes = std::uint64_t{4} << 20U;
 ReplacementSourceFinder::ReplacementSourceFinder(const BodySourceContext& context)
     : context_(context), retry_timer_(context.loop.loop(), [this] { context_.listener.on_body_ready(); }) {}
 
-ReplacementSourceFinder::FindResult ReplacementSourceFinder::find(const BodyIdentity& identity,
-                                                                  const BodyReadRequest& wanted) {
+ReplacementSourceFinder::FindResult ReplacementSourceFinder::find_replacement(const BodyIdentity& identity,
+                                                                              const BodyReadRequest& wanted) {
   if (phase_ == Phase::kIdle) {
-    if (wanted.is_poll() || retry_timer_.armed()) return {};
+    if (wanted.is_status_only() || retry_timer_.is_armed()) return {};
     context_.rest.restart_lookup();
     phase_ = Phase::kLookup;
   }
@@ -26,29 +26,30 @@ ReplacementSourceFinder::FindResult ReplacementSourceFinder::find(const BodyIden
     std::optional<Ref<const Object>> stored = context_.rest.find_cached_response();
     if (!stored) return {};
     bool is_partial = false;
-    if (*stored && identity.matches(**stored, context_.loop.name(), context_.loop.now_s()) &&
+    if (*stored &&
+        identity.matches_cached_object(**stored, context_.loop.edge_name(), context_.loop.now_s()) &&
         is_body_readable(**stored, is_partial)) {
       phase_ = Phase::kIdle;
       return {FindResult::Kind::kObject, *std::move(stored), is_partial};
     }
-    fetch(identity, wanted.offset);
+    start_refetch(identity, wanted.offset);
   }
   return check_fetch_result(identity, wanted.offset);
 }
 
 bool ReplacementSourceFinder::is_body_readable(const Object& object, bool& is_partial) const {
   if (object.detached_body() == nullptr) return true;
-  const Store& store = context_.loop.store();
+  const TieredStore& store = context_.loop.store();
   is_partial = !store.has_whole_body_on_ssd(object);
   return is_partial ? context_.slices.can_fetch_missing_slices(object) : !store.is_disk_stalled();
 }
 
-void ReplacementSourceFinder::fetch(const BodyIdentity& identity, std::uint64_t offset) {
+void ReplacementSourceFinder::start_refetch(const BodyIdentity& identity, std::uint64_t offset) {
   if (retry_until_ms_ == 0) {
     const std::optional<config::SsdConfig>& ssd = context_.rest.config().cache.ssd;
     retry_until_ms_ = context_.loop.loop().now_ms() + (ssd ? *ssd : config::SsdConfig()).stall_timeout_ms;
   }
-  RemainingBodySupplier::FetchParams fetch;
+  BodyRefetchDelegate::FetchParams fetch;
   fetch.validator = identity.validator();
   fetch.is_range = identity.allows_ranges();
   fetch.is_shared = !must_fetch_alone_ && context_.rest.may_share_fetch();
@@ -69,7 +70,7 @@ ReplacementSourceFinder::FindResult ReplacementSourceFinder::check_fetch_result(
   if (result == Fill::Result::kPrivate && !fill.is_leader()) {
     fill.leave();
     must_fetch_alone_ = true;
-    fetch(identity, offset);
+    start_refetch(identity, offset);
     return check_fetch_result(identity, offset);
   }
   phase_ = Phase::kIdle;

@@ -17,7 +17,7 @@ namespace meridian::edge {
 
 // Obtains the rest of a partly sent response body after its source was lost, by repeating the request's cache
 // lookup and fetch.
-class RemainingBodySupplier {
+class BodyRefetchDelegate {
  public:
   virtual const config::EdgeConfig& config() const = 0;
   // Returns the request's primary cache key, which has no suffix for a Vary variant.
@@ -42,7 +42,7 @@ class RemainingBodySupplier {
   virtual void subscribe_to_fetch(const FetchParams& fetch) = 0;
 
  protected:
-  ~RemainingBodySupplier() = default;
+  ~BodyRefetchDelegate() = default;
 };
 
 // The objects that the body sources of one request use. All of them outlive the sources.
@@ -52,7 +52,7 @@ struct BodySourceContext {
   // The request's subscription to a fetch; its owner must call `listener` whenever the fetch makes progress.
   FillSubscription& fill;
   SliceSupplier& slices;
-  RemainingBodySupplier& rest;
+  BodyRefetchDelegate& rest;
 };
 
 // Finds a replacement source for a partly sent body whose source was lost: a stored copy, or else a new
@@ -69,16 +69,16 @@ class ReplacementSourceFinder {
     std::uint64_t base = 0;         // for kFill: the offset at which the subscribed fill starts
   };
   // Starts or continues looking for a cached copy or a new fetch that has the body from `wanted.offset` on.
-  // If `wanted.is_poll()` is true, starts nothing new.
-  FindResult find(const BodyIdentity& identity, const BodyReadRequest& wanted);
-  // Returns the error message after find() has returned kFailed.
+  // If `wanted.is_status_only()` is true, starts nothing new.
+  FindResult find_replacement(const BodyIdentity& identity, const BodyReadRequest& wanted);
+  // Returns the error message after find_replacement() has returned kFailed.
   std::string error() const;
   static constexpr std::string_view kMismatch = "the origin's second response does not match the first";
 
  private:
   enum class Phase : std::uint8_t { kIdle, kLookup, kFetch };
   bool is_body_readable(const Object& object, bool& is_partial) const;
-  void fetch(const BodyIdentity& identity, std::uint64_t offset);
+  void start_refetch(const BodyIdentity& identity, std::uint64_t offset);
   FindResult check_fetch_result(const BodyIdentity& identity, std::uint64_t offset);
   bool schedule_retry();
 

@@ -24,14 +24,14 @@ Ref<const Object> make_object_from_fill(Fill& fill, std::string_view key, std::s
   SsdChunkedObject large = static_cast<const DetachedBody&>(*backing).ssd_object();
   const std::uint64_t length = fill.body().size();
   large.length = length;
-  return Object::make_detached(
+  return Object::make_with_detached_body(
       key, meta, packed, length,
       DetachedBody::create(std::make_shared<const SsdChunkedObject>(std::move(large))));
 }
 
 }  // namespace
 
-void ResumingBodySource::open(Ref<const Object>&& object, Kind kind) {
+void ResumingBodySource::open_cached_object(Ref<const Object>&& object, Kind kind) {
   is_edge_made_ = kind == Kind::kEdgeMade;
   if (object->detached_body() == nullptr) {
     current_ = &source_.emplace<MemoryBodySource>(std::move(object));
@@ -43,7 +43,7 @@ void ResumingBodySource::open(Ref<const Object>&& object, Kind kind) {
   }
 }
 
-void ResumingBodySource::open_fill() {
+void ResumingBodySource::open_subscribed_fill() {
   is_edge_made_ = false;
   current_ = &source_.emplace<FillBodySource>(context_.loop.store(), context_.listener, context_.fill);
 }
@@ -89,14 +89,15 @@ BodyReadResult ResumingBodySource::read_resumed_body(const BodyReadRequest& want
 BodyReadResult ResumingBodySource::read_from_replacement(const BodyReadRequest& wanted) {
   ResumeState& resumption = *resumption_;
   if (current_ == nullptr) {
-    ReplacementSourceFinder::FindResult found = resumption.finder.find(resumption.identity, wanted);
+    ReplacementSourceFinder::FindResult found =
+        resumption.finder.find_replacement(resumption.identity, wanted);
     switch (found.kind) {
       case ReplacementSourceFinder::FindResult::Kind::kPending:
         return BodyReadResult::pending();
       case ReplacementSourceFinder::FindResult::Kind::kFailed:
         return fail_resumed_read(resumption.finder.error());
       case ReplacementSourceFinder::FindResult::Kind::kObject:
-        open(std::move(found.object), found.is_partial ? Kind::kPartial : Kind::kComplete);
+        open_cached_object(std::move(found.object), found.is_partial ? Kind::kPartial : Kind::kComplete);
         break;
       case ReplacementSourceFinder::FindResult::Kind::kFill:
         current_ = &source_.emplace<FillBodySource>(context_.loop.store(), context_.listener, context_.fill,
@@ -126,17 +127,17 @@ bool ResumingBodySource::replace_failed_source(std::uint64_t offset) {
     return replace_lost_chunk(ssd->object(), offset + (resumption_ ? resumption_->shift : 0));
   const FillBodySource* const fill = std::get_if<FillBodySource>(&source_);
   if (fill == nullptr) return false;
-  if (fill->failure() == FillBodySource::Failure::kDropped) return try_resume_after_drop();
+  if (fill->failure() == FillBodySource::Failure::kDropped) return try_resume_after_falling_behind();
   return fill->failure() == FillBodySource::Failure::kBroken && !resumption_ && switch_to_partial_object();
 }
 
 // Unsubscribes from a fill that dropped this slow reader, and prepares to resume from another source. Returns
 // false if no later source could prove that it has the same body.
-bool ResumingBodySource::try_resume_after_drop() {
+bool ResumingBodySource::try_resume_after_falling_behind() {
   if (!resumption_) {
     std::optional<BodyIdentity> identity =
         BodyIdentity::from_response(context_.fill.fill().head(), context_.loop.now_s());
-    if (!identity || (identity->validator().empty() && !context_.fill.read_prefix_digest())) return false;
+    if (!identity || (identity->validator().empty() && !context_.fill.digest_of_bytes_read())) return false;
     resumption_ = std::make_unique<ResumeState>(context_, *std::move(identity));
   }
   BodyIdentity& identity = resumption_->identity;
@@ -144,7 +145,7 @@ bool ResumingBodySource::try_resume_after_drop() {
     // Without a validator, record a hash of the bytes read from the fetch that just dropped this reader. The
     // client may have bytes from several fetches, and the next one must match them all. No new hash is needed
     // if this fetch has already matched a hash of the whole body.
-    if (const std::optional<PrefixDigest>& digest = context_.fill.read_prefix_digest())
+    if (const std::optional<PrefixDigest>& digest = context_.fill.digest_of_bytes_read())
       identity.add_digest(*digest);
     else if (identity.digests().back().bytes < resumption_->length || !resumption_->verifier->is_verified())
       return false;
@@ -162,13 +163,13 @@ bool ResumingBodySource::switch_to_partial_object() {
   std::optional<BodyIdentity> identity = BodyIdentity::from_response(head, now_s);
   if (!identity || !identity->allows_ranges() || !identity->range_length()) return false;
   const std::string key = head.variant.empty() ? context_.rest.primary_cache_key() : head.variant;
-  Ref<const Object> object = context_.loop.store().find(hash_of_key(key), key);
+  Ref<const Object> object = context_.loop.store().find(hash_cache_key(key), key);
   if (!object || object->detached_body() == nullptr || !context_.slices.can_fetch_missing_slices(*object) ||
-      !identity->matches(*object, context_.loop.name(), now_s))
+      !identity->matches_cached_object(*object, context_.loop.edge_name(), now_s))
     return false;
   resumption_ = std::make_unique<ResumeState>(context_, *std::move(identity));
   close();
-  open(std::move(object), Kind::kPartial);
+  open_cached_object(std::move(object), Kind::kPartial);
   return true;
 }
 
@@ -179,9 +180,9 @@ bool ResumingBodySource::replace_lost_chunk(Ref<const Object> object, std::uint6
     return true;
   }
   // The SSD read may have failed only because the disk is busy, so check whether the chunk is really missing.
-  // If so, remove the object. Store::has_whole_body_on_ssd() checks only a sample of a large body's chunks.
-  // It could miss the gap, and the next response would be truncated too.
-  Store& store = context_.loop.store();
+  // If so, remove the object. TieredStore::has_whole_body_on_ssd() checks only a sample of a large body's
+  // chunks. It could miss the gap, and the next response would be truncated too.
+  TieredStore& store = context_.loop.store();
   if (!store.has_chunk_at(*object, offset)) store.remove_if_current(*object);
   return false;
 }
@@ -196,7 +197,7 @@ StallReleaseAction ResumingBodySource::release_for_stalled_client(const ClientSt
   const StallReleaseAction release = current_->release_for_stalled_client(stall);
   const FillBodySource* const fill = std::get_if<FillBodySource>(&source_);
   const bool is_dropped = fill != nullptr && fill->failure() == FillBodySource::Failure::kDropped;
-  return is_dropped && !try_resume_after_drop() ? StallReleaseAction::kKeep : release;
+  return is_dropped && !try_resume_after_falling_behind() ? StallReleaseAction::kKeep : release;
 }
 
 // If the fetch is complete, switches from reading its buffer to reading an Object with the same body. An
@@ -207,16 +208,18 @@ void ResumingBodySource::switch_to_completed_object() {
       !(fill.body().is_retaining_whole_body() || fill.body().backing_store()))
     return;
   const FillHead& head = fill.head();
-  Ref<const Object> object = make_object_from_fill(
-      fill, head.variant.empty() ? context_.rest.primary_cache_key() : head.variant, context_.loop.name());
+  Ref<const Object> object =
+      make_object_from_fill(fill, head.variant.empty() ? context_.rest.primary_cache_key() : head.variant,
+                            context_.loop.edge_name());
   if (!object) return;
   trailers_ = head.trailer_block;
   close();
-  open(std::move(object), Kind::kComplete);
+  open_cached_object(std::move(object), Kind::kComplete);
 }
 
 StallReleaseAction ResumingBodySource::release_object(const Object& object, const ClientStall& stall) {
-  if (object.body_size() <= ClientQueueLimits::kCopyBytes || context_.loop.store().holds_instance(object))
+  if (object.body_size() <= ClientQueueLimits::kCopyBytes ||
+      context_.loop.store().has_same_object_in_ram(object))
     return StallReleaseAction::kKeep;
   if (stall.is_finished && stall.queued_bytes <= ClientQueueLimits::kCopyBytes) {
     close();
@@ -228,7 +231,7 @@ StallReleaseAction ResumingBodySource::release_object(const Object& object, cons
     return StallReleaseAction::kFail;
   }
   std::optional<BodyIdentity> identity =
-      BodyIdentity::from_response(object, context_.loop.name(), context_.loop.now_s());
+      BodyIdentity::from_response(object, context_.loop.edge_name(), context_.loop.now_s());
   if (!identity || !can_release_and_reread(object, *identity, stall)) return StallReleaseAction::kKeep;
   // Also record a hash of the bytes sent so far. If the refetched body differs, the hash of the whole body
   // would reveal that only after most of it has been sent.
@@ -246,17 +249,19 @@ StallReleaseAction ResumingBodySource::release_object(const Object& object, cons
 // until the memory budget for slow readers is exhausted.
 bool ResumingBodySource::can_release_and_reread(const Object& object, const BodyIdentity& identity,
                                                 const ClientStall& stall) {
-  Store& store = context_.loop.store();
+  TieredStore& store = context_.loop.store();
   const std::int64_t now_s = context_.loop.now_s();
   // Keep an object without a validator in memory if refetching it is costly or unreliable. For a multi-range
   // response, every range would need its own fetch of the whole body. A body compressed on the fly may yield
   // different bytes.
   const bool is_hard_to_fetch =
-      stall.has_several_ranges || is_compressed_on_the_fly(StoredFields(object, context_.loop.name()).get());
+      stall.has_several_ranges ||
+      is_compressed_on_the_fly(StoredFields(object, context_.loop.edge_name()).field_list());
   if (identity.validator().empty() && is_hard_to_fetch && try_charge_slow_reader_budget(object)) return false;
   const std::uint64_t hash = object.key_hash();
   if (const Ref<const Object> stored = store.find(hash, object.key()))
-    return identity.matches(*stored, context_.loop.name(), now_s) || !try_charge_slow_reader_budget(object);
+    return identity.matches_cached_object(*stored, context_.loop.edge_name(), now_s) ||
+           !try_charge_slow_reader_budget(object);
   const bool is_stable = stored_freshness(object.meta()).remaining_ttl_s(now_s) >= kStableTtlS;
   return stall.is_long_stall() || (is_stable && store.may_be_in_cold_tier(hash));
 }

@@ -31,13 +31,14 @@ class ResumingBodySource final : public BodySource {
     kPartial,   // some slices of the body are missing
     kEdgeMade,  // a variant that the edge compressed, whose bytes the origin cannot supply again
   };
-  void open(Ref<const Object>&& object, Kind kind);
+  void open_cached_object(Ref<const Object>&& object, Kind kind);
   // Opens the body of the subscribed fill.
-  void open_fill();
+  void open_subscribed_fill();
 
   BodyReadResult read(const BodyReadRequest& wanted) override;
-  ClientQueueLimits limits() const override {
-    return current_ != nullptr ? current_->limits() : ClientQueueLimits{ClientQueueLimits::kPrivateBytes};
+  ClientQueueLimits client_queue_limits() const override {
+    return current_ != nullptr ? current_->client_queue_limits()
+                               : ClientQueueLimits{ClientQueueLimits::kPrivateBytes};
   }
   StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string_view trailers() const override;
@@ -46,7 +47,7 @@ class ResumingBodySource final : public BodySource {
   // Call when the whole body is queued for the client. Closes the source, unless it is an object in RAM. The
   // queue still references such an object, and release_for_stalled_client() needs the source to free it if
   // the client stalls.
-  void finish() {
+  void on_whole_body_queued() {
     if (!std::holds_alternative<MemoryBodySource>(source_)) close();
   }
   // Destroys the current source and unsubscribes from its fill.
@@ -70,7 +71,7 @@ class ResumingBodySource final : public BodySource {
   BodyReadResult read_resumed_body(const BodyReadRequest& wanted);
   BodyReadResult read_from_replacement(const BodyReadRequest& wanted);
   bool replace_failed_source(std::uint64_t offset);
-  bool try_resume_after_drop();
+  bool try_resume_after_falling_behind();
   bool switch_to_partial_object();
   bool replace_lost_chunk(Ref<const Object> object, std::uint64_t offset);
   void switch_to_completed_object();

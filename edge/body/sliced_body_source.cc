@@ -22,7 +22,7 @@ BodyReadResult SlicedBodySource::read(const BodyReadRequest& wanted) {
   while (!read) {
     if (fill_.is_subscribed())
       read = read_from_slice_fetch(bounded);
-    else if (wanted.is_poll())
+    else if (wanted.is_status_only())
       read = BodyReadResult::pending();
     else if (read = read_from_cached_slice(bounded); !read)
       supplier_.subscribe_to_fetch(object_, {bounded.offset, bounded.end});
@@ -32,8 +32,8 @@ BodyReadResult SlicedBodySource::read(const BodyReadRequest& wanted) {
 }
 
 std::optional<BodyReadResult> SlicedBodySource::read_from_cached_slice(const BodyReadRequest& wanted) {
-  Store& store = context_.store();
-  const SsdChunkedObject& large = Store::get_ssd_object(*object_);
+  TieredStore& store = context_.store();
+  const SsdChunkedObject& large = TieredStore::get_ssd_object(*object_);
   if (ram_slice_ && !ram_slice_->contains(wanted.offset)) ram_slice_.reset();
   if (!ram_slice_ && !chunks_.has_chunk_at(large, wanted.offset)) {
     chunks_.clear();
@@ -66,7 +66,7 @@ std::optional<BodyReadResult> SlicedBodySource::read_from_slice_fetch(const Body
     fill_.leave();
     return std::nullopt;
   }
-  if (wanted.is_poll()) {
+  if (wanted.is_status_only()) {
     if (fill_.fill_status().body == BodyState::kComplete) prefetch_next_slice(slice, wanted);
     return BodyReadResult::pending();
   }
@@ -98,7 +98,7 @@ BodyReadResult SlicedBodySource::fail() {
   return BodyReadResult::failed();
 }
 
-ClientQueueLimits SlicedBodySource::limits() const {
+ClientQueueLimits SlicedBodySource::client_queue_limits() const {
   const bool is_private = fill_.is_subscribed() && fill_.fill_status().result != Fill::Result::kPending &&
                           !fill_.fill().head().stored;
   return {is_private ? ClientQueueLimits::kPrivateBytes : ClientQueueLimits::kSharedBytes, 0};

@@ -59,7 +59,7 @@ class SlicedBodySource final : public BodySource {
         lost_offset_(lost_offset) {}
 
   BodyReadResult read(const BodyReadRequest& wanted) override;
-  ClientQueueLimits limits() const override;
+  ClientQueueLimits client_queue_limits() const override;
   StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string error() const override { return error_; }
 

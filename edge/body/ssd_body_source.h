@@ -11,18 +11,18 @@ namespace meridian::edge {
 // Reads the body of an object that is stored completely on SSD; see Object::detached_body().
 class SsdBodySource final : public BodySource {
  public:
-  SsdBodySource(Store& store, BodyListener& listener, Ref<const Object> object)
+  SsdBodySource(TieredStore& store, BodyListener& listener, Ref<const Object> object)
       : object_(std::move(object)), chunks_(store, listener) {}
 
   BodyReadResult read(const BodyReadRequest& wanted) override {
     if (wanted.offset >= object_->body_size()) return BodyReadResult::end(object_->body_size());
-    BodyReadResult read = chunks_.read(Store::get_ssd_object(*object_), wanted);
+    BodyReadResult read = chunks_.read(TieredStore::get_ssd_object(*object_), wanted);
     read.is_last = read.has_data() && read.end_offset() == object_->body_size();
     return read;
   }
   // Delays finishing the response until the client's queue is empty. This source stays open until then, so it
   // can still free its SSD read buffers if the client stalls.
-  ClientQueueLimits limits() const override { return {ClientQueueLimits::kSharedBytes, 0}; }
+  ClientQueueLimits client_queue_limits() const override { return {ClientQueueLimits::kSharedBytes, 0}; }
   StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     chunks_.clear();
     return StallReleaseAction::kRewind;

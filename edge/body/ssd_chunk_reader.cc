@@ -5,8 +5,8 @@
 namespace meridian::edge {
 
 BodyReadResult SsdChunkReader::read(const SsdChunkedObject& body, const BodyReadRequest& wanted) {
-  if (wanted.is_poll()) return BodyReadResult::pending();
-  if (!has_chunk_at(body, wanted.offset)) start(body, wanted.offset / body.chunk_bytes);
+  if (wanted.is_status_only()) return BodyReadResult::pending();
+  if (!has_chunk_at(body, wanted.offset)) start_chunk_read(body, wanted.offset / body.chunk_bytes);
   if (state_ != State::kDone) return BodyReadResult::pending();
   if (chunk_.data == nullptr) {
     clear();
@@ -21,7 +21,7 @@ BodyReadResult SsdChunkReader::read(const SsdChunkedObject& body, const BodyRead
   return read;
 }
 
-void SsdChunkReader::start(const SsdChunkedObject& body, std::uint64_t index) {
+void SsdChunkReader::start_chunk_read(const SsdChunkedObject& body, std::uint64_t index) {
   clear();
   index_ = index;
   state_ = State::kStarting;

@@ -14,7 +14,7 @@ class SsdChunkReader {
  public:
   static constexpr std::string_view kError = "a part of the body could not be read from the disk";
 
-  SsdChunkReader(Store& store, BodyListener& listener) : store_(store), listener_(listener) {}
+  SsdChunkReader(TieredStore& store, BodyListener& listener) : store_(store), listener_(listener) {}
   SsdChunkReader(const SsdChunkReader&) = delete;
   SsdChunkReader& operator=(const SsdChunkReader&) = delete;
 
@@ -32,10 +32,10 @@ class SsdChunkReader {
 
  private:
   enum class State : std::uint8_t { kIdle, kStarting, kReading, kDone };
-  void start(const SsdChunkedObject& body, std::uint64_t index);
+  void start_chunk_read(const SsdChunkedObject& body, std::uint64_t index);
   void cancel();
 
-  Store& store_;
+  TieredStore& store_;
   BodyListener& listener_;
   State state_ = State::kIdle;
   std::uint64_t index_ = 0;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/control/control_servers.h"
+#include "edge/control/control_node_clients.h"
 #include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 
@@ -29,7 +29,7 @@ class CertificateProgressReporter {
   };
   struct Dependencies {
     EventLoop& loop;
-    ControlServers& servers;
+    ControlNodeClients& servers;
     const config::ControlLinkConfig& link;
     const StreamPosition& holding;
     Logger logger;
@@ -46,7 +46,7 @@ class CertificateProgressReporter {
 
  private:
   struct Node {
-    std::unique_ptr<Operation> running;
+    std::unique_ptr<AsyncOperation> running;
     bool wants_more = false;
     bool supports_acme = false;
     std::string obstacle;  // why this control node has not confirmed that it supports ACME; empty if it has

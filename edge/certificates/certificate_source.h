@@ -29,7 +29,7 @@ class CertificateSource {
   virtual ~CertificateSource() = default;
   // Applies new settings. `settings` is nullptr if the configuration has no `acme`. `prefers_tls` is true if
   // no listener serves plain HTTP.
-  virtual void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) = 0;
+  virtual void apply_settings(std::shared_ptr<const acme::AcmeSettings> settings, bool prefers_tls) = 0;
   // Orders a certificate on demand for a host that the application has approved. Calls `refused`, possibly
   // synchronously, if no certificate will be issued.
   virtual void order_on_demand(const std::string& host, std::function<void()> refused) = 0;

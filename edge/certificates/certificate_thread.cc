@@ -19,22 +19,22 @@ bool has_listener(const config::EdgeConfig& config, bool with_tls) {
 }
 
 // Returns the ACME settings, excluding hosts that certificate files already cover.
-std::shared_ptr<const acme::Settings> make_acme_settings(const config::EdgeConfig& config,
-                                                         const CertificateStore& store) {
+std::shared_ptr<const acme::AcmeSettings> make_acme_settings(const config::EdgeConfig& config,
+                                                             const CertificateStore& store) {
   if (!config.acme) return nullptr;
   std::vector<std::string> regions;
   regions.reserve(config.fleet_regions.size());
   for (const auto& [region, country] : config.fleet_regions) regions.push_back(region);
-  acme::Settings settings = config::acme_settings(*config.acme, config.sites, regions);
+  acme::AcmeSettings settings = config::to_acme_settings(*config.acme, config.sites, regions);
   std::erase_if(settings.names,
                 [&store](const std::string& name) { return store.has_file_certificate_for(name); });
-  return std::make_shared<const acme::Settings>(std::move(settings));
+  return std::make_shared<const acme::AcmeSettings>(std::move(settings));
 }
 
 }  // namespace
 
 CertificateThread::~CertificateThread() {
-  certificates_.store().set_on_demand_hook(nullptr);
+  certificates_.certificate_store().set_on_demand_hook(nullptr);
   if (!thread_.joinable()) return;
   running_->loop->stop();
   thread_.join();
@@ -43,7 +43,7 @@ CertificateThread::~CertificateThread() {
 Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config,
                                                 const ControlThread* control) {
   const bool is_of_fleet = control != nullptr && control->has_control_nodes();
-  std::shared_ptr<TlsClientContext> nodes = is_of_fleet ? control->identity_tls() : nullptr;
+  std::shared_ptr<TlsClientContext> nodes = is_of_fleet ? control->control_plane_tls_context() : nullptr;
   const bool is_needed = is_of_fleet ? nodes != nullptr && config.control : config.acme.has_value();
   if (running_ != nullptr || !is_needed || !has_listener(config, true)) return {};
   if (is_of_fleet && config.acme && !config.has_fleet_sites)
@@ -55,7 +55,7 @@ Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config
   if (!loop) return Failure(loop.error());
   running->loop = *std::move(loop);
   Resolver::Options names;
-  if (!is_of_fleet && config.resolver.nameserver.valid())
+  if (!is_of_fleet && config.resolver.nameserver.is_valid())
     names.nameserver = config.resolver.nameserver.to_string();
   running->resolver = Resolver::create(*running->loop, names);
   if (is_of_fleet)
@@ -72,8 +72,8 @@ Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config
                                               is_of_fleet ? *running->allowed : *running->resolver,
                                               *running->folder, certificates_, logger_};
   if (is_of_fleet) {
-    auto servers = ControlServers::create(*running->loop, *running->resolver, config.control->servers,
-                                          std::to_string(system_random().next_u64()), std::move(nodes));
+    auto servers = ControlNodeClients::create(*running->loop, *running->resolver, config.control->servers,
+                                              std::to_string(system_random().next_u64()), std::move(nodes));
     if (!servers) return Failure(servers.error());
     running->source = std::make_unique<FleetCertificateSource>(parts, *config.control, *std::move(servers));
   } else {
@@ -89,7 +89,7 @@ Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config
 }
 
 void CertificateThread::apply_config(const config::EdgeConfig& config) {
-  crl_expiry_ = CrlExpiry(config);
+  crl_expiry_ = CrlExpiryMonitor(config);
   for (const std::string& warning : crl_expiry_.warnings(system_clock().wall_ms())) logger_.warning(warning);
   has_acme_ = config.acme && has_listener(config, true);
   if (has_acme_ && running_ == nullptr)
@@ -97,15 +97,15 @@ void CertificateThread::apply_config(const config::EdgeConfig& config) {
         "this edge gets no certificates by `acme`: the control plane sends keys only to edges with "
         "`control.join_token`");
   if (running_ == nullptr) return;
-  const std::shared_ptr<const acme::Settings> settings =
-      has_acme_ ? make_acme_settings(config, certificates_.store()) : nullptr;
+  const std::shared_ptr<const acme::AcmeSettings> settings =
+      has_acme_ ? make_acme_settings(config, certificates_.certificate_store()) : nullptr;
   certificates_.set_settings(settings);
   ThreadState* const running = running_.get();
   running->loop->post([running, settings, prefers_tls = !has_listener(config, false)] {
     running->source->apply_settings(settings, prefers_tls);
   });
-  if (settings == nullptr) return certificates_.store().set_on_demand_hook(nullptr);
-  certificates_.store().set_on_demand_hook([running, settings](const std::string& host) {
+  if (settings == nullptr) return certificates_.certificate_store().set_on_demand_hook(nullptr);
+  certificates_.certificate_store().set_on_demand_hook([running, settings](const std::string& host) {
     if (!OnDemandCertificateAuthorizer::may_get_certificate(host, *settings)) return false;
     running->loop->post(
         [running, settings, host] { running->gate->handle_waiting_handshake(host, *settings); });
@@ -126,11 +126,11 @@ void CertificateThread::report_metrics(stats::MetricSink& to) const {
   crl_expiry_.report_metrics(to, system_clock().wall_ms());
   if (!has_acme_ || running_ == nullptr) return;
   certificates_.report_metrics(to, system_clock().wall_ms());
-  to.set(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.issued.load()), {"issued"});
-  to.set(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.failed.load()), {"failed"});
+  to.report_value(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.issued.load()), {"issued"});
+  to.report_value(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.failed.load()), {"failed"});
   for (std::size_t i = 0; i < OnDemandCertificateAuthorizer::kOutcomeLabels.size(); ++i)
-    to.set(stats::SourcedMetric::kAcmeDemands, static_cast<double>(running_->gate->outcome_count(i)),
-           {OnDemandCertificateAuthorizer::kOutcomeLabels[i]});
+    to.report_value(stats::SourcedMetric::kAcmeDemands, static_cast<double>(running_->gate->outcome_count(i)),
+                    {OnDemandCertificateAuthorizer::kOutcomeLabels[i]});
 }
 
 }  // namespace meridian::edge

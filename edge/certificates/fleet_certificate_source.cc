@@ -19,16 +19,17 @@ constexpr std::int64_t kSweepMs = 60'000;
 }  // namespace
 
 FleetCertificateSource::FleetCertificateSource(Dependencies parts, config::ControlLinkConfig link,
-                                               std::unique_ptr<ControlServers> servers)
+                                               std::unique_ptr<ControlNodeClients> servers)
     : deps_(std::move(parts)),
       link_(std::move(link)),
       servers_(std::move(servers)),
       forgotten_gate_(deps_, *this),
-      follow_(deps_.loop, [this] { open_stream(); }),
+      follow_(deps_.loop, [this] { open_certificate_stream(); }),
       request_timer_(deps_.loop, [this] { request_pending_certificates(); }),
       store_(deps_.loop, [this] { save_pending_records(); }),
       sweep_(deps_.loop, [this] { drop_obsolete_records(); }) {
-  for (acme::Record& record : deps_.folder.read_all(deps_.logger)) deps_.certificates.put(std::move(record));
+  for (acme::Record& record : deps_.folder.read_all(deps_.logger))
+    deps_.certificates.put_record(std::move(record));
   const Result<std::optional<std::string>> kept = deps_.folder.read_file(kSecretsFile);
   if (kept && *kept) {
     const Result<wire::Json> json = wire::Json::parse(**kept);
@@ -38,7 +39,7 @@ FleetCertificateSource::FleetCertificateSource(Dependencies parts, config::Contr
   sweep_.arm(kSweepMs);
 }
 
-void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::Settings> settings,
+void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::AcmeSettings> settings,
                                             bool prefers_tls) {
   settings_ = std::move(settings);
   prefers_tls_ = prefers_tls;
@@ -58,7 +59,7 @@ void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::Settings
 
 // --- Certificate stream
 
-void FleetCertificateSource::open_stream() {
+void FleetCertificateSource::open_certificate_stream() {
   http::ClientRequest request;
   request.target = std::string(CertificateProgressReporter::kRoute) +
                    "?era=" + std::to_string(position_.era) + "&after=" + std::to_string(position_.revision);
@@ -99,13 +100,13 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
   if (event == "certificate") {
     const std::uint64_t revision = fields.read_number("revision");
     const wire::Json* const object = fields.read_object("certificate");
-    if (object == nullptr) return fields.finish();
+    if (object == nullptr) return fields.finish_validation();
     Result<acme::Record> record = wire::parse_managed_certificate(*object, true);
     if (!record) return Failure(record.error());
     if (progress_reporter_ != nullptr && !record->order.challenge.empty())
       progress_reporter_->schedule_report();
     logged_.insert(record->name);
-    apply_record(*std::move(record));
+    apply_certificate_record(*std::move(record));
     position_.revision = revision;
     tries_ = 0;
   } else if (event == "fleet") {
@@ -117,7 +118,7 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
       logged_.clear();
       sweep_.arm(link_.report_interval_ms);
     }
-    const std::string thumbprint = acme::string_member(*json, "thumbprint");
+    const std::string thumbprint = acme::get_json_string_member(*json, "thumbprint");
     const bool is_other_account = std::exchange(position_.thumbprint, thumbprint) != thumbprint;
     // Reset the reconnect backoff only on the second "fleet" event, which shows that the stream has stayed
     // up.
@@ -127,7 +128,7 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
     if (is_other_account) request_timer_.arm(0);
     if (progress_reporter_ != nullptr && (is_other_account || !was_up)) progress_reporter_->schedule_report();
   }
-  return fields.finish();
+  return fields.finish_validation();
 }
 
 Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
@@ -135,7 +136,7 @@ Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
   fields.allow_unknown();
   const std::string thumbprint = fields.read_string("thumbprint", 0, wire::kMaxAcmeTextBytes);
   const std::string tickets = fields.read_string("ticket_secret", 32, wire::kMaxAcmeTextBytes);
-  if (auto finished = fields.finish(); !finished) return finished;
+  if (auto finished = fields.finish_validation(); !finished) return finished;
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object()
@@ -147,13 +148,13 @@ Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
   if (text == secrets_) return {};
   secrets_ = std::move(text);
   deps_.certificates.set_account_thumbprint(thumbprint);
-  deps_.certificates.store().set_ticket_secret(tickets);
+  deps_.certificates.certificate_store().set_ticket_secret(tickets);
   are_secrets_stored_ = false;
   store_.arm(0);
   return {};
 }
 
-void FleetCertificateSource::apply_record(acme::Record record) {
+void FleetCertificateSource::apply_certificate_record(acme::Record record) {
   // Keep this edge's current certificate if the received record has no certificate, or an older one that has
   // expired. That happens after the control plane's log was restored from a backup.
   const std::shared_ptr<const acme::Record> held = deps_.certificates.find(record.name);
@@ -165,9 +166,9 @@ void FleetCertificateSource::apply_record(acme::Record record) {
     record.not_after_ms = held->not_after_ms;
   }
   const std::string name = record.name;
-  if (!deps_.certificates.put(std::move(record))) return;
+  if (!deps_.certificates.put_record(std::move(record))) return;
   unstored_.insert(name);
-  if (!store_.armed()) store_.arm(0);
+  if (!store_.is_armed()) store_.arm(0);
 }
 
 void FleetCertificateSource::on_stream_lost(const std::string& why) {
@@ -184,9 +185,8 @@ void FleetCertificateSource::on_stream_lost(const std::string& why) {
 
 // --- Certificate requests
 
-std::unique_ptr<Operation> FleetCertificateSource::request_certificates(const std::vector<std::string>& hosts,
-                                                                        bool is_on_demand,
-                                                                        AcceptedCallback on_accepted) {
+std::unique_ptr<AsyncOperation> FleetCertificateSource::request_certificates(
+    const std::vector<std::string>& hosts, bool is_on_demand, AcceptedCallback on_accepted) {
   http::ClientRequest request;
   request.method = "POST";
   request.target = CertificateProgressReporter::kRoute;
@@ -263,7 +263,7 @@ void FleetCertificateSource::drop_obsolete_records() {
   if (now_ms < dropped_ms_) {
     dropped_ms_ = 0;
     position_.revision = 0;
-    open_stream();
+    open_certificate_stream();
   }
   const ManagedCertificates::Records all = deps_.certificates.all_records();
   for (const auto& [name, record] : all) {

@@ -11,7 +11,7 @@
 #include "edge/certificates/certificate_progress_reporter.h"
 #include "edge/certificates/certificate_source.h"
 #include "edge/certificates/on_demand_certificate_authorizer.h"
-#include "edge/control/control_servers.h"
+#include "edge/control/control_node_clients.h"
 
 namespace meridian::edge {
 
@@ -23,24 +23,24 @@ class FleetCertificateSource final : public CertificateSource {
  public:
   // Loads and serves the certificates in the directory.
   FleetCertificateSource(Dependencies parts, config::ControlLinkConfig link,
-                         std::unique_ptr<ControlServers> servers);
+                         std::unique_ptr<ControlNodeClients> servers);
 
-  void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) override;
+  void apply_settings(std::shared_ptr<const acme::AcmeSettings> settings, bool prefers_tls) override;
   void order_on_demand(const std::string& host, std::function<void()> refused) override;
   void release_directory_lock() override { deps_.folder.release_lock(); }
 
  private:
-  void open_stream();
+  void open_certificate_stream();
   void on_stream_bytes(std::string_view bytes);
   [[nodiscard]] Result<void> handle_stream_line(std::string_view line);
   [[nodiscard]] Result<void> apply_secrets(const wire::Json& json);
-  void apply_record(acme::Record record);
+  void apply_certificate_record(acme::Record record);
   void on_stream_lost(const std::string& why);
   void request_pending_certificates();
   using AcceptedCallback = std::function<void(const acme::HostNameSet& taken)>;
-  [[nodiscard]] std::unique_ptr<Operation> request_certificates(const std::vector<std::string>& hosts,
-                                                                bool is_on_demand,
-                                                                AcceptedCallback on_accepted);
+  [[nodiscard]] std::unique_ptr<AsyncOperation> request_certificates(const std::vector<std::string>& hosts,
+                                                                     bool is_on_demand,
+                                                                     AcceptedCallback on_accepted);
   void save_pending_records();
   void drop_obsolete_records();
   void order_certs_missing_from_log(const ManagedCertificates::Records& all);
@@ -50,13 +50,13 @@ class FleetCertificateSource final : public CertificateSource {
 
   const Dependencies deps_;
   const config::ControlLinkConfig link_;
-  const std::unique_ptr<ControlServers> servers_;
-  std::shared_ptr<const acme::Settings> settings_;
+  const std::unique_ptr<ControlNodeClients> servers_;
+  std::shared_ptr<const acme::AcmeSettings> settings_;
   bool prefers_tls_ = false;
 
   std::size_t server_ = 0;
   std::uint64_t tries_ = 0;  // connection attempts since the stream last made progress
-  std::unique_ptr<Operation> stream_;
+  std::unique_ptr<AsyncOperation> stream_;
   bool is_up_ = false;
   std::string rest_;  // incomplete last line of the stream
   CertificateProgressReporter::StreamPosition position_;
@@ -65,8 +65,8 @@ class FleetCertificateSource final : public CertificateSource {
   std::string logged_error_;  // last logged error, to suppress repeats
 
   acme::HostNameSet pending_hosts_;  // hosts that the control node has not accepted yet
-  std::unique_ptr<Operation> pending_hosts_request_;
-  std::map<std::string, std::unique_ptr<Operation>> demands_;
+  std::unique_ptr<AsyncOperation> pending_hosts_request_;
+  std::map<std::string, std::unique_ptr<AsyncOperation>> demands_;
 
   std::string secrets_;  // serialized content of the secrets file
   bool are_secrets_stored_ = true;

@@ -24,7 +24,8 @@ Result<std::unique_ptr<LocalCertificateSource>> LocalCertificateSource::open(Dep
 }
 
 Result<void> LocalCertificateSource::load_certificates_from_disk() {
-  for (acme::Record& record : deps_.folder.read_all(deps_.logger)) deps_.certificates.put(std::move(record));
+  for (acme::Record& record : deps_.folder.read_all(deps_.logger))
+    deps_.certificates.put_record(std::move(record));
   key_.reset();
   Result<std::optional<std::string>> pem = deps_.folder.read_file(kAccountFile);
   if (!pem) return Failure(pem.error());
@@ -52,7 +53,7 @@ void LocalCertificateSource::poll_directory() {
   update_renewal_controller();
 }
 
-void LocalCertificateSource::apply_settings(std::shared_ptr<const acme::Settings> settings,
+void LocalCertificateSource::apply_settings(std::shared_ptr<const acme::AcmeSettings> settings,
                                             bool prefers_tls) {
   settings_ = std::move(settings);
   prefers_tls_ = prefers_tls;
@@ -75,7 +76,7 @@ void LocalCertificateSource::update_renewal_controller() {
 void LocalCertificateSource::add_host(const std::string& name, bool is_on_demand) {
   const acme::Record record =
       acme::new_certificate_record(name, is_on_demand, prefers_tls_, deps_.loop.wall_ms());
-  deps_.certificates.put(record);
+  deps_.certificates.put_record(record);
   controller_->add_record(record);
 }
 
@@ -84,7 +85,7 @@ void LocalCertificateSource::order_on_demand(const std::string& host, std::funct
   if (controller_->has_host(host)) return;
   const ManagedCertificates::Records all = deps_.certificates.all_records();
   acme::OnDemandQuota count(deps_.loop.wall_ms());
-  for (const auto& [name, record] : all) count.add(*record);
+  for (const auto& [name, record] : all) count.count_host(*record);
   if (!count.is_within_limits(*settings_->on_demand)) return refused();
   add_host(host, true);
 }
@@ -98,7 +99,7 @@ void LocalCertificateSource::release_directory_lock() {
 // Writes the record to disk and serves its certificate, even if the write fails.
 void LocalCertificateSource::save(const acme::Record& record, Done done) {
   const Result<void> written = deps_.folder.write(record);
-  deps_.certificates.put(record);
+  deps_.certificates.put_record(record);
   done(written);
 }
 

@@ -19,7 +19,7 @@ class LocalCertificateSource final : public CertificateSource, private acme::Cer
   [[nodiscard]] static Result<std::unique_ptr<LocalCertificateSource>> open(Dependencies parts,
                                                                             acme::OrderCounts& counts);
 
-  void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) override;
+  void apply_settings(std::shared_ptr<const acme::AcmeSettings> settings, bool prefers_tls) override;
   void order_on_demand(const std::string& host, std::function<void()> refused) override;
   void release_directory_lock() override;
 
@@ -35,7 +35,7 @@ class LocalCertificateSource final : public CertificateSource, private acme::Cer
   const Dependencies deps_;
   acme::OrderCounts& counts_;
   std::optional<acme::AccountKey> key_;  // the ACME account key; nullopt until the lock holder has created it
-  std::shared_ptr<const acme::Settings> settings_;
+  std::shared_ptr<const acme::AcmeSettings> settings_;
   bool prefers_tls_ = false;
   // Orders and renews certificates; nullptr if this process does not place orders.
   std::unique_ptr<acme::RenewalController> controller_;

@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-void ManagedCertificates::set_settings(std::shared_ptr<const acme::Settings> settings) {
+void ManagedCertificates::set_settings(std::shared_ptr<const acme::AcmeSettings> settings) {
   const MutexLock lock(mutex_);
   settings_.swap(settings);
 }
@@ -17,7 +17,7 @@ void ManagedCertificates::set_account_thumbprint(std::string thumbprint) {
   thumbprint_ = std::move(thumbprint);
 }
 
-bool ManagedCertificates::put(acme::Record record) {
+bool ManagedCertificates::put_record(acme::Record record) {
   const std::shared_ptr<const acme::Record> before = find(record.name);
   if (before != nullptr && *before == record) return false;
   if (!record.chain.empty() && (before == nullptr || before->chain != record.chain))
@@ -81,7 +81,7 @@ std::optional<std::string> ManagedCertificates::http01_response(std::string_view
 
 std::vector<ManagedCertificates::WantedHost> ManagedCertificates::hosts_needing_certificates(
     std::int64_t now_ms) const {
-  std::shared_ptr<const acme::Settings> settings;
+  std::shared_ptr<const acme::AcmeSettings> settings;
   {
     const MutexLock lock(mutex_);
     settings = settings_;
@@ -120,12 +120,12 @@ void ManagedCertificates::report_metrics(stats::MetricSink& to, std::int64_t now
         return each.is_configured == is_configured &&
                wire::certificate_state_name(*each.record, now_ms) == state;
       });
-      to.set(stats::SourcedMetric::kAcmeCertificates, static_cast<double>(count),
-             {is_configured ? "configured" : "on-demand", state});
+      to.report_value(stats::SourcedMetric::kAcmeCertificates, static_cast<double>(count),
+                      {is_configured ? "configured" : "on-demand", state});
     }
   }
-  to.set(stats::SourcedMetric::kAcmeChallenges,
-         static_cast<double>(answered_.load(std::memory_order_relaxed)));
+  to.report_value(stats::SourcedMetric::kAcmeChallenges,
+                  static_cast<double>(answered_.load(std::memory_order_relaxed)));
 }
 
 }  // namespace meridian::edge

@@ -25,12 +25,12 @@ class ManagedCertificates {
 
   explicit ManagedCertificates(std::shared_ptr<CertificateStore> store) : store_(std::move(store)) {}
 
-  CertificateStore& store() const { return *store_; }
+  CertificateStore& certificate_store() const { return *store_; }
   // Sets the ACME settings. `settings` is nullptr if the configuration has no `acme`.
-  void set_settings(std::shared_ptr<const acme::Settings> settings) EXCLUDES(mutex_);
+  void set_settings(std::shared_ptr<const acme::AcmeSettings> settings) EXCLUDES(mutex_);
   void set_account_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
   // Stores a record. Returns true if it differs from the previous record.
-  bool put(acme::Record record) EXCLUDES(mutex_);
+  bool put_record(acme::Record record) EXCLUDES(mutex_);
   void remove(const std::string& name) EXCLUDES(mutex_);
   std::shared_ptr<const acme::Record> find(std::string_view name) const EXCLUDES(mutex_);
   Records all_records() const EXCLUDES(mutex_);
@@ -59,7 +59,7 @@ class ManagedCertificates {
   // Guards the records, the settings and the thumbprint. Held for one lookup, or while pointers are copied.
   mutable Mutex mutex_;
   Records records_ GUARDED_BY(mutex_);
-  std::shared_ptr<const acme::Settings> settings_ GUARDED_BY(mutex_);
+  std::shared_ptr<const acme::AcmeSettings> settings_ GUARDED_BY(mutex_);
   std::string thumbprint_ GUARDED_BY(mutex_);
 };
 

@@ -10,7 +10,7 @@ constexpr std::int64_t kComplainAgainMs = 60'000;
 }  // namespace
 
 bool OnDemandCertificateAuthorizer::may_get_certificate(const std::string& host,
-                                                        const acme::Settings& settings) {
+                                                        const acme::AcmeSettings& settings) {
   // Never issue a certificate for a wildcard, or for the "meridian-probe." names that health probes use
   // (config/probed_sites.cc).
   if (host.starts_with('*') || host.starts_with("meridian-probe.")) return false;
@@ -19,8 +19,8 @@ bool OnDemandCertificateAuthorizer::may_get_certificate(const std::string& host,
 }
 
 void OnDemandCertificateAuthorizer::handle_waiting_handshake(const std::string& host,
-                                                             const acme::Settings& settings) {
-  CertificateStore& store = deps_.certificates.store();
+                                                             const acme::AcmeSettings& settings) {
+  CertificateStore& store = deps_.certificates.certificate_store();
   if (!may_get_certificate(host, settings)) return store.release_waiting_handshakes(host);
   if (const std::shared_ptr<const acme::Record> record = deps_.certificates.find(host)) {
     const std::int64_t now_ms = deps_.loop.wall_ms();
@@ -41,11 +41,11 @@ void OnDemandCertificateAuthorizer::request_approval(const std::string& host,
     refused_.erase(refusals_.front().second);
     refusals_.pop_front();
   }
-  if (refused_.contains(host)) return refuse(host, Outcome::kRemembered);
-  if (!is_within_rate_limit()) return refuse(host, Outcome::kBusy);
+  if (refused_.contains(host)) return refuse_certificate(host, Outcome::kRemembered);
+  if (!is_within_rate_limit()) return refuse_certificate(host, Outcome::kBusy);
   pending_approvals_[host] =
       app_.send("GET", on_demand.permission_url + "?domain=" + host, "",
-                [this, host, remember_ms = on_demand.remember_ms](const acme::HttpResult& answer) {
+                [this, host, remember_ms = on_demand.remember_ms](const acme::HttpResponseOrError& answer) {
                   on_approval_response(host, answer, remember_ms);
                 });
 }
@@ -57,30 +57,30 @@ bool OnDemandCertificateAuthorizer::is_within_rate_limit() {
 }
 
 void OnDemandCertificateAuthorizer::on_approval_response(const std::string& host,
-                                                         const acme::HttpResult& answer,
+                                                         const acme::HttpResponseOrError& answer,
                                                          std::int64_t remember_ms) {
   pending_approvals_.erase(host);
   const std::int64_t now_ms = deps_.loop.now_ms();
   if (answer.status == 200) {
     ++counts_[static_cast<std::size_t>(Outcome::kAllowed)];
-    return source_.order_on_demand(host, [this, host] { refuse(host, Outcome::kNotOrdered); });
+    return source_.order_on_demand(host, [this, host] { refuse_certificate(host, Outcome::kNotOrdered); });
   }
   if (answer.status / 100 == 4 && !answer.is_transient()) {
     refused_.insert(host);
     refusals_.emplace_back(now_ms + remember_ms, host);
-    return refuse(host, Outcome::kRefused);
+    return refuse_certificate(host, Outcome::kRefused);
   }
   if (last_logged_ms_ == 0 || now_ms - last_logged_ms_ > kComplainAgainMs) {
     last_logged_ms_ = now_ms;
     deps_.logger.warning("the URL in acme.on_demand.ask gave no usable answer for " + host + ": " +
                          (answer.error.empty() ? "status " + std::to_string(answer.status) : answer.error));
   }
-  refuse(host, Outcome::kUnanswered);
+  refuse_certificate(host, Outcome::kUnanswered);
 }
 
-void OnDemandCertificateAuthorizer::refuse(const std::string& host, Outcome why) {
+void OnDemandCertificateAuthorizer::refuse_certificate(const std::string& host, Outcome why) {
   ++counts_[static_cast<std::size_t>(why)];
-  deps_.certificates.store().release_waiting_handshakes(host);
+  deps_.certificates.certificate_store().release_waiting_handshakes(host);
 }
 
 }  // namespace meridian::edge

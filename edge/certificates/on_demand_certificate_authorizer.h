@@ -33,9 +33,9 @@ class OnDemandCertificateAuthorizer {
 
   // Returns true if a certificate may be issued for this host, so that a handshake should wait. Has no side
   // effects.
-  static bool may_get_certificate(const std::string& host, const acme::Settings& settings);
+  static bool may_get_certificate(const std::string& host, const acme::AcmeSettings& settings);
   // Handles handshakes that wait for `host`; they eventually resume with or without a certificate.
-  void handle_waiting_handshake(const std::string& host, const acme::Settings& settings);
+  void handle_waiting_handshake(const std::string& host, const acme::AcmeSettings& settings);
   // Requests approval from the application, and orders the certificate if it is granted.
   void request_approval(const std::string& host, const acme::OnDemandSettings& on_demand);
   // Returns the number of requests with the given outcome. Thread-safe.
@@ -43,14 +43,14 @@ class OnDemandCertificateAuthorizer {
 
  private:
   bool is_within_rate_limit();
-  void on_approval_response(const std::string& host, const acme::HttpResult& answer,
+  void on_approval_response(const std::string& host, const acme::HttpResponseOrError& answer,
                             std::int64_t remember_ms);
-  void refuse(const std::string& host, Outcome why);
+  void refuse_certificate(const std::string& host, Outcome why);
 
   const CertificateSource::Dependencies deps_;
   CertificateSource& source_;
   acme::UrlClient app_;
-  std::map<std::string, std::unique_ptr<Operation>> pending_approvals_;
+  std::map<std::string, std::unique_ptr<AsyncOperation>> pending_approvals_;
   std::int64_t second_ = 0;
   std::size_t asked_in_second_ = 0;
   std::unordered_set<std::string> refused_;

@@ -37,7 +37,8 @@ Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
   link->resolver_ = Resolver::create(loop, {});
   ControlLink* const self = link.get();
   if (!config.servers.empty()) {
-    auto servers = ControlServers::create(loop, *link->resolver_, config.servers, edge_name, std::move(tls));
+    auto servers =
+        ControlNodeClients::create(loop, *link->resolver_, config.servers, edge_name, std::move(tls));
     if (!servers) return Failure(servers.error());
     link->servers_ = *std::move(servers);
     link->servers_->set_token(std::move(token));
@@ -46,9 +47,9 @@ Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
         EventStreamClient::Options{config.timeout_ms, config.silence_ms, config.retry_ms},
         [self] { self->on_events_applied(); }, link->deps_.logger, link->deps_.on_refused);
     if (link->deps_.requests != nullptr) {
-      link->live_queries_ = std::make_unique<LiveQueryResponder>(
+      link->live_queries_ = std::make_unique<LiveTrafficQueryResponder>(
           loop, *link->servers_, *link->deps_.requests,
-          LiveQueryResponder::Options{config.report_interval_ms, config.timeout_ms});
+          LiveTrafficQueryResponder::Options{config.report_interval_ms, config.timeout_ms});
     }
     link->reporter_ = std::make_unique<EdgeStatusReporter>(
         loop, *link->servers_, state,
@@ -66,7 +67,7 @@ Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
   link->neighbour_fetcher_ = std::make_unique<NeighbourEventFetcher>(
       loop, *link->resolver_, state,
       NeighbourEventFetcher::Options{config.neighbours_after_ms, config.timeout_ms},
-      [self] { return self->stream_ == nullptr || self->stream_->is_up(); },
+      [self] { return self->stream_ == nullptr || self->stream_->is_open_and_caught_up(); },
       [self] { self->on_events_applied(); });
   return link;
 }
@@ -82,7 +83,7 @@ void ControlLink::reconnect() {
 void ControlLink::start(bool has_credentials) {
   if (has_credentials) reconnect();
   if (!stream_) {
-    begin_local_purge_history();
+    start_standalone_log_if_needed();
     if (was_control_plane_removed())
       deps_.logger.warning("PURGE requests are refused: " + control_plane_removed_message());
   }
@@ -101,7 +102,8 @@ void ControlLink::on_events_applied() {
   if (deps_.on_change) deps_.on_change();
   if (forwarder_) forwarder_->on_events_applied();
   if (reporter_) reporter_->schedule_report();
-  if (deps_.state.has_unsaved_events() && !recovery_timer_.armed()) recovery_timer_.arm(recovery_backoff_ms_);
+  if (deps_.state.has_unsaved_events() && !recovery_timer_.is_armed())
+    recovery_timer_.arm(recovery_backoff_ms_);
 }
 
 // Retries until this process holds the journal lock and can write to the journal.
@@ -115,7 +117,7 @@ void ControlLink::recover_journal() {
     deps_.logger.info(was_owner ? "the edge can write to its journal again"
                                 : "this process now writes the journal");
     if (has_credentials_) stream_->reopen_stream();
-    if (!stream_) begin_local_purge_history();
+    if (!stream_) start_standalone_log_if_needed();
     on_events_applied();
   }
   if (state.journal_error() != logged_journal_error_) {
@@ -131,7 +133,7 @@ void ControlLink::recover_journal() {
   if (!is_waiting) recovery_backoff_ms_ = std::min(recovery_backoff_ms_ * 2, kMaxRecoveryBackoffMs);
 }
 
-void ControlLink::purge(ForwardedPurge request, PurgeForwarder::Done done) {
+void ControlLink::submit_purge(ForwardedPurge request, PurgeForwarder::Done done) {
   if (!forwarder_) return purge_locally(request.purge, done);
   if (has_released_journal_) return done({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, kTakenOver});
   forwarder_->forward_purge(std::move(request), std::move(done));
@@ -140,13 +142,13 @@ void ControlLink::purge(ForwardedPurge request, PurgeForwarder::Done done) {
 // For an edge without a control plane: starts a new, empty purge log if the journal is damaged or missing.
 // The log's era (generation number) is the Unix time in milliseconds. A control plane uses microseconds, so
 // one that is added later always has a higher era.
-void ControlLink::begin_local_purge_history() {
+void ControlLink::start_standalone_log_if_needed() {
   ControlState& state = deps_.state;
   if (!state.owns_journal() || was_control_plane_removed() ||
       (state.resume_position() && !state.must_revalidate_cache()))
     return;
-  wire::Event event;
-  event.type = wire::Event::Type::kSnapshot;
+  wire::ControlStreamEvent event;
+  event.type = wire::ControlStreamEvent::Type::kSnapshot;
   event.epoch = 1;
   event.seq = 1;
   event.time_ms = deps_.loop.wall_ms();
@@ -162,7 +164,7 @@ void ControlLink::begin_local_purge_history() {
 // refuses local purges. They would take the next sequence numbers of the control plane's log, which that
 // control plane would assign to other events if it returned.
 bool ControlLink::was_control_plane_removed() const {
-  return !stream_ && deps_.state.log_cursor().era() >= kMinControlEra;
+  return !stream_ && deps_.state.log_cursor().log_era() >= kMinControlEra;
 }
 
 std::string ControlLink::control_plane_removed_message() const {
@@ -176,7 +178,7 @@ std::string ControlLink::control_plane_removed_message() const {
 // may already carry that number, and would escape the new purge.
 std::uint64_t ControlLink::next_local_purge_seq() {
   const auto now_ms = static_cast<std::uint64_t>(deps_.loop.wall_ms());
-  const std::uint64_t era = deps_.state.log_cursor().era();
+  const std::uint64_t era = deps_.state.log_cursor().log_era();
   const std::uint64_t last = std::max(own_seq_, deps_.state.log_cursor().position().seq);
   own_seq_ = std::max(last + 1, now_ms > era ? now_ms - era : 0);
   return own_seq_;
@@ -189,15 +191,15 @@ void ControlLink::purge_locally(const wire::Purge& purge, const PurgeForwarder::
     return done({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, control_plane_removed_message()});
   if (!state.owns_journal() || state.has_unsaved_events())
     return done({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, state.journal_error()});
-  wire::Event event;
-  event.type = wire::Event::Type::kDelta;
-  event.epoch = std::max<std::uint64_t>(state.epoch(), 1);
+  wire::ControlStreamEvent event;
+  event.type = wire::ControlStreamEvent::Type::kDelta;
+  event.epoch = std::max<std::uint64_t>(state.leader_epoch(), 1);
   event.prev = before.seq;
   event.seq = next_local_purge_seq();
   event.kind = "purge";
   event.body = serialize(purge);
   event.time_ms = deps_.loop.wall_ms();
-  event.chain = wire::next_chain_checksum(before.chain, event.seq, event.time_ms, event.kind, event.body);
+  event.chain = wire::extend_log_checksum(before.chain, event.seq, event.time_ms, event.kind, event.body);
   state.apply_events({&event, 1}, false);
   const bool is_durable = state.durable_position().seq == event.seq;
   on_events_applied();
@@ -206,7 +208,7 @@ void ControlLink::purge_locally(const wire::Purge& purge, const PurgeForwarder::
        event.seq, 0, state.journal_error()});
 }
 
-std::optional<std::string> ControlLink::events_after(const LogPosition& from) const {
+std::optional<std::string> ControlLink::serialized_events_after(const LogPosition& from) const {
   return deps_.state.recent_events().serialized_events_after(from, NeighbourEventFetcher::kMaxAnswerBytes);
 }
 
@@ -217,15 +219,15 @@ ControlLinkStatus ControlLink::status() const {
   status.distrusts_cache = state.must_revalidate_cache();
   status.journal_error = state.journal_error();
   status.durable = state.durable_position();
-  status.epoch = state.epoch();
-  status.era = state.log_cursor().era();
+  status.epoch = state.leader_epoch();
+  status.era = state.log_cursor().log_era();
   status.state = state.counts();
   status.seen = state.log_cursor().position().seq;
   status.neighbours = neighbour_fetcher_->counts();
   if (!stream_) return status;
   status.has_servers = true;
-  status.is_up = stream_->is_up();
-  status.server = stream_->server();
+  status.is_up = stream_->is_open_and_caught_up();
+  status.server = stream_->current_node_url();
   status.down_reason = stream_->down_reason();
   status.seen = std::max(status.seen, stream_->highest_seq_seen());
   if (stream_->last_event_ms() != 0) status.silent_ms = deps_.loop.now_ms() - stream_->last_event_ms();

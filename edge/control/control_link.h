@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/control/control_servers.h"
+#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
 #include "edge/control/edge_status_reporter.h"
 #include "edge/control/event_stream_client.h"
-#include "edge/control/live_query_responder.h"
+#include "edge/control/live_traffic_query_responder.h"
 #include "edge/control/neighbour_event_fetcher.h"
 #include "edge/control/purge_forwarder.h"
 #include "lib/base/logger.h"
@@ -63,8 +63,8 @@ class ControlLink {
     // Called when a node rejects this edge's certificate, or the edge rejects the node's.
     std::function<void()> on_refused = nullptr;
     // Source of the live requests that operators may query; nullptr disables queries.
-    live::LiveRequestSource* requests = nullptr;
-    UnreportedSiteCounts::CountFunction count_sites =
+    live::LiveQueryRunner* requests = nullptr;
+    UnreportedSiteTraffic::CountFunction count_sites =
         nullptr;  // supplies per-site request counts for reports
   };
   // Creates the link. `tls` is used for https control nodes. `token` is the bearer token and may be empty.
@@ -96,9 +96,9 @@ class ControlLink {
   void reconnect();
   NeighbourEventFetcher& neighbour_fetcher() { return *neighbour_fetcher_; }
   // Purges the whole fleet, or only this edge if no node is configured.
-  void purge(ForwardedPurge request, PurgeForwarder::Done done);
+  void submit_purge(ForwardedPurge request, PurgeForwarder::Done done);
   // Returns the events after `from` for a neighboring edge, or nullopt if they are no longer buffered.
-  std::optional<std::string> events_after(const LogPosition& from) const;
+  std::optional<std::string> serialized_events_after(const LogPosition& from) const;
   ControlLinkStatus status() const;
 
  private:
@@ -106,7 +106,7 @@ class ControlLink {
   void on_events_applied();
   void recover_journal();
   void purge_locally(const wire::Purge& purge, const PurgeForwarder::Done& done);
-  void begin_local_purge_history();
+  void start_standalone_log_if_needed();
   bool was_control_plane_removed() const;
   std::string control_plane_removed_message() const;
   std::uint64_t next_local_purge_seq();
@@ -114,9 +114,9 @@ class ControlLink {
   Dependencies deps_;
   const config::ControlLinkConfig config_;
   std::unique_ptr<Resolver> resolver_;
-  std::unique_ptr<ControlServers> servers_;  // nullptr if no control nodes are configured
+  std::unique_ptr<ControlNodeClients> servers_;  // nullptr if no control nodes are configured
   std::unique_ptr<EventStreamClient> stream_;
-  std::unique_ptr<LiveQueryResponder> live_queries_;  // nullptr if live-request queries are disabled
+  std::unique_ptr<LiveTrafficQueryResponder> live_queries_;  // nullptr if live-request queries are disabled
   std::unique_ptr<EdgeStatusReporter> reporter_;
   std::unique_ptr<PurgeForwarder> forwarder_;
   std::unique_ptr<NeighbourEventFetcher> neighbour_fetcher_;

@@ -31,7 +31,8 @@ std::string ControlState::event_stream_query_string(bool wants_snapshot) const {
   if (is_fresh_) return {};
   const LogPosition& at = log_cursor_.position();
   std::string query = "?after=" + std::to_string(at.seq) + "&chain=" + wire::format_chain_checksum(at.chain) +
-                      "&epoch=" + std::to_string(epoch()) + "&era=" + std::to_string(log_cursor_.era());
+                      "&epoch=" + std::to_string(leader_epoch()) +
+                      "&era=" + std::to_string(log_cursor_.log_era());
   if (wants_snapshot || may_lack_purges_) query += "&snapshot=true";
   return query;
 }
@@ -44,9 +45,10 @@ void ControlState::update_revalidation_flag() {
 
 void ControlState::parse_and_add_purge(std::uint64_t seq, std::int64_t time_ms, std::string_view payload,
                                        std::vector<SequencedPurge>& to) {
-  ApplicablePurge read = parse_or_widen_purge(payload);
-  const bool is_listed = std::any_of(widened_purges_.begin(), widened_purges_.end(),
-                                     [&](const wire::WidenedPurge& widened) { return widened.seq == seq; });
+  ParsedLogPurge read = parse_or_widen_purge(payload);
+  const bool is_listed =
+      std::any_of(widened_purges_.begin(), widened_purges_.end(),
+                  [&](const wire::OverAppliedPurge& widened) { return widened.seq == seq; });
   if (read.widened && !is_listed) {
     ++counts_.widened;
     if (widened_purges_.size() == wire::kMaxWidened) widened_purges_.erase(widened_purges_.begin());
@@ -56,12 +58,13 @@ void ControlState::parse_and_add_purge(std::uint64_t seq, std::int64_t time_ms, 
 }
 
 void ControlState::erase_widened_purges(std::uint64_t up_to_seq) {
-  std::erase_if(widened_purges_, [&](const wire::WidenedPurge& widened) { return widened.seq <= up_to_seq; });
+  std::erase_if(widened_purges_,
+                [&](const wire::OverAppliedPurge& widened) { return widened.seq <= up_to_seq; });
 }
 
 // --- Loading the stored state
 
-void ControlState::open() {
+void ControlState::load_stored_state() {
   try_lock_journal();
   if (!owns_journal()) load_journal();
 }
@@ -97,23 +100,23 @@ struct ControlState::JournalReplay {
   bool is_suspect = false;
   std::vector<SequencedPurge> purges;
   ControlSubscriber::SnapshotSections members;
-  std::vector<wire::Event> deltas;
+  std::vector<wire::ControlStreamEvent> deltas;
 
-  bool replay_record(ControlState& state, Journal::Kind kind, std::string_view text);
-  bool replay_event(ControlState& state, Journal::Kind kind, std::string_view text);
+  bool replay_record(ControlState& state, ControlEventJournal::Kind kind, std::string_view text);
+  bool replay_event(ControlState& state, ControlEventJournal::Kind kind, std::string_view text);
 };
 
-bool ControlState::JournalReplay::replay_event(ControlState& state, Journal::Kind kind,
+bool ControlState::JournalReplay::replay_event(ControlState& state, ControlEventJournal::Kind kind,
                                                std::string_view text) {
-  Result<wire::Event> event = wire::parse_event(text);
+  Result<wire::ControlStreamEvent> event = wire::parse_event(text);
   if (!event) return false;
-  if (kind == Journal::Kind::kPosition) {
+  if (kind == ControlEventJournal::Kind::kPosition) {
     const LogPosition at{event->seq, event->chain};
     if (!(at == follower.position())) state.recent_.reset_to(at);
     follower.restore(event->epoch, at);
     return true;
   }
-  if (kind == Journal::Kind::kDelta) {
+  if (kind == ControlEventJournal::Kind::kDelta) {
     if (follower.classify_event(*event, nullptr, false) != EventRelation::kNext) return false;
     follower.apply_delta(*event);
     if (event->kind == "purge") state.parse_and_add_purge(event->seq, event->time_ms, event->body, purges);
@@ -123,33 +126,33 @@ bool ControlState::JournalReplay::replay_event(ControlState& state, Journal::Kin
   return true;
 }
 
-bool ControlState::JournalReplay::replay_record(ControlState& state, Journal::Kind kind,
+bool ControlState::JournalReplay::replay_record(ControlState& state, ControlEventJournal::Kind kind,
                                                 std::string_view text) {
   switch (kind) {
-    case Journal::Kind::kFloor: {
+    case ControlEventJournal::Kind::kFloor: {
       const auto floor = parse_purge_floor_record(text);
       if (floor) follower.restore_purge_floor(floor->era, floor->floor, floor->forgotten);
       return floor.has_value();
     }
-    case Journal::Kind::kMember: {
+    case ControlEventJournal::Kind::kMember: {
       auto member = parse_snapshot_section(text);
       if (!member) return false;
       members.push_back(*std::move(member));
       return true;
     }
-    case Journal::Kind::kPurge: {
+    case ControlEventJournal::Kind::kPurge: {
       const auto purge = parse_purge_record(text);
       if (!purge) return false;
       follower.restore_purge(purge->seq, purge->payload);
       state.parse_and_add_purge(purge->seq, purge->time_ms, purge->payload, purges);
       return true;
     }
-    case Journal::Kind::kSuspect:
+    case ControlEventJournal::Kind::kSuspect:
       is_suspect = true;
       return true;
-    case Journal::Kind::kChange:
-    case Journal::Kind::kPosition:
-    case Journal::Kind::kDelta:
+    case ControlEventJournal::Kind::kChange:
+    case ControlEventJournal::Kind::kPosition:
+    case ControlEventJournal::Kind::kDelta:
       return replay_event(state, kind, text);
   }
   return false;
@@ -159,7 +162,7 @@ void ControlState::load_journal() {
   JournalReplay loading;
   recent_.reset_to({});
   salvaged_.clear();
-  const auto condition = journal_.open([&](Journal::Kind kind, std::string_view text) {
+  const auto condition = journal_.open([&](ControlEventJournal::Kind kind, std::string_view text) {
     if (loading.is_damaged) return;
     loading.is_damaged = !loading.replay_record(*this, kind, text);
     if (!loading.is_damaged) ++loading.taken;
@@ -167,14 +170,15 @@ void ControlState::load_journal() {
   if (!condition) record_write_result(Failure(condition.error()));
   // Check the journal for damage. While another process holds the lock, a truncated record is not treated as
   // damage, because that process may still be appending it.
-  const bool is_damaged = !condition || ((loading.is_damaged || *condition == Journal::Integrity::kDamaged) &&
-                                         !is_locked_elsewhere_);
+  const bool is_damaged =
+      !condition || ((loading.is_damaged || *condition == ControlEventJournal::Integrity::kDamaged) &&
+                     !is_locked_elsewhere_);
   may_lack_purges_ = loading.is_suspect || is_damaged;
   is_fresh_ = loading.follower.position().seq == 0;
   has_unsaved_events_ = !condition.has_value();
   log_cursor_ = std::move(loading.follower);
   durable_ = log_cursor_.position();
-  durable_epoch_ = log_cursor_.epoch();
+  durable_epoch_ = log_cursor_.leader_epoch();
   if (is_damaged) salvage_damaged_journal(loading.taken);
   // The data just read may exist only in the page cache, after a failed fsync. Rewrite the journal to make it
   // durable; until that succeeds, acknowledge no events.
@@ -189,7 +193,7 @@ void ControlState::load_journal() {
   if (is_fresh_) return;
   for (ControlSubscriber* const subscriber : subscribers_) {
     subscriber->on_snapshot(durable_.seq, loading.members, false);
-    for (const wire::Event& delta : loading.deltas) subscriber->on_delta(delta);
+    for (const wire::ControlStreamEvent& delta : loading.deltas) subscriber->on_delta(delta);
   }
 }
 
@@ -197,10 +201,10 @@ void ControlState::load_journal() {
 // records replace the journal at the next write.
 void ControlState::salvage_damaged_journal(std::size_t count) {
   ++counts_.damaged;
-  salvaged_.push_back({Journal::Kind::kSuspect, "{}"});
+  salvaged_.push_back({ControlEventJournal::Kind::kSuspect, "{}"});
   if (!journal_.is_open()) return;
   std::size_t taken = 0;
-  const auto was_read = journal_.read([&](Journal::Kind kind, std::string_view text) {
+  const auto was_read = journal_.read([&](ControlEventJournal::Kind kind, std::string_view text) {
     if (taken++ < count) salvaged_.push_back({kind, std::string(text)});
   });
   if (!was_read) record_write_result(Failure(was_read.error()));
@@ -208,66 +212,70 @@ void ControlState::salvage_damaged_journal(std::size_t count) {
 
 // --- Applying events
 
-ControlState::ApplyResult ControlState::apply_events(std::span<const wire::Event> events, bool is_answer) {
+ControlState::ApplyResult ControlState::apply_events(std::span<const wire::ControlStreamEvent> events,
+                                                     bool is_answer) {
   ApplyResult taken;
   Batch batch;
   for (std::size_t i = 0; i < events.size() && taken.all_applied; ++i) {
-    const wire::Event& event = events[i];
-    std::optional<StreamSnapshot> snapshot;
-    if (event.type == wire::Event::Type::kSnapshot) {
-      if (Result<StreamSnapshot> read = parse_snapshot(event.seq, event.body)) snapshot = *std::move(read);
+    const wire::ControlStreamEvent& event = events[i];
+    std::optional<ControlPlaneSnapshot> snapshot;
+    if (event.type == wire::ControlStreamEvent::Type::kSnapshot) {
+      if (Result<ControlPlaneSnapshot> read = parse_snapshot(event.seq, event.body))
+        snapshot = *std::move(read);
     }
     taken.last_relation =
         log_cursor_.classify_event(event, snapshot ? &*snapshot : nullptr, is_answer && i == 0);
     switch (taken.last_relation) {
       case EventRelation::kNext:
         log_cursor_.apply_delta(event);
-        batch.records.push_back({Journal::Kind::kDelta, serialize(event)});
+        batch.records.push_back({ControlEventJournal::Kind::kDelta, serialize(event)});
         batch.deltas.push_back(&event);
         break;
       case EventRelation::kKnown:
-        if (event.type != wire::Event::Type::kHeartbeat || event.epoch <= log_cursor_.epoch()) break;
+        if (event.type != wire::ControlStreamEvent::Type::kHeartbeat ||
+            event.epoch <= log_cursor_.leader_epoch())
+          break;
         log_cursor_.apply_heartbeat(event);
-        batch.records.push_back({Journal::Kind::kPosition, serialize(event)});
+        batch.records.push_back({ControlEventJournal::Kind::kPosition, serialize(event)});
         break;
       case EventRelation::kSnapshot:
       case EventRelation::kOtherHistory:
-        commit_batch(batch, taken);
+        persist_and_apply_batch(batch, taken);
         apply_snapshot(event, *snapshot, taken.last_relation == EventRelation::kOtherHistory, taken);
         break;
       default:
         taken.all_applied = false;
     }
   }
-  commit_batch(batch, taken);
+  persist_and_apply_batch(batch, taken);
   return taken;
 }
 
-void ControlState::commit_batch(Batch& batch, ApplyResult& taken) {
+void ControlState::persist_and_apply_batch(Batch& batch, ApplyResult& taken) {
   if (batch.records.empty()) return;
   const bool is_durable = append_to_journal(batch.records);
   apply_deltas(batch.deltas);
-  if (is_durable) mark_durable();
+  if (is_durable) mark_position_durable();
   if (!batch.deltas.empty()) is_fresh_ = false;
   taken.applied += batch.deltas.size();
   batch = {};
   update_revalidation_flag();
-  if (is_durable && journal_.bytes() > options_.journal_bytes &&
+  if (is_durable && journal_.size_bytes() > options_.journal_bytes &&
       journal_.appended_bytes() > options_.journal_bytes / 2)
     compact_journal();
 }
 
 // Appends records to the journal and returns true on success. Writes nothing if earlier records are unsaved,
 // so that the journal has no gaps.
-bool ControlState::append_to_journal(const std::vector<Journal::Record>& records) {
+bool ControlState::append_to_journal(const std::vector<ControlEventJournal::Record>& records) {
   if (!owns_journal() || has_unsaved_events_) {
     has_unsaved_events_ = true;
     return false;
   }
   if (salvaged_.empty()) return record_write_result(journal_.append(records));
-  std::vector<Journal::Record> all = salvaged_;
+  std::vector<ControlEventJournal::Record> all = salvaged_;
   all.insert(all.end(), records.begin(), records.end());
-  if (!record_write_result(journal_.replace(all))) return false;
+  if (!record_write_result(journal_.replace_all_records(all))) return false;
   salvaged_.clear();
   return true;
 }
@@ -283,10 +291,10 @@ bool ControlState::record_write_result(const Result<void>& written) {
   return false;
 }
 
-void ControlState::mark_durable() {
+void ControlState::mark_position_durable() {
   is_durability_unknown_ = false;
   durable_ = log_cursor_.position();
-  durable_epoch_ = log_cursor_.epoch();
+  durable_epoch_ = log_cursor_.leader_epoch();
 }
 
 bool ControlState::retry_journal_write() {
@@ -295,12 +303,12 @@ bool ControlState::retry_journal_write() {
     load_journal();
     return !has_unsaved_events_;
   }
-  wire::Event position;
+  wire::ControlStreamEvent position;
   position.seq = durable_.seq;
   position.chain = durable_.chain;
   position.epoch = durable_epoch_;
   has_unsaved_events_ = false;
-  if (!append_to_journal({{Journal::Kind::kPosition, serialize(position)}})) return false;
+  if (!append_to_journal({{ControlEventJournal::Kind::kPosition, serialize(position)}})) return false;
   load_journal();
   return !has_unsaved_events_;
 }
@@ -313,24 +321,24 @@ void ControlState::apply_purges(std::vector<SequencedPurge> purges, std::uint64_
   sink_.record_applied_seq(log_cursor_.to_global_seq(up_to_seq));
 }
 
-void ControlState::apply_deltas(std::span<const wire::Event* const> deltas) {
+void ControlState::apply_deltas(std::span<const wire::ControlStreamEvent* const> deltas) {
   std::vector<SequencedPurge> purges;
-  for (const wire::Event* const delta : deltas) {
+  for (const wire::ControlStreamEvent* const delta : deltas) {
     recent_.add(*delta);
     if (delta->kind == "purge") parse_and_add_purge(delta->seq, delta->time_ms, delta->body, purges);
   }
   if (!deltas.empty()) apply_purges(std::move(purges), deltas.back()->seq);
-  for (const wire::Event* const delta : deltas) {
+  for (const wire::ControlStreamEvent* const delta : deltas) {
     if (delta->kind == "purge") continue;
     for (ControlSubscriber* const subscriber : subscribers_) subscriber->on_delta(*delta);
   }
 }
 
-std::vector<Journal::Record> ControlState::journal_records_for_snapshot(const wire::Event& event,
-                                                                        const StreamSnapshot& snapshot,
-                                                                        bool is_other_history) const {
+std::vector<ControlEventJournal::Record> ControlState::journal_records_for_snapshot(
+    const wire::ControlStreamEvent& event, const ControlPlaneSnapshot& snapshot,
+    bool is_other_history) const {
   JournalCompactor kept(kMaxPurges, kMaxPurgeBytes);
-  kept.floor = {log_cursor_.era(), log_cursor_.purge_floor(), log_cursor_.dropped_up_to_seq()};
+  kept.floor = {log_cursor_.log_era(), log_cursor_.purge_floor(), log_cursor_.purge_digests_dropped_up_to()};
   kept.members = snapshot.members;
   kept.position = event;
   // Keep the journal's old purges that the snapshot no longer lists. Objects that they match may still be in
@@ -340,41 +348,41 @@ std::vector<Journal::Record> ControlState::journal_records_for_snapshot(const wi
     // the snapshot too. In that case, raise the floor below, so that older objects are revalidated.
     bool has_all = journal_.is_open() && !has_unsaved_events_;
     if (journal_.is_open()) {
-      const auto was_read = journal_.read([&](Journal::Kind kind, std::string_view text) {
+      const auto was_read = journal_.read([&](ControlEventJournal::Kind kind, std::string_view text) {
         kept.add_purge_record_up_to(kind, text, snapshot.floor);
       });
-      has_all = has_all && was_read && *was_read != Journal::Integrity::kDamaged;
+      has_all = has_all && was_read && *was_read != ControlEventJournal::Integrity::kDamaged;
     }
     if (!has_all) {
       kept.floor.floor = std::max(kept.floor.floor, log_cursor_.to_global_seq(snapshot.floor));
       kept.floor.forgotten = std::max(kept.floor.forgotten, snapshot.floor);
     }
   }
-  for (const StreamSnapshot::RetainedPurge& purge : snapshot.kept)
+  for (const ControlPlaneSnapshot::RetainedPurge& purge : snapshot.kept)
     kept.add_purge({purge.seq, purge.time_ms, purge.payload});
   return kept.build_records();
 }
 
-void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot,
+void ControlState::apply_snapshot(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot& snapshot,
                                   bool is_other_history, ApplyResult& taken) {
   // Usually only the snapshot's purges after this edge's position are new. Apply all of them if the log was
   // replaced or its era (the base of its sequence numbers) has changed. The purges applied earlier are then
   // numbered from the old base.
   const bool has_all =
-      !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == log_cursor_.era();
+      !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == log_cursor_.log_era();
   const std::uint64_t before = log_cursor_.position().seq;
   log_cursor_.apply_snapshot(event, snapshot, is_other_history);
   // If the journal was missing or damaged, SSD and memcached may hold objects from before the current log
   // began. It is unknown which purges apply to those objects, so require their revalidation.
   if ((is_fresh_ || may_lack_purges_) && options_.has_persistent_tiers)
-    log_cursor_.raise_purge_floor(log_cursor_.era());
+    log_cursor_.raise_purge_floor(log_cursor_.log_era());
   // Replace the journal with the snapshot. A snapshot is complete, so this also repairs a journal with
   // missing events.
   const bool is_durable =
-      owns_journal() &&
-      record_write_result(journal_.replace(journal_records_for_snapshot(event, snapshot, is_other_history)));
+      owns_journal() && record_write_result(journal_.replace_all_records(
+                            journal_records_for_snapshot(event, snapshot, is_other_history)));
   std::vector<SequencedPurge> purges;
-  for (const StreamSnapshot::RetainedPurge& purge : snapshot.kept) {
+  for (const ControlPlaneSnapshot::RetainedPurge& purge : snapshot.kept) {
     if (!has_all || purge.seq > before) parse_and_add_purge(purge.seq, purge.time_ms, purge.payload, purges);
   }
   sink_.revalidate_objects_before(log_cursor_.purge_floor());
@@ -387,7 +395,7 @@ void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot
   if (is_durable) {
     salvaged_.clear();
     has_unsaved_events_ = false;
-    mark_durable();
+    mark_position_durable();
   } else {
     has_unsaved_events_ = true;
     // The snapshot could not be saved. If it comes from a different log, acknowledge nothing, because the
@@ -401,15 +409,15 @@ void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot
 
 void ControlState::compact_journal() {
   JournalCompactor kept(kMaxPurges, kMaxPurgeBytes);
-  const auto was_read =
-      journal_.read([&](Journal::Kind kind, std::string_view text) { kept.add_record(kind, text); });
-  if (!was_read || *was_read != Journal::Integrity::kIntact) return;
+  const auto was_read = journal_.read(
+      [&](ControlEventJournal::Kind kind, std::string_view text) { kept.add_record(kind, text); });
+  if (!was_read || *was_read != ControlEventJournal::Integrity::kIntact) return;
   should_request_snapshot_ = kept.non_purge_delta_bytes() > options_.journal_bytes / 2;
   kept.position.seq = durable_.seq;
   kept.position.chain = durable_.chain;
   kept.position.epoch = durable_epoch_;
   // A failed compaction loses nothing; the old journal remains and keeps growing.
-  if (const auto replaced = journal_.replace(kept.build_records()); !replaced) {
+  if (const auto replaced = journal_.replace_all_records(kept.build_records()); !replaced) {
     ++counts_.failures;
     journal_error_ = replaced.error().context;
   }

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "edge/control/control_event_journal.h"
 #include "edge/control/event_log_cursor.h"
-#include "edge/control/journal.h"
 #include "edge/control/purge_sink.h"
-#include "edge/control/recent_events.h"
+#include "edge/control/recent_event_buffer.h"
 #include "edge/tiers/ssd/disk.h"
 #include "lib/wire/event.h"
 #include "lib/wire/json.h"
@@ -32,7 +32,7 @@ class ControlSubscriber {
   // control plane's log was replaced, so that older sequence numbers are meaningless.
   virtual void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) = 0;
   // Receives a delta event other than a purge.
-  virtual void on_delta(const wire::Event& delta) = 0;
+  virtual void on_delta(const wire::ControlStreamEvent& delta) = 0;
 };
 // Returns the JSON limits for parsing the data that subscribers receive.
 wire::JsonLimits snapshot_json_limits();
@@ -69,10 +69,11 @@ class ControlState {
   ControlState(const ControlState&) = delete;
   ControlState& operator=(const ControlState&) = delete;
 
-  // Adds a subscriber; call before open(). Subscribers are notified in the order of registration.
+  // Adds a subscriber; call before load_stored_state(). Subscribers are notified in the order of
+  // registration.
   void subscribe(ControlSubscriber& subscriber) { subscribers_.push_back(&subscriber); }
   // Reads the stored state and applies it. Never fails; journal_error() describes any problem.
-  void open();
+  void load_stored_state();
   // Returns true if this process holds the journal lock.
   bool owns_journal() const { return lock_ != nullptr; }
   // Returns true if another process holds the journal lock.
@@ -100,8 +101,8 @@ class ControlState {
   // replace.
   bool should_request_snapshot() const { return should_request_snapshot_; }
   const EventLogCursor& log_cursor() const { return log_cursor_; }
-  std::uint64_t epoch() const { return log_cursor_.epoch(); }
-  const RecentEvents& recent_events() const { return recent_; }
+  std::uint64_t leader_epoch() const { return log_cursor_.leader_epoch(); }
+  const RecentEventBuffer& recent_events() const { return recent_; }
 
   struct ApplyResult {
     // The classification of the last event examined. Processing stops at the first event that cannot be
@@ -112,7 +113,7 @@ class ControlState {
   };
   // Persists and applies events from the control plane. Set `is_answer` if the first event is the first of a
   // stream that was requested from this edge's current log position; see EventLogCursor::classify_event().
-  ApplyResult apply_events(std::span<const wire::Event> events, bool is_answer);
+  ApplyResult apply_events(std::span<const wire::ControlStreamEvent> events, bool is_answer);
 
   // Returns the reason why the journal cannot be written, or "" if it can.
   const std::string& journal_error() const { return journal_error_; }
@@ -128,31 +129,31 @@ class ControlState {
   const Counts& counts() const { return counts_; }
   // Returns the newest purges whose scope was widened because this edge could not fully parse them, ordered
   // by sequence number.
-  const std::vector<wire::WidenedPurge>& widened_purges() const { return widened_purges_; }
+  const std::vector<wire::OverAppliedPurge>& widened_purges() const { return widened_purges_; }
   void erase_widened_purges(std::uint64_t up_to_seq);
 
  private:
   struct Batch {
-    std::vector<Journal::Record> records;
-    std::vector<const wire::Event*> deltas;
+    std::vector<ControlEventJournal::Record> records;
+    std::vector<const wire::ControlStreamEvent*> deltas;
   };
   struct JournalReplay;
   void load_journal();
   void salvage_damaged_journal(std::size_t count);
-  void commit_batch(Batch& batch, ApplyResult& taken);
-  void apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot, bool is_other_history,
-                      ApplyResult& taken);
-  std::vector<Journal::Record> journal_records_for_snapshot(const wire::Event& event,
-                                                            const StreamSnapshot& snapshot,
-                                                            bool is_other_history) const;
-  bool append_to_journal(const std::vector<Journal::Record>& records);
+  void persist_and_apply_batch(Batch& batch, ApplyResult& taken);
+  void apply_snapshot(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot& snapshot,
+                      bool is_other_history, ApplyResult& taken);
+  std::vector<ControlEventJournal::Record> journal_records_for_snapshot(const wire::ControlStreamEvent& event,
+                                                                        const ControlPlaneSnapshot& snapshot,
+                                                                        bool is_other_history) const;
+  bool append_to_journal(const std::vector<ControlEventJournal::Record>& records);
   bool record_write_result(const Result<void>& written);
-  void mark_durable();
+  void mark_position_durable();
   void compact_journal();
   void parse_and_add_purge(std::uint64_t seq, std::int64_t time_ms, std::string_view payload,
                            std::vector<SequencedPurge>& to);
   void apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq);
-  void apply_deltas(std::span<const wire::Event* const> deltas);
+  void apply_deltas(std::span<const wire::ControlStreamEvent* const> deltas);
   void update_revalidation_flag();
 
   ssd::Disk& disk_;
@@ -161,9 +162,9 @@ class ControlState {
   std::vector<ControlSubscriber*> subscribers_;
   std::unique_ptr<ssd::DiskFile> lock_;
   bool is_locked_elsewhere_ = false;  // another process has the lock
-  Journal journal_;
+  ControlEventJournal journal_;
   // The readable records of a damaged journal. They replace the journal at the next write.
-  std::vector<Journal::Record> salvaged_;
+  std::vector<ControlEventJournal::Record> salvaged_;
   EventLogCursor log_cursor_;
   LogPosition durable_;
   // True while the journal may not be on disk, for example only in the page cache; nothing is acknowledged
@@ -175,9 +176,9 @@ class ControlState {
   bool may_lack_purges_ = false;     // purges may be missing until a snapshot arrives
   bool should_request_snapshot_ = false;
   bool must_revalidate_cache_ = false;
-  RecentEvents recent_;
+  RecentEventBuffer recent_;
   std::string journal_error_;
-  std::vector<wire::WidenedPurge> widened_purges_;
+  std::vector<wire::OverAppliedPurge> widened_purges_;
   Counts counts_;
 };
 

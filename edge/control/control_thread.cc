@@ -21,20 +21,20 @@ Result<std::string> first_line(const std::string& path) {
 
 }  // namespace
 
-Result<std::unique_ptr<ControlThread>> ControlThread::open(Dependencies parts) {
+Result<std::unique_ptr<ControlThread>> ControlThread::create(Dependencies parts) {
   std::unique_ptr<ControlThread> thread(new ControlThread(std::move(parts)));
-  if (auto prepared = thread->prepare(); !prepared) return Failure(prepared.error());
+  if (auto prepared = thread->load_state_and_create_link(); !prepared) return Failure(prepared.error());
   return thread;
 }
 
-Result<void> ControlThread::prepare() {
+Result<void> ControlThread::load_state_and_create_link() {
   const config::ControlLinkConfig& config = deps_.config;
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   loop_ = *std::move(loop);
   const Result<std::string> token = first_line(config.token_file);
   if (!token) return Failure(token.error());
-  if (auto opened = open_identity(); !opened) return opened;
+  if (auto opened = load_edge_identity(); !opened) return opened;
   std::shared_ptr<TlsClientContext> tls;
   if (identity_) {
     tls = identity_->tls();
@@ -54,7 +54,7 @@ Result<void> ControlThread::prepare() {
   for (ControlSubscriber* const subscriber : deps_.subscribers) state_->subscribe(*subscriber);
   if (trust_) state_->subscribe(*trust_);
   if (deps_.credentials) state_->subscribe(*deps_.credentials);
-  state_->open();
+  state_->load_stored_state();
   const auto fill_report = [this](wire::EdgeStatusReport& report) {
     deps_.fill_report(report, link_->status());
     add_purge_match_counts(report);
@@ -72,11 +72,11 @@ Result<void> ControlThread::prepare() {
   return {};
 }
 
-Result<void> ControlThread::open_identity() {
+Result<void> ControlThread::load_edge_identity() {
   const config::ControlLinkConfig& config = deps_.config;
   if (deps_.credentials == nullptr) return {};
   resolver_ = Resolver::create(*loop_, {});
-  auto identity = EdgeIdentity::open(
+  auto identity = EdgeIdentity::load_from_disk(
       *loop_, *resolver_,
       {.servers = config.servers,
        .folder = config.data_folder,
@@ -110,7 +110,7 @@ void ControlThread::warn_on_name_mismatch() const {
 }
 
 void ControlThread::add_purge_match_counts(wire::EdgeStatusReport& report) const {
-  const std::uint64_t era = state_->log_cursor().era();
+  const std::uint64_t era = state_->log_cursor().log_era();
   for (const PurgeIndex::PurgeHitCount& hits : deps_.index.recent_purge_hit_counts()) {
     if (hits.seq > era) report.purge_hits.push_back({hits.seq - era, hits.objects});
   }
@@ -192,7 +192,7 @@ void ControlThread::schedule_status_report() {
   loop_->post([this] { link_->schedule_status_report(); });
 }
 
-void ControlThread::set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self,
+void ControlThread::set_neighbours(std::vector<NeighbourEdge> neighbours, const SocketAddress& self,
                                    std::string peer_header, std::shared_ptr<TlsClientContext> tls) {
   loop_->post([this, neighbours = std::move(neighbours), self, peer_header = std::move(peer_header),
                tls = std::move(tls)] {
@@ -202,7 +202,7 @@ void ControlThread::set_neighbours(std::vector<Neighbour> neighbours, const Sock
 
 void ControlThread::submit_purge(ForwardedPurge request, EventLoop& loop, PurgeForwarder::Done done) {
   loop_->post([this, request = std::move(request), &loop, done = std::move(done)] {
-    link_->purge(request, [&loop, done](const PurgeForwarder::PurgeResult& answer) {
+    link_->submit_purge(request, [&loop, done](const PurgeForwarder::PurgeResult& answer) {
       loop.post([done, answer] { done(answer); });
     });
   });
@@ -210,7 +210,7 @@ void ControlThread::submit_purge(ForwardedPurge request, EventLoop& loop, PurgeF
 
 void ControlThread::fetch_events_after(const LogPosition& from, EventLoop& loop, EventsDone done) {
   loop_->post([this, from, &loop, done = std::move(done)] {
-    loop.post([done, events = link_->events_after(from)] { done(events); });
+    loop.post([done, events = link_->serialized_events_after(from)] { done(events); });
   });
 }
 
@@ -218,13 +218,13 @@ void ControlThread::report_metrics(stats::MetricSink& to) const {
   using stats::SourcedMetric;
   const ControlLinkStatus status = this->status();
   const auto set = [&to](SourcedMetric metric, std::uint64_t value) {
-    to.set(metric, static_cast<double>(value));
+    to.report_value(metric, static_cast<double>(value));
   };
   set(SourcedMetric::kLinkUp, status.is_up ? 1 : 0);
   set(SourcedMetric::kLinkOwner, status.owns_journal ? 1 : 0);
   set(SourcedMetric::kLinkDistrust, status.distrusts_cache ? 1 : 0);
   if (status.silent_ms >= 0)
-    to.set(SourcedMetric::kLinkSilence, static_cast<double>(status.silent_ms) / 1000, {});
+    to.report_value(SourcedMetric::kLinkSilence, static_cast<double>(status.silent_ms) / 1000, {});
   set(SourcedMetric::kLinkApplied, status.durable.seq);
   set(SourcedMetric::kLinkEpoch, status.epoch);
   set(SourcedMetric::kLinkLag, status.seen - std::min(status.seen, status.durable.seq));
@@ -235,7 +235,7 @@ void ControlThread::report_metrics(stats::MetricSink& to) const {
   set(SourcedMetric::kLinkWidened, status.state.widened);
   set(SourcedMetric::kLinkEvents, status.stream.events);
   const auto stream = [&to](std::string_view event, std::uint64_t value) {
-    to.set(SourcedMetric::kLinkStreams, static_cast<double>(value), {event});
+    to.report_value(SourcedMetric::kLinkStreams, static_cast<double>(value), {event});
   };
   stream("connected", status.stream.connects);
   stream("ended", status.stream.ends);
@@ -243,12 +243,12 @@ void ControlThread::report_metrics(stats::MetricSink& to) const {
   stream("gap", status.stream.gaps);
   stream("broken", status.stream.broken);
   const auto reports = [&to](std::string_view result, std::uint64_t value) {
-    to.set(SourcedMetric::kLinkReports, static_cast<double>(value), {result});
+    to.report_value(SourcedMetric::kLinkReports, static_cast<double>(value), {result});
   };
   reports("taken", status.reports.sent);
   reports("failed", status.reports.failures);
   const auto neighbours = [&to](std::string_view event, std::uint64_t value) {
-    to.set(SourcedMetric::kLinkNeighbours, static_cast<double>(value), {event});
+    to.report_value(SourcedMetric::kLinkNeighbours, static_cast<double>(value), {event});
   };
   neighbours("asked", status.neighbours.asked);
   neighbours("answered", status.neighbours.answered);

@@ -36,7 +36,7 @@ class ControlThread {
     // being destroyed.
     std::function<void(wire::EdgeStatusReport&, const ControlLinkStatus&)> fill_report;
     Logger logger;
-    // Receivers of control plane events. Called first on the thread that calls open(), and later on the
+    // Receivers of control plane events. Called first on the thread that calls create(), and later on the
     // control thread. Must outlive this object.
     std::vector<ControlSubscriber*> subscribers = {};
     // Credentials of an edge that joins a control plane; nullptr if the edge has no identity.
@@ -46,12 +46,12 @@ class ControlThread {
     std::function<void()> on_credentials = {};
     // Supplies data about current client requests when an operator queries them through the control plane.
     // nullptr disables such queries. Used on the control thread.
-    live::LiveRequestSource* requests = nullptr;
+    live::LiveQueryRunner* requests = nullptr;
     // Supplies per-site request counts for reports; may be nullptr. Called on the control thread.
-    UnreportedSiteCounts::CountFunction count_sites = nullptr;
+    UnreportedSiteTraffic::CountFunction count_sites = nullptr;
   };
   // Reads the stored state and applies its purges. Call start() next.
-  [[nodiscard]] static Result<std::unique_ptr<ControlThread>> open(Dependencies parts);
+  [[nodiscard]] static Result<std::unique_ptr<ControlThread>> create(Dependencies parts);
   ~ControlThread();
   ControlThread(const ControlThread&) = delete;
   ControlThread& operator=(const ControlThread&) = delete;
@@ -63,8 +63,8 @@ class ControlThread {
   void schedule_status_report();
   // Rereads the token file. On failure, the old token stays in use.
   [[nodiscard]] Result<void> reload_token();
-  void set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self, std::string peer_header,
-                      std::shared_ptr<TlsClientContext> tls);
+  void set_neighbours(std::vector<NeighbourEdge> neighbours, const SocketAddress& self,
+                      std::string peer_header, std::shared_ptr<TlsClientContext> tls);
 
   // Submits a purge. `done` is called on `loop`, which must outlive the control thread.
   void submit_purge(ForwardedPurge request, EventLoop& loop, PurgeForwarder::Done done);
@@ -73,7 +73,9 @@ class ControlThread {
 
   // Returns the TLS context with the edge's certificate, for other connections to the control nodes; nullptr
   // if the edge has no identity.
-  std::shared_ptr<TlsClientContext> identity_tls() const { return identity_ ? identity_->tls() : nullptr; }
+  std::shared_ptr<TlsClientContext> control_plane_tls_context() const {
+    return identity_ ? identity_->tls() : nullptr;
+  }
   // Returns true if control nodes are configured for this edge.
   bool has_control_nodes() const { return !deps_.config.servers.empty(); }
   // Returns true if another process of this edge holds the journal, as during an upgrade. That process
@@ -86,10 +88,10 @@ class ControlThread {
 
  private:
   explicit ControlThread(Dependencies parts) : deps_(std::move(parts)) {}
-  [[nodiscard]] Result<void> prepare();
+  [[nodiscard]] Result<void> load_state_and_create_link();
   // Loads the identity of an edge that joins a control plane. The edge presents its certificate to https
   // nodes.
-  [[nodiscard]] Result<void> open_identity();
+  [[nodiscard]] Result<void> load_edge_identity();
   // Logs a message if the name in the certificate differs from the configured name.
   void warn_on_name_mismatch() const;
   // Adds to the report how many objects each recent purge has matched at this edge.

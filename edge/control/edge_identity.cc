@@ -33,7 +33,7 @@ std::int64_t file_mtime_ms(const std::string& path) {
 std::string error_detail(const http::ClientResponse& response) {
   const Result<wire::Json> json = wire::Json::parse(response.body);
   const wire::Json* const detail = json ? json->find("detail") : nullptr;
-  return detail != nullptr && detail->is(wire::Json::Kind::kString)
+  return detail != nullptr && detail->is_kind(wire::Json::Kind::kString)
              ? detail->text()
              : "the node answered with status " + std::to_string(response.status);
 }
@@ -48,8 +48,8 @@ EdgeIdentity::EdgeIdentity(EventLoop& loop, Resolver& resolver, Options options,
       paths_(options_.folder),
       timer_(loop, [this] { on_timer(); }) {}
 
-Result<std::unique_ptr<EdgeIdentity>> EdgeIdentity::open(EventLoop& loop, Resolver& resolver, Options options,
-                                                         Callbacks listener) {
+Result<std::unique_ptr<EdgeIdentity>> EdgeIdentity::load_from_disk(EventLoop& loop, Resolver& resolver,
+                                                                   Options options, Callbacks listener) {
   if (options.servers.empty()) return operator_error("control.servers is empty, so the edge cannot join");
   std::unique_ptr<EdgeIdentity> identity(
       new EdgeIdentity(loop, resolver, std::move(options), std::move(listener)));
@@ -219,7 +219,7 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
   if (!server) return Failure(server.error());
   operation_.reset();
   // Use a new connection, because the client's identity is fixed at the TLS handshake.
-  client_ = std::make_unique<http::Client>(loop_, resolver_, *std::move(server));
+  client_ = std::make_unique<http::HttpClient>(loop_, resolver_, *std::move(server));
   http::ClientRequest post;
   post.method = "POST";
   post.target = renews ? "/v1/edges/self/certificate" : "/v1/join";

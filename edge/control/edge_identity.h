@@ -56,8 +56,10 @@ class EdgeIdentity {
   static constexpr std::int64_t kUsedTokenPauseMs = 60'000;
 
   // Loads the identity files. An error requires operator action.
-  [[nodiscard]] static Result<std::unique_ptr<EdgeIdentity>> open(EventLoop& loop, Resolver& resolver,
-                                                                  Options options, Callbacks listener);
+  [[nodiscard]] static Result<std::unique_ptr<EdgeIdentity>> load_from_disk(EventLoop& loop,
+                                                                            Resolver& resolver,
+                                                                            Options options,
+                                                                            Callbacks listener);
 
   // Starts joining, if necessary, and schedules renewals. Never calls the listener synchronously.
   void start();
@@ -126,8 +128,8 @@ class EdgeIdentity {
   std::string reported_error_;
   std::size_t next_server_ = 0;
   std::size_t failures_ = 0;  // consecutive failures
-  std::unique_ptr<http::Client> client_;
-  std::unique_ptr<Operation> operation_;
+  std::unique_ptr<http::HttpClient> client_;
+  std::unique_ptr<AsyncOperation> operation_;
   Timer timer_;
 };
 

@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-EdgeStatusReporter::EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state,
+EdgeStatusReporter::EdgeStatusReporter(EventLoop& loop, ControlNodeClients& servers, ControlState& state,
                                        const Options& options,
                                        std::function<void(wire::EdgeStatusReport&)> fill, Logger logger,
                                        std::function<void(std::size_t)> reached, AcceptedCallback on_accepted)
@@ -22,7 +22,7 @@ EdgeStatusReporter::EdgeStatusReporter(EventLoop& loop, ControlServers& servers,
       reached_(std::move(reached)),
       on_accepted_(std::move(on_accepted)),
       nodes_(servers.size()),
-      site_counts_(servers.size(), UnreportedSiteCounts(loop.now_ms())),
+      site_counts_(servers.size(), UnreportedSiteTraffic(loop.now_ms())),
       regular_(loop,
                [this] {
                  send_report_to_all_nodes();
@@ -40,7 +40,7 @@ void EdgeStatusReporter::start() {
 }
 
 void EdgeStatusReporter::schedule_report() {
-  if (is_started_ && !coalesce_timer_.armed()) coalesce_timer_.arm(kCoalesceMs);
+  if (is_started_ && !coalesce_timer_.is_armed()) coalesce_timer_.arm(kCoalesceMs);
 }
 
 void EdgeStatusReporter::send_report_to_all_nodes() {
@@ -55,8 +55,8 @@ std::string EdgeStatusReporter::build_report_json(std::size_t index) {
   fill_(report);
   report.applied_seq = state_.durable_position().seq;
   report.chain = state_.durable_position().chain;
-  report.epoch = state_.epoch();
-  report.era = state_.log_cursor().era();
+  report.epoch = state_.leader_epoch();
+  report.era = state_.log_cursor().log_era();
   report.widened = state_.widened_purges();
   if (report.health_view) {
     report.health_view->next_report_within_ms = static_cast<std::uint64_t>(options_.interval_ms);

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "edge/control/control_servers.h"
+#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
-#include "edge/control/unreported_site_counts.h"
+#include "edge/control/unreported_site_traffic.h"
 #include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/report.h"
@@ -25,7 +25,7 @@ class EdgeStatusReporter {
   struct Options {
     std::int64_t interval_ms = 1000;
     std::int64_t timeout_ms = 5000;
-    UnreportedSiteCounts::CountFunction count_sites = nullptr;
+    UnreportedSiteTraffic::CountFunction count_sites = nullptr;
   };
   struct Counts {
     std::uint64_t sent = 0;
@@ -44,8 +44,8 @@ class EdgeStatusReporter {
   //   configuration.
   // - `logger` receives the reason if the cluster no longer accepts this edge.
   // - `reached` is called with the index of a node that starts accepting reports again.
-  EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
-                     std::function<void(wire::EdgeStatusReport&)> fill, Logger logger,
+  EdgeStatusReporter(EventLoop& loop, ControlNodeClients& servers, ControlState& state,
+                     const Options& options, std::function<void(wire::EdgeStatusReport&)> fill, Logger logger,
                      std::function<void(std::size_t)> reached, AcceptedCallback on_accepted = nullptr);
   ~EdgeStatusReporter();
   EdgeStatusReporter(const EdgeStatusReporter&) = delete;
@@ -59,7 +59,7 @@ class EdgeStatusReporter {
 
  private:
   struct Node {
-    std::unique_ptr<Operation> running;
+    std::unique_ptr<AsyncOperation> running;
     std::int64_t not_before_ms = 0;
     // A report lists the purges that this edge applied more broadly than requested. This is the sequence
     // number of the last such purge in the report being sent.
@@ -79,7 +79,7 @@ class EdgeStatusReporter {
   void log_rejection(const http::ClientResponse& answer);
 
   EventLoop& loop_;
-  ControlServers& servers_;
+  ControlNodeClients& servers_;
   ControlState& state_;
   const Options options_;
   const std::function<void(wire::EdgeStatusReport&)> fill_;
@@ -88,7 +88,7 @@ class EdgeStatusReporter {
   const AcceptedCallback on_accepted_;
   std::string logged_rejection_;
   std::vector<Node> nodes_;
-  std::vector<UnreportedSiteCounts> site_counts_;  // unreported site counts, indexed by node
+  std::vector<UnreportedSiteTraffic> site_counts_;  // unreported site counts, indexed by node
   bool is_started_ = false;
   Counts counts_;
   Timer regular_;

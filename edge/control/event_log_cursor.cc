@@ -19,14 +19,14 @@ std::uint64_t EventLogCursor::max_global_seq() const {
 
 // Returns true if the snapshot and this edge agree on past purges. Compares only the purges that this edge
 // has already applied and that neither side has discarded.
-bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
+bool EventLogCursor::has_same_purges(const ControlPlaneSnapshot& snapshot) const {
   if (era_ != 0 && snapshot.era != era_) return false;
   const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, dropped_up_to_seq_});
   auto ours = std::upper_bound(purges_.begin(), purges_.end(), from,
                                [](std::uint64_t seq, const PurgeDigest& known) { return seq < known.seq; });
   auto theirs = std::upper_bound(
       snapshot.kept.begin(), snapshot.kept.end(), from,
-      [](std::uint64_t seq, const StreamSnapshot::RetainedPurge& kept) { return seq < kept.seq; });
+      [](std::uint64_t seq, const ControlPlaneSnapshot::RetainedPurge& kept) { return seq < kept.seq; });
   for (; theirs != snapshot.kept.end() && theirs->seq <= position_.seq; ++theirs, ++ours) {
     if (ours == purges_.end() || ours->seq != theirs->seq || ours->digest != hash_bytes(theirs->payload))
       return false;
@@ -36,25 +36,25 @@ bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
   return ours == purges_.end() || ours->seq > position_.seq;
 }
 
-EventRelation EventLogCursor::classify_event(const wire::Event& event, const StreamSnapshot* snapshot,
-                                             bool is_answer) const {
+EventRelation EventLogCursor::classify_event(const wire::ControlStreamEvent& event,
+                                             const ControlPlaneSnapshot* snapshot, bool is_answer) const {
   const LogPosition at{event.seq, event.chain};
   const bool is_old_leader = event.epoch < epoch_;
   switch (event.type) {
-    case wire::Event::Type::kHeartbeat:
+    case wire::ControlStreamEvent::Type::kHeartbeat:
       if (is_old_leader || event.seq < position_.seq) return EventRelation::kBehind;
       if (event.seq > position_.seq) return EventRelation::kGap;
       return at == position_ ? EventRelation::kKnown : EventRelation::kWrongChain;
-    case wire::Event::Type::kDelta:
+    case wire::ControlStreamEvent::Type::kDelta:
       if (event.seq < position_.seq || at == position_) return EventRelation::kKnown;
       if (is_old_leader) return EventRelation::kBehind;
       if (event.prev > position_.seq) return EventRelation::kGap;
       if (event.prev < position_.seq ||
           event.chain !=
-              wire::next_chain_checksum(position_.chain, event.seq, event.time_ms, event.kind, event.body))
+              wire::extend_log_checksum(position_.chain, event.seq, event.time_ms, event.kind, event.body))
         return EventRelation::kWrongChain;
       return EventRelation::kNext;
-    case wire::Event::Type::kSnapshot:
+    case wire::ControlStreamEvent::Type::kSnapshot:
       break;
   }
   if (snapshot == nullptr) return EventRelation::kBroken;
@@ -73,14 +73,14 @@ void EventLogCursor::record_purge(std::uint64_t seq, std::string_view payload) {
   purges_.pop_front();
 }
 
-void EventLogCursor::apply_delta(const wire::Event& delta) {
+void EventLogCursor::apply_delta(const wire::ControlStreamEvent& delta) {
   epoch_ = delta.epoch;
   position_ = {delta.seq, delta.chain};
   if (delta.kind == "purge") record_purge(delta.seq, delta.body);
 }
 
-void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot,
-                                    bool is_other_history) {
+void EventLogCursor::apply_snapshot(const wire::ControlStreamEvent& event,
+                                    const ControlPlaneSnapshot& snapshot, bool is_other_history) {
   const std::uint64_t before = max_global_seq();
   era_ = snapshot.era;
   if (is_other_history) {
@@ -97,12 +97,12 @@ void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapsh
     while (!purges_.empty() && purges_.back().seq > snapshot.floor) purges_.pop_back();
   }
   dropped_up_to_seq_ = std::max(dropped_up_to_seq_, snapshot.summarized);
-  for (const StreamSnapshot::RetainedPurge& kept : snapshot.kept) record_purge(kept.seq, kept.payload);
+  for (const ControlPlaneSnapshot::RetainedPurge& kept : snapshot.kept) record_purge(kept.seq, kept.payload);
   epoch_ = event.epoch;
   position_ = {event.seq, event.chain};
 }
 
-void EventLogCursor::apply_heartbeat(const wire::Event& heartbeat) {
+void EventLogCursor::apply_heartbeat(const wire::ControlStreamEvent& heartbeat) {
   epoch_ = std::max(epoch_, heartbeat.epoch);
 }
 

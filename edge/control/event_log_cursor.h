@@ -5,7 +5,7 @@
 #include <deque>
 #include <string_view>
 
-#include "edge/control/stream_snapshot.h"
+#include "edge/control/control_plane_snapshot.h"
 #include "lib/wire/event.h"
 
 namespace meridian::edge {
@@ -53,18 +53,18 @@ class EventLogCursor {
   static constexpr std::size_t kMaxPurges = 50'000;
 
   const LogPosition& position() const { return position_; }
-  std::uint64_t epoch() const { return epoch_; }
+  std::uint64_t leader_epoch() const { return epoch_; }
   // Adds the log's era (a base number that is higher for each new log) to a sequence number. The result can
   // be compared with the numbers of cached objects and purges from earlier logs.
   std::uint64_t to_global_seq(std::uint64_t seq) const { return era_ + seq; }
-  std::uint64_t era() const { return era_; }
+  std::uint64_t log_era() const { return era_; }
   // Returns the purge floor: the sequence number up to which this edge may have missed purges. Objects cached
   // before it must be revalidated.
   std::uint64_t purge_floor() const { return purge_floor_; }
   void raise_purge_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
   // This edge remembers hashes of recent purges, to check whether a snapshot comes from the same log. Returns
   // the sequence number up to which it lacks those hashes.
-  std::uint64_t dropped_up_to_seq() const { return dropped_up_to_seq_; }
+  std::uint64_t purge_digests_dropped_up_to() const { return dropped_up_to_seq_; }
   // Returns the highest purge sequence number that any cached object can carry, in the form that
   // to_global_seq() returns.
   std::uint64_t max_global_seq() const;
@@ -73,15 +73,16 @@ class EventLogCursor {
   // `is_answer` is true for the first event of a stream that was requested from this edge's current position.
   // The node has then read its log up to that position or to its end. So an older snapshot means a different
   // log, and not a lagging node.
-  EventRelation classify_event(const wire::Event& event, const StreamSnapshot* snapshot,
+  EventRelation classify_event(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot* snapshot,
                                bool is_answer) const;
 
   // Applies a delta classified as kNext.
-  void apply_delta(const wire::Event& delta);
+  void apply_delta(const wire::ControlStreamEvent& delta);
   // Applies a snapshot classified as kSnapshot or kOtherHistory.
-  void apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot, bool is_other_history);
+  void apply_snapshot(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot& snapshot,
+                      bool is_other_history);
   // Updates the leader epoch from a heartbeat at the current log position.
-  void apply_heartbeat(const wire::Event& heartbeat);
+  void apply_heartbeat(const wire::ControlStreamEvent& heartbeat);
 
   // These functions restore the state from the journal at startup.
   void restore(std::uint64_t epoch, const LogPosition& position);
@@ -93,7 +94,7 @@ class EventLogCursor {
     std::uint64_t seq;
     std::uint64_t digest;
   };
-  bool has_same_purges(const StreamSnapshot& snapshot) const;
+  bool has_same_purges(const ControlPlaneSnapshot& snapshot) const;
   void record_purge(std::uint64_t seq, std::string_view payload);
 
   std::uint64_t epoch_ = 0;

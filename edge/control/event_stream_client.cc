@@ -20,7 +20,7 @@ bool is_stream(const http::ResponseHead& head) {
 
 }  // namespace
 
-EventStreamClient::EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state,
+EventStreamClient::EventStreamClient(EventLoop& loop, ControlNodeClients& servers, ControlState& state,
                                      const Options& options, std::function<void()> on_events_applied,
                                      Logger logger, std::function<void()> on_refused)
     : loop_(loop),
@@ -54,23 +54,24 @@ void EventStreamClient::connect() {
   pending_.clear();
   is_answered_ = false;
   asked_from_ = query.empty() ? std::nullopt : std::optional(state_.log_cursor().position());
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { on_head(head); };
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
   handlers.on_end = [this](const Result<void>& end) {
     // A TLS failure may mean that the nodes now belong to another cluster.
     if (!end && end.error().code == ErrorCode::kTls && on_refused_) on_refused_();
-    close_and_reconnect(end ? server() + " ended the stream" : end.error().context, true);
+    close_and_reconnect(end ? current_node_url() + " ended the stream" : end.error().context, true);
   };
-  stream_ = client().send_streaming(std::move(request), std::move(handlers));
+  stream_ = current_node_client().send_streaming(std::move(request), std::move(handlers));
 }
 
 void EventStreamClient::on_head(const http::ResponseHead& head) {
   if ((head.status == 401 || head.status == 403) && on_refused_) on_refused_();
   if (!is_stream(head))
-    return close_and_reconnect(
-        server() + " answered the request for the event stream with status " + std::to_string(head.status),
-        true);
+    return close_and_reconnect(current_node_url() +
+                                   " answered the request for the event stream with status " +
+                                   std::to_string(head.status),
+                               true);
   is_answered_ = true;
   ++counts_.connects;
 }
@@ -78,18 +79,19 @@ void EventStreamClient::on_head(const http::ResponseHead& head) {
 void EventStreamClient::on_bytes(std::string_view bytes) {
   if (auto taken = lines_->feed(bytes, pending_); !taken) {
     ++counts_.broken;
-    return close_and_reconnect(server() + " sent a line that is not an event: " + taken.error().context,
-                               true);
+    return close_and_reconnect(
+        current_node_url() + " sent a line that is not an event: " + taken.error().context, true);
   }
   if (!pending_.empty()) deferred_apply_.schedule();
 }
 
 void EventStreamClient::apply_pending_events() {
   if (pending_.empty()) return;
-  const std::vector<wire::Event> taken_now = std::exchange(pending_, {});
-  std::span<const wire::Event> events = taken_now;
+  const std::vector<wire::ControlStreamEvent> taken_now = std::exchange(pending_, {});
+  std::span<const wire::ControlStreamEvent> events = taken_now;
   last_event_ms_ = loop_.now_ms();
-  for (const wire::Event& event : events) highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
+  for (const wire::ControlStreamEvent& event : events)
+    highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
   // Check whether this edge's log position has changed since it requested the stream. Events from neighboring
   // edges may have advanced it. An older event from the node is then expected, and does not prove that the
   // log was replaced.
@@ -97,7 +99,7 @@ void EventStreamClient::apply_pending_events() {
   const bool is_answer = asked_from == state_.log_cursor().position();
   // If this edge has advanced since the request, skip the stream's first heartbeat. Its older sequence number
   // would make the node appear to lag behind this edge.
-  if (asked_from && !is_answer && events.front().type == wire::Event::Type::kHeartbeat)
+  if (asked_from && !is_answer && events.front().type == wire::ControlStreamEvent::Type::kHeartbeat)
     events = events.subspan(1);
   if (events.empty()) return;
   const ControlState::ApplyResult taken = state_.apply_events(events, is_answer);
@@ -108,7 +110,7 @@ void EventStreamClient::apply_pending_events() {
     is_up_ = true;
     down_reason_.clear();
     logged_reason_.clear();
-    logger_.info("following the log of " + server() + " from entry " +
+    logger_.info("following the log of " + current_node_url() + " from entry " +
                  std::to_string(state_.log_cursor().position().seq));
     stable_timer_.arm(kStableStreamMs);
   }
@@ -116,29 +118,31 @@ void EventStreamClient::apply_pending_events() {
     switch (taken.last_relation) {
       case EventRelation::kGap:
         ++counts_.gaps;
-        close_and_reconnect(server() + " skipped an event", false);
+        close_and_reconnect(current_node_url() + " skipped an event", false);
         break;
       case EventRelation::kWrongChain:
         ++counts_.gaps;
         wants_snapshot_ = true;
-        close_and_reconnect(server() + " sent an event that does not follow the earlier ones", false);
+        close_and_reconnect(current_node_url() + " sent an event that does not follow the earlier ones",
+                            false);
         break;
       case EventRelation::kBehind:
-        close_and_reconnect(server() + " is behind this edge", true);
+        close_and_reconnect(current_node_url() + " is behind this edge", true);
         break;
       default:
         ++counts_.broken;
-        close_and_reconnect(server() + " sent a malformed snapshot", true);
+        close_and_reconnect(current_node_url() + " sent a malformed snapshot", true);
     }
   }
   on_events_applied_();
-  if (state_.should_request_snapshot() && !snapshot_timer_.armed())
+  if (state_.should_request_snapshot() && !snapshot_timer_.is_armed())
     snapshot_timer_.arm(static_cast<std::int64_t>(loop_.random().next_u64() % kSnapshotJitterMs));
 }
 
 void EventStreamClient::reopen_stream() {
   stream_.reset();
-  if (std::exchange(is_up_, false)) down_reason_ = server() + " is being asked for the stream again";
+  if (std::exchange(is_up_, false))
+    down_reason_ = current_node_url() + " is being asked for the stream again";
   deferred_apply_.cancel();
   retry_.arm(1);
 }
@@ -152,7 +156,7 @@ void EventStreamClient::reopen_stream(std::size_t server) {
 
 void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   // Apply the complete events that arrived before the stream ended.
-  if (deferred_apply_.scheduled()) {
+  if (deferred_apply_.is_scheduled()) {
     deferred_apply_.cancel();
     apply_pending_events();
     if (stream_ == nullptr) return;

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "edge/control/control_servers.h"
+#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
 #include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
@@ -36,7 +36,7 @@ class EventStreamClient {
     std::uint64_t events = 0;    // events applied, excluding heartbeats
   };
   // `on_events_applied` is called after events were applied.
-  EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
+  EventStreamClient(EventLoop& loop, ControlNodeClients& servers, ControlState& state, const Options& options,
                     std::function<void()> on_events_applied, Logger logger,
                     std::function<void()> on_refused = nullptr);
   ~EventStreamClient();
@@ -51,15 +51,15 @@ class EventStreamClient {
 
   // Cuts the reconnect backoff short, because `server` is reachable again.
   void skip_backoff(std::size_t server) {
-    if (stream_ == nullptr && retry_.armed()) reopen_stream(server);
+    if (stream_ == nullptr && retry_.is_armed()) reopen_stream(server);
   }
 
   // Returns true if the stream is open and has caught up with the last event that this edge has applied.
-  bool is_up() const { return is_up_; }
+  bool is_open_and_caught_up() const { return is_up_; }
   // Returns the URL of the node that the edge follows, or followed last.
-  const std::string& server() const { return servers_.url(server_); }
+  const std::string& current_node_url() const { return servers_.url(server_); }
   std::size_t server_index() const { return server_; }
-  http::Client& client() { return servers_.client_at(server_); }
+  http::HttpClient& current_node_client() { return servers_.client_at(server_); }
   // Returns the reason why the last stream ended, or "" while the stream is up.
   const std::string& down_reason() const { return down_reason_; }
   // Returns the arrival time of the last event on the event loop's clock, or 0 if no event has arrived.
@@ -76,7 +76,7 @@ class EventStreamClient {
   void close_and_reconnect(std::string why, bool for_next);
 
   EventLoop& loop_;
-  ControlServers& servers_;
+  ControlNodeClients& servers_;
   ControlState& state_;
   const Options options_;
   const std::function<void()> on_events_applied_;
@@ -84,9 +84,9 @@ class EventStreamClient {
   const std::function<void()> on_refused_;
   const Logger logger_;
   std::size_t server_ = 0;
-  std::unique_ptr<Operation> stream_;
+  std::unique_ptr<AsyncOperation> stream_;
   std::unique_ptr<wire::EventStreamParser> lines_;
-  std::vector<wire::Event> pending_;
+  std::vector<wire::ControlStreamEvent> pending_;
   bool is_answered_ = false;
   // The log position from which the stream was requested; cleared when its first event arrives.
   std::optional<LogPosition> asked_from_;

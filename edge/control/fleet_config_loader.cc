@@ -14,11 +14,11 @@ namespace {
 
 constexpr std::size_t kMaxFileBytes = 64 * 1024 * 1024;
 
-std::string name_of_version(const FleetConfigOverlay& overlay) {
+std::string name_of_version(const DesiredFleetConfig& overlay) {
   return "version " + std::to_string(overlay.fleet_config.version);
 }
 
-std::string serialize_overlay(const FleetConfigOverlay& overlay) {
+std::string serialize_overlay(const DesiredFleetConfig& overlay) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(overlay.fleet_config.version);
@@ -29,20 +29,20 @@ std::string serialize_overlay(const FleetConfigOverlay& overlay) {
     // joins and departures from the journal.
     if (member.until_ms != 0) continue;
     writer.begin_object().key("name").string(member.name).key("region").string(member.region);
-    writer.key("address").string(member.address.valid() ? member.address.to_string() : "");
+    writer.key("address").string(member.address.is_valid() ? member.address.to_string() : "");
     writer.key("weight").number(member.weight).key("joined").boolean(member.has_joined).end_object();
   }
   writer.end_array().key("document").string(*overlay.fleet_config.text).end_object();
   return text;
 }
 
-Result<FleetConfigOverlay> parse_overlay(std::string_view text) {
+Result<DesiredFleetConfig> parse_overlay(std::string_view text) {
   wire::JsonLimits limits;
   limits.bytes = kMaxFileBytes;
   const Result<wire::Json> json = wire::Json::parse(text, limits);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  FleetConfigOverlay overlay;
+  DesiredFleetConfig overlay;
   overlay.fleet_config.version = fields.read_number("version");
   overlay.fleet_config.digest = fields.read_string("digest", 1, 128);
   overlay.fleet_config.text =
@@ -58,11 +58,11 @@ Result<FleetConfigOverlay> parse_overlay(std::string_view text) {
     if (auto address = SocketAddress::parse(inner.read_string("address", 0, 255))) member.address = *address;
     member.weight = static_cast<unsigned>(inner.read_number("weight", 1000));
     member.has_joined = inner.read_bool("joined");
-    if (const auto finished = inner.finish(); !finished) return Failure(finished.error());
+    if (const auto finished = inner.finish_validation(); !finished) return Failure(finished.error());
   }
   if (fields.ok() && sha256_hex(*overlay.fleet_config.text) != overlay.fleet_config.digest)
     fields.report_invalid("document", "does not match its digest");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return overlay;
 }
 
@@ -86,7 +86,7 @@ std::optional<std::string> read_whole_file(ssd::Disk& disk, const std::string& p
 }  // namespace
 
 Result<config::EdgeConfig> FleetConfigLoader::merge_with_local_config(
-    const config::EdgeConfig& own, const FleetConfigOverlay& overlay,
+    const config::EdgeConfig& own, const DesiredFleetConfig& overlay,
     std::vector<std::string>* warnings) const {
   config::EdgeConfig local = own;
   local.region = overlay.region;
@@ -96,7 +96,7 @@ Result<config::EdgeConfig> FleetConfigLoader::merge_with_local_config(
   return config;
 }
 
-Result<config::EdgeConfig> FleetConfigLoader::load() {
+Result<config::EdgeConfig> FleetConfigLoader::load_effective_config() {
   Result<config::EdgeConfig> own = load_local_();
   if (!own || !config::has_control_plane(*own)) return own;
   if (!was_read_) restore_from_disk(*own);
@@ -114,11 +114,11 @@ bool FleetConfigLoader::add_rejected_access_rules(config::EdgeConfig& to) const 
 }
 
 // Reads a stored fleet configuration. Returns nullptr if the file is missing, empty or damaged.
-std::shared_ptr<const FleetConfigOverlay> FleetConfigLoader::read_overlay_file(const std::string& path) {
+std::shared_ptr<const DesiredFleetConfig> FleetConfigLoader::read_overlay_file(const std::string& path) {
   const auto text = read_whole_file(disk_, path);
   if (!text || text->empty()) return nullptr;
-  Result<FleetConfigOverlay> overlay = parse_overlay(*text);
-  return overlay ? std::make_shared<const FleetConfigOverlay>(*std::move(overlay)) : nullptr;
+  Result<DesiredFleetConfig> overlay = parse_overlay(*text);
+  return overlay ? std::make_shared<const DesiredFleetConfig>(*std::move(overlay)) : nullptr;
 }
 
 void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
@@ -126,7 +126,7 @@ void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
   path_ = own.control->data_folder + "/fleet.json";
   refused_path_ = own.control->data_folder + "/fleet-refused.json";
   refused_ = read_overlay_file(refused_path_);
-  std::shared_ptr<const FleetConfigOverlay> stored = read_overlay_file(path_);
+  std::shared_ptr<const DesiredFleetConfig> stored = read_overlay_file(path_);
   // Ignore a stored version that is damaged or conflicts with the local file; the control plane will send a
   // new version.
   if (stored == nullptr) return;
@@ -139,7 +139,7 @@ void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
 }
 
 Result<void> FleetConfigLoader::write_overlay_file(const std::string& path,
-                                                   const FleetConfigOverlay* overlay) {
+                                                   const DesiredFleetConfig* overlay) {
   const std::string text = overlay == nullptr ? "" : serialize_overlay(*overlay);
   const std::string fresh = path + ".new";
   const auto file = disk_.open(fresh, {.truncate = true});
@@ -151,7 +151,7 @@ Result<void> FleetConfigLoader::write_overlay_file(const std::string& path,
   return {};
 }
 
-Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const DesiredFleetConfig>& overlay,
                                                      const std::function<Result<void>()>& swap) {
   const Result<config::EdgeConfig> own = load_local_();
   if (!own) return Failure(own.error());
@@ -167,7 +167,7 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
       return found;
   }
   if (auto written = write_overlay_file(path_, overlay.get()); !written) return written;
-  const std::shared_ptr<const FleetConfigOverlay> before = std::exchange(current_, overlay);
+  const std::shared_ptr<const DesiredFleetConfig> before = std::exchange(current_, overlay);
   Result<void> swapped = swap();
   if (swapped) return {};
   current_ = before;
@@ -176,9 +176,9 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
   return swapped;
 }
 
-Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
-                                      const std::function<Result<void>()>& swap) {
-  const std::shared_ptr<const FleetConfigOverlay> refused_before = refused_;
+Result<void> FleetConfigLoader::validate_and_activate(
+    const std::shared_ptr<const DesiredFleetConfig>& overlay, const std::function<Result<void>()>& swap) {
+  const std::shared_ptr<const DesiredFleetConfig> refused_before = refused_;
   const std::uint64_t version = overlay->fleet_config.version;
   is_trying_ = current_ == nullptr || current_->fleet_config.digest != overlay->fleet_config.digest;
   // Keep `refused_` if the active version is only being replayed and the rejected version is newer. The
@@ -196,12 +196,13 @@ Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOve
   if (tried) {
     publish_status(std::nullopt);
   } else {
-    publish_status(wire::RefusedConfig{version, tried.error().context.substr(0, wire::kMaxReasonBytes)});
+    publish_status(
+        wire::RejectedConfigVersion{version, tried.error().context.substr(0, wire::kMaxReasonBytes)});
   }
   return tried;
 }
 
-void FleetConfigLoader::publish_status(std::optional<wire::RefusedConfig> refused) {
+void FleetConfigLoader::publish_status(std::optional<wire::RejectedConfigVersion> refused) {
   MutexLock lock(mutex_);
   status_.version = current_ == nullptr ? 0 : current_->fleet_config.version;
   status_.digest = current_ == nullptr ? "" : current_->fleet_config.digest;

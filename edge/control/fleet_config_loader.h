@@ -17,7 +17,7 @@ namespace meridian::edge {
 struct FleetConfigStatus {
   std::uint64_t version = 0;
   std::string digest;
-  std::optional<wire::RefusedConfig> refused;
+  std::optional<wire::RejectedConfigVersion> refused;
 };
 
 // Builds the configuration of an edge that follows a control plane, by combining its local file with the
@@ -30,21 +30,24 @@ class FleetConfigLoader {
   FleetConfigLoader(ssd::Disk& disk, Load own) : disk_(disk), load_local_(std::move(own)) {}
 
   // Returns the current configuration. The first call reads the last valid version from its file.
-  [[nodiscard]] Result<config::EdgeConfig> load();
+  [[nodiscard]] Result<config::EdgeConfig> load_effective_config();
   // Validates a new fleet configuration against the local file, persists it, and activates it by calling
   // `swap`. On failure, the previous version stays active.
   //
-  // The access control rules of a rejected version take effect nevertheless, through load(). Otherwise a path
-  // that this version protects would stay open.
-  [[nodiscard]] Result<void> apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
-                                   const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
+  // The access control rules of a rejected version take effect nevertheless, through load_effective_config().
+  // Otherwise a path that this version protects would stay open.
+  [[nodiscard]] Result<void> validate_and_activate(const std::shared_ptr<const DesiredFleetConfig>& overlay,
+                                                   const std::function<Result<void>()>& swap)
+      EXCLUDES(mutex_);
   // Adds the access control rules of the rejected fleet configuration to `to`, so that paths that it protects
   // do not stay open. Returns true if any rule was added.
   bool add_rejected_access_rules(config::EdgeConfig& to) const;
-  // Returns true if the result of load() must be applied even if its key or user files are unreadable.
-  // Falling back to another configuration could leave protected paths open. Returns false while a new version
-  // is being validated.
-  bool must_apply_config() const { return (current_ != nullptr || refused_ != nullptr) && !is_trying_; }
+  // Returns true if the result of load_effective_config() must be applied even if its key or user files are
+  // unreadable. Falling back to another configuration could leave protected paths open. Returns false while a
+  // new version is being validated.
+  bool must_accept_bad_key_files() const {
+    return (current_ != nullptr || refused_ != nullptr) && !is_trying_;
+  }
   // Returns true if the edge follows a control plane that has not sent any configuration yet.
   bool is_awaiting_first_config() const { return is_awaiting_first_config_; }
   // Returns the active and rejected versions. Thread-safe.
@@ -52,14 +55,14 @@ class FleetConfigLoader {
 
  private:
   [[nodiscard]] Result<config::EdgeConfig> merge_with_local_config(
-      const config::EdgeConfig& own, const FleetConfigOverlay& overlay,
+      const config::EdgeConfig& own, const DesiredFleetConfig& overlay,
       std::vector<std::string>* warnings = nullptr) const;
   void restore_from_disk(const config::EdgeConfig& own);
-  [[nodiscard]] Result<void> try_activate_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+  [[nodiscard]] Result<void> try_activate_version(const std::shared_ptr<const DesiredFleetConfig>& overlay,
                                                   const std::function<Result<void>()>& swap);
-  std::shared_ptr<const FleetConfigOverlay> read_overlay_file(const std::string& path);
-  [[nodiscard]] Result<void> write_overlay_file(const std::string& path, const FleetConfigOverlay* overlay);
-  void publish_status(std::optional<wire::RefusedConfig> refused) EXCLUDES(mutex_);
+  std::shared_ptr<const DesiredFleetConfig> read_overlay_file(const std::string& path);
+  [[nodiscard]] Result<void> write_overlay_file(const std::string& path, const DesiredFleetConfig* overlay);
+  void publish_status(std::optional<wire::RejectedConfigVersion> refused) EXCLUDES(mutex_);
 
   ssd::Disk& disk_;
   const Load load_local_;
@@ -68,9 +71,9 @@ class FleetConfigLoader {
   bool was_read_ = false;
   bool is_trying_ = false;  // a new version is being validated
   bool is_awaiting_first_config_ = false;
-  std::shared_ptr<const FleetConfigOverlay> current_;
+  std::shared_ptr<const DesiredFleetConfig> current_;
   // The version rejected since the last successful apply, if any.
-  std::shared_ptr<const FleetConfigOverlay> refused_;
+  std::shared_ptr<const DesiredFleetConfig> refused_;
   // Guards the active version's status, which reports read. Held while it is copied.
   mutable Mutex mutex_;
   FleetConfigStatus status_ GUARDED_BY(mutex_);

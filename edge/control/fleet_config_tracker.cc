@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-bool is_same_overlay(const FleetConfigOverlay& a, const FleetConfigOverlay& b) {
+bool is_same_desired_config(const DesiredFleetConfig& a, const DesiredFleetConfig& b) {
   return a.fleet_config.version == b.fleet_config.version && a.fleet_config.digest == b.fleet_config.digest &&
          a.self == b.self && a.region == b.region && a.members == b.members;
 }
@@ -28,14 +28,14 @@ void FleetConfigTracker::on_snapshot(std::uint64_t, const SnapshotSections& memb
   recompute_overlay();
 }
 
-void FleetConfigTracker::on_delta(const wire::Event& delta) {
+void FleetConfigTracker::on_delta(const wire::ControlStreamEvent& delta) {
   const bool is_config = wire::FleetConfig::handles_entry_kind(delta.kind);
   if (!is_config && delta.kind != "edge") return;
   const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
   // Skip a configuration entry that cannot be applied, because it comes from a newer control plane release.
   // The next snapshot carries the full configuration, including this change.
-  if (is_config && !fleet_.apply(delta.kind, *json)) return;
+  if (is_config && !fleet_.apply_log_entry(delta.kind, *json)) return;
   if (!is_config) apply_edge_record(*json, delta.time_ms);
   if (delta.kind != "config-part") recompute_overlay();
 }
@@ -48,7 +48,7 @@ void FleetConfigTracker::apply_edge_record(const wire::Json& json, std::int64_t 
     return;
   }
   Edge& edge = edges_[followed.name];
-  const bool took_keys = std::exchange(edge.takes_keys, followed.can_own_keys());
+  const bool took_keys = std::exchange(edge.takes_keys, followed.can_own_cache_keys());
   const bool is_new = edge.takes_keys && followed.has_just_joined;
   if (is_new || edge.takes_keys != took_keys || followed.since_ms != 0) {
     std::int64_t& changed_ms = edge.takes_keys ? edge.member.since_ms : edge.member.until_ms;
@@ -67,7 +67,7 @@ void FleetConfigTracker::apply_edge_record(const wire::Json& json, std::int64_t 
 }
 
 void FleetConfigTracker::recompute_overlay() {
-  auto overlay = std::make_shared<FleetConfigOverlay>();
+  auto overlay = std::make_shared<DesiredFleetConfig>();
   const auto self = edges_.find(self_);
   overlay->self = self_;
   overlay->region =
@@ -91,7 +91,7 @@ void FleetConfigTracker::recompute_overlay() {
   // Never go back to an older version, which happens when events are replayed from the start.
   if (last_overlay_ != nullptr && overlay->fleet_config.version < last_overlay_->fleet_config.version)
     overlay->fleet_config = last_overlay_->fleet_config;
-  if (last_overlay_ != nullptr && is_same_overlay(*last_overlay_, *overlay)) return;
+  if (last_overlay_ != nullptr && is_same_desired_config(*last_overlay_, *overlay)) return;
   last_overlay_ = overlay;
   changed_(std::move(overlay));
 }

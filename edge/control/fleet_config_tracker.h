@@ -15,7 +15,7 @@ namespace meridian::edge {
 
 // The configuration that the control plane wants this edge to run: a version of the fleet configuration, and
 // the list of edges. Immutable.
-struct FleetConfigOverlay {
+struct DesiredFleetConfig {
   wire::FleetConfigVersion fleet_config;  // version 0 means that no fleet configuration exists yet
   std::string self;
   std::string region;  // this edge's region
@@ -24,20 +24,20 @@ struct FleetConfigOverlay {
   bool has_fleet_config() const { return fleet_config.version != 0; }
 };
 // Returns true if both overlays result in the same configuration.
-bool is_same_overlay(const FleetConfigOverlay& a, const FleetConfigOverlay& b);
+bool is_same_desired_config(const DesiredFleetConfig& a, const DesiredFleetConfig& b);
 
 // Derives this edge's desired configuration from configuration and membership events, and invokes a callback
 // when it changes. Runs on the control state's thread.
 class FleetConfigTracker final : public ControlSubscriber {
  public:
-  using Changed = std::function<void(std::shared_ptr<const FleetConfigOverlay>)>;
+  using Changed = std::function<void(std::shared_ptr<const DesiredFleetConfig>)>;
   // `self` and `region` come from the edge's local configuration. A region given to `meridian edge add` takes
   // precedence.
   FleetConfigTracker(std::string self, std::string region, Changed changed)
       : self_(std::move(self)), region_(std::move(region)), changed_(std::move(changed)) {}
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
-  void on_delta(const wire::Event& delta) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
 
  private:
   struct Edge {
@@ -55,7 +55,7 @@ class FleetConfigTracker final : public ControlSubscriber {
   const Changed changed_;
   wire::FleetConfig fleet_;
   std::map<std::string, Edge> edges_;
-  std::shared_ptr<const FleetConfigOverlay> last_overlay_;
+  std::shared_ptr<const DesiredFleetConfig> last_overlay_;
 };
 
 }  // namespace meridian::edge

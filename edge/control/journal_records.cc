@@ -44,7 +44,7 @@ Result<PurgeFloorRecord> parse_purge_floor_record(std::string_view text) {
   wire::JsonObjectReader fields(*json, "");
   const PurgeFloorRecord floor{fields.read_number("era"), fields.read_number("floor"),
                                fields.read_number("forgotten")};
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return floor;
 }
 
@@ -56,7 +56,7 @@ Result<PurgeRecord> parse_purge_record(std::string_view text) {
   record.seq = fields.read_number("seq");
   record.time_ms = static_cast<std::int64_t>(fields.read_number("time_ms", INT64_MAX));
   const wire::Json* const purge = fields.read_object("purge");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   record.payload = purge->to_text();
   return record;
 }
@@ -71,45 +71,46 @@ Result<std::pair<std::string, std::string>> parse_snapshot_section(std::string_v
   return std::pair(name->text(), value->to_text());
 }
 
-void JournalCompactor::add_record(Journal::Kind kind, std::string_view text) {
+void JournalCompactor::add_record(ControlEventJournal::Kind kind, std::string_view text) {
   switch (kind) {
-    case Journal::Kind::kFloor:
+    case ControlEventJournal::Kind::kFloor:
       if (const auto read = parse_purge_floor_record(text)) floor = *read;
       return;
-    case Journal::Kind::kMember:
+    case ControlEventJournal::Kind::kMember:
       if (auto read = parse_snapshot_section(text)) members.push_back(*std::move(read));
       return;
-    case Journal::Kind::kChange:
+    case ControlEventJournal::Kind::kChange:
       add_non_purge_delta(text);
       return;
-    case Journal::Kind::kSuspect:
+    case ControlEventJournal::Kind::kSuspect:
       is_suspect_ = true;
       return;
-    case Journal::Kind::kPosition:
+    case ControlEventJournal::Kind::kPosition:
       return;
-    case Journal::Kind::kDelta:
-    case Journal::Kind::kPurge:
+    case ControlEventJournal::Kind::kDelta:
+    case ControlEventJournal::Kind::kPurge:
       break;
   }
-  const auto event = kind == Journal::Kind::kDelta ? wire::parse_event(text) : wire::Event();
-  if (event && kind == Journal::Kind::kDelta && event->kind != "purge") {
+  const auto event =
+      kind == ControlEventJournal::Kind::kDelta ? wire::parse_event(text) : wire::ControlStreamEvent();
+  if (event && kind == ControlEventJournal::Kind::kDelta && event->kind != "purge") {
     add_non_purge_delta(text);
     return;
   }
   add_purge_record_up_to(kind, text, UINT64_MAX);
 }
 
-void JournalCompactor::add_purge_record_up_to(Journal::Kind kind, std::string_view text,
+void JournalCompactor::add_purge_record_up_to(ControlEventJournal::Kind kind, std::string_view text,
                                               std::uint64_t up_to) {
-  if (kind == Journal::Kind::kFloor) {
+  if (kind == ControlEventJournal::Kind::kFloor) {
     const auto old = parse_purge_floor_record(text);
     if (!old || old->era != floor.era) return;
     floor.floor = std::max(floor.floor, old->floor);
     floor.forgotten = std::max(floor.forgotten, old->forgotten);
-  } else if (kind == Journal::Kind::kPurge) {
+  } else if (kind == ControlEventJournal::Kind::kPurge) {
     auto record = parse_purge_record(text);
     if (record && record->seq <= up_to) add_purge(*std::move(record));
-  } else if (kind == Journal::Kind::kDelta) {
+  } else if (kind == ControlEventJournal::Kind::kDelta) {
     auto event = wire::parse_event(text);
     if (event && event->kind == "purge" && event->seq <= up_to)
       add_purge({event->seq, event->time_ms, std::move(event->body)});
@@ -128,12 +129,12 @@ void JournalCompactor::add_purge(PurgeRecord purge) {
                               parsed ? wire::purge_target_sites(*parsed) : std::vector<std::string>()});
   if (retention_.discarded_through_seq() > 0)
     floor.floor = std::max(floor.floor, floor.era + retention_.discarded_through_seq());
-  floor.forgotten = std::max(floor.forgotten, retention_.complete_after_seq());
+  floor.forgotten = std::max(floor.forgotten, retention_.last_dropped_or_merged_seq());
 }
 
-std::vector<Journal::Record> JournalCompactor::build_records() {
-  using Kind = Journal::Kind;
-  std::vector<Journal::Record> made;
+std::vector<ControlEventJournal::Record> JournalCompactor::build_records() {
+  using Kind = ControlEventJournal::Kind;
+  std::vector<ControlEventJournal::Record> made;
   if (is_suspect_) made.push_back({Kind::kSuspect, "{}"});
   made.push_back({Kind::kFloor, serialize_purge_floor_record(floor)});
   for (const auto& [name, value] : members)
@@ -141,7 +142,7 @@ std::vector<Journal::Record> JournalCompactor::build_records() {
   for (std::string& change : changes_) made.push_back({Kind::kChange, std::move(change)});
   for (const auto& purge : purges_)
     made.push_back({Kind::kPurge, serialize_purge_record({purge->seq, purge->time_ms, purge->payload})});
-  position.type = wire::Event::Type::kHeartbeat;
+  position.type = wire::ControlStreamEvent::Type::kHeartbeat;
   made.push_back({Kind::kPosition, serialize(position)});
   return made;
 }

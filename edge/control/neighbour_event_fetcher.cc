@@ -26,17 +26,17 @@ NeighbourEventFetcher::NeighbourEventFetcher(EventLoop& loop, Resolver& resolver
 
 NeighbourEventFetcher::~NeighbourEventFetcher() = default;
 
-void NeighbourEventFetcher::set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self,
+void NeighbourEventFetcher::set_neighbours(std::vector<NeighbourEdge> neighbours, const SocketAddress& self,
                                            std::string peer_header, std::shared_ptr<TlsClientContext> tls) {
   running_.reset();
   clients_.clear();
   peer_header_ = std::move(peer_header);
-  http::Client::Limits limits;
+  http::HttpClient::Limits limits;
   limits.body_bytes = kMaxAnswerBytes + wire::kMaxPurgeBytes * 2;
-  for (const Neighbour& neighbour : neighbours) {
+  for (const NeighbourEdge& neighbour : neighbours) {
     http::ServerEndpoint server{neighbour.address.ip(), neighbour.address.port(), tls,
                                 neighbour.certificate_name, self};
-    clients_.push_back(std::make_unique<http::Client>(loop_, resolver_, std::move(server), limits));
+    clients_.push_back(std::make_unique<http::HttpClient>(loop_, resolver_, std::move(server), limits));
   }
 }
 
@@ -61,12 +61,14 @@ void NeighbourEventFetcher::on_response(const Result<http::ClientResponse>& answ
   // Ignore the neighbor's response if the control plane's event stream has reconnected meanwhile. That stream
   // is authoritative, and the neighbor may still have events of a log that has since been replaced.
   if (has_stream_()) return;
-  std::vector<wire::Event> events;
+  std::vector<wire::ControlStreamEvent> events;
   wire::EventStreamParser lines;
   if (answer && answer->status == 200 && lines.feed(answer->body, events) && lines.is_at_line_boundary()) {
     ++counts_.answered;
     // Accept only deltas, because a neighbor is not authoritative for snapshots.
-    std::erase_if(events, [](const wire::Event& event) { return event.type != wire::Event::Type::kDelta; });
+    std::erase_if(events, [](const wire::ControlStreamEvent& event) {
+      return event.type != wire::ControlStreamEvent::Type::kDelta;
+    });
     const ControlState::ApplyResult taken = state_.apply_events(events, false);
     counts_.events += taken.applied;
     if (taken.applied > 0) {

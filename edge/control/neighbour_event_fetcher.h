@@ -14,7 +14,7 @@
 namespace meridian::edge {
 
 // Another edge of this region.
-struct Neighbour {
+struct NeighbourEdge {
   std::string certificate_name;  // expected name in the neighbor's certificate; "" without TLS between edges
   SocketAddress address;
 };
@@ -45,8 +45,8 @@ class NeighbourEventFetcher {
 
   // Sets the neighbors. `self` is the local address to connect from, `peer_header` is the header value that
   // identifies peer requests, and `tls` is nullptr for plain connections.
-  void set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self, std::string peer_header,
-                      std::shared_ptr<TlsClientContext> tls);
+  void set_neighbours(std::vector<NeighbourEdge> neighbours, const SocketAddress& self,
+                      std::string peer_header, std::shared_ptr<TlsClientContext> tls);
   const Counts& counts() const { return counts_; }
 
  private:
@@ -59,11 +59,11 @@ class NeighbourEventFetcher {
   const Options options_;
   const std::function<bool()> has_stream_;
   const std::function<void()> on_events_applied_;
-  std::vector<std::unique_ptr<http::Client>> clients_;
+  std::vector<std::unique_ptr<http::HttpClient>> clients_;
   std::string peer_header_;
   std::size_t next_ = 0;
   std::size_t in_round_ = 0;  // neighbors queried since the timer last fired
-  std::unique_ptr<Operation> running_;
+  std::unique_ptr<AsyncOperation> running_;
   Counts counts_;
   Timer timer_;
 };

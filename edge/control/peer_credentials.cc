@@ -95,7 +95,7 @@ void PeerCredentials::on_snapshot(std::uint64_t /*seq*/, const SnapshotSections&
   serials_ = std::move(serials);
 }
 
-void PeerCredentials::on_delta(const wire::Event& delta) {
+void PeerCredentials::on_delta(const wire::ControlStreamEvent& delta) {
   if (delta.kind != "edge") return;
   const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;

@@ -29,7 +29,7 @@ class PeerCredentials final : public ControlSubscriber {
   const std::shared_ptr<TlsServerContext>& server_tls() const { return server_; }
   // Returns the TLS context of the admin listener, which uses the same certificate but requires no client
   // certificate.
-  const std::shared_ptr<TlsServerContext>& admin_tls() const { return admin_; }
+  const std::shared_ptr<TlsServerContext>& admin_listener_tls_context() const { return admin_; }
   // Returns the TLS context for connecting to other edges. A new certificate creates a new object, so that
   // connections opened with the old certificate are not reused.
   std::shared_ptr<TlsClientContext> client_tls() const EXCLUDES(mutex_);
@@ -42,7 +42,7 @@ class PeerCredentials final : public ControlSubscriber {
   [[nodiscard]] Result<bool> set_identity(const std::string& identity, const std::string& ca_bundle_pem);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
-  void on_delta(const wire::Event& delta) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
 
  private:
   // Edge name -> certificate serial numbers.

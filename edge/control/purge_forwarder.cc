@@ -32,7 +32,7 @@ std::string problem_detail(const std::string& body) {
 
 }  // namespace
 
-PurgeForwarder::PurgeForwarder(EventLoop& loop, ControlServers& servers, EventStreamClient& link,
+PurgeForwarder::PurgeForwarder(EventLoop& loop, ControlNodeClients& servers, EventStreamClient& link,
                                ControlState& state, const Options& options)
     : loop_(loop), servers_(servers), link_(link), state_(state), options_(options) {}
 
@@ -103,7 +103,7 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
 // up, which shows that the edge follows the current log. A log restored from a backup reuses sequence
 // numbers, so the number alone proves nothing.
 void PurgeForwarder::on_events_applied() {
-  if (!link_.is_up()) return;
+  if (!link_.is_open_and_caught_up()) return;
   for (PendingIterator pending = pending_.begin(); pending != pending_.end();) {
     const PendingIterator next = std::next(pending);
     if (pending->seq != 0 && state_.durable_position().seq >= pending->seq)
@@ -123,7 +123,7 @@ void PurgeForwarder::complete_purge(PendingIterator pending, PurgeResult answer)
   ended->splice(ended->end(), pending_, pending);
   ended->front().deadline->cancel();
   ended->front().running.reset();
-  loop_.at_end_of_iteration([ended] {});
+  loop_.defer_to_end_of_iteration([ended] {});
   const Done done = std::move(ended->front().done);
   done(answer);
 }

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "edge/control/control_servers.h"
+#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
 #include "edge/control/event_stream_client.h"
 #include "lib/net/event_loop.h"
@@ -48,7 +48,7 @@ class PurgeForwarder {
   };
   using Done = std::function<void(const PurgeResult&)>;
 
-  PurgeForwarder(EventLoop& loop, ControlServers& servers, EventStreamClient& link, ControlState& state,
+  PurgeForwarder(EventLoop& loop, ControlNodeClients& servers, EventStreamClient& link, ControlState& state,
                  const Options& options);
   ~PurgeForwarder();
   PurgeForwarder(const PurgeForwarder&) = delete;
@@ -70,7 +70,7 @@ class PurgeForwarder {
     std::uint64_t seq_at_attempt = 0;  // sequence number that this edge had applied at the last attempt
     std::uint64_t seq = 0;             // the purge's sequence number; 0 until it is known to be logged
     bool repeated = false;
-    std::unique_ptr<Operation> running;
+    std::unique_ptr<AsyncOperation> running;
     std::unique_ptr<Timer> deadline;
     std::unique_ptr<Timer> again;
   };
@@ -80,7 +80,7 @@ class PurgeForwarder {
   void complete_purge(PendingIterator pending, PurgeResult answer);
 
   EventLoop& loop_;
-  ControlServers& servers_;
+  ControlNodeClients& servers_;
   EventStreamClient& link_;
   ControlState& state_;
   const Options options_;

@@ -34,7 +34,7 @@ class PurgeIndexSink final : public PurgeSink {
   void apply(std::span<const SequencedPurge> purges) override { index_.apply(purges); }
   void revalidate_objects_before(std::uint64_t seq) override { index_.mark_purges_unknown_up_to(seq); }
   void record_applied_seq(std::uint64_t seq) override { index_.set_applied_seq(seq); }
-  void set_revalidate_all(bool on) override { index_.set_purges_missing(on); }
+  void set_revalidate_all(bool on) override { index_.set_has_missing_purges(on); }
 
  private:
   PurgeIndex& index_;

@@ -28,7 +28,7 @@ bool RegionSteeringState::has_site_fault(std::string_view region, std::string_vi
                      [site](const wire::AddressFault& each) { return each.site == site; });
 }
 
-std::shared_ptr<const RegionSteeringState> SteeringMapTracker::regions() {
+std::shared_ptr<const RegionSteeringState> SteeringMapTracker::current_state() {
   const MutexLock lock(mutex_);
   if (regions_ != nullptr || logged_.text() == nullptr) return regions_;
   if (read_text_ != logged_.text()) {
@@ -72,7 +72,7 @@ void SteeringMapTracker::on_snapshot(std::uint64_t, const SnapshotSections& memb
   changed_();
 }
 
-void SteeringMapTracker::on_delta(const wire::Event& delta) {
+void SteeringMapTracker::on_delta(const wire::ControlStreamEvent& delta) {
   const bool is_map = delta.kind == wire::SteeringMapAssembler::kKind;
   if (!is_map && delta.kind != "edge" && delta.kind != "verdict" && delta.kind != wire::kRegionDrainKind)
     return;
@@ -83,7 +83,7 @@ void SteeringMapTracker::on_delta(const wire::Event& delta) {
     const MutexLock lock(mutex_);
     // Skip a steering map update that cannot be applied. It may come from a newer release. Otherwise a
     // snapshot will follow, which carries the complete map.
-    if (is_map && !logged_.apply(*json)) return;
+    if (is_map && !logged_.apply_chunk_entry(*json)) return;
     if (!is_map) apply_record(delta.kind, *json);
     regions_ = nullptr;
   }
@@ -93,7 +93,7 @@ void SteeringMapTracker::on_delta(const wire::Event& delta) {
 void SteeringMapTracker::apply_record(std::string_view kind, const wire::Json& record) {
   if (kind == "edge") return draining_.apply_edge_update(wire::parse_edge_record_view(record));
   if (kind == wire::kRegionDrainKind) return draining_.apply_drain_record(record);
-  Result<wire::Verdict> verdict = wire::parse_verdict(record);
+  Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(record);
   if (!verdict) return;
   std::string region = verdict->region;
   if (verdict->is_healthy() && verdict->faults.empty())

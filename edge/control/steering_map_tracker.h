@@ -21,7 +21,7 @@ namespace meridian::edge {
 // Immutable.
 struct RegionSteeringState {
   std::shared_ptr<const steering::SteeringMap> map;  // never nullptr
-  std::map<std::string, wire::Verdict, std::less<>> unhealthy;
+  std::map<std::string, wire::RegionHealthVerdict, std::less<>> unhealthy;
   std::vector<std::string> draining;  // names of the draining regions, sorted
 
   // Returns true if clients may be redirected from region `from` to `region`. Health verdicts apply only if
@@ -35,17 +35,17 @@ struct RegionSteeringState {
 // thread may read the result.
 class SteeringMapTracker final : public ControlSubscriber {
  public:
-  // `changed` is called on the event thread whenever regions() may have changed.
+  // `changed` is called on the event thread whenever current_state() may have changed.
   explicit SteeringMapTracker(std::function<void()> changed) : changed_(std::move(changed)) {}
 
   // Returns a flag that is true if the control plane has published a steering map.
   const std::atomic<bool>& has_map() const { return has_map_; }
   // Returns the current state, as the same object until something changes, or nullptr if there is no map that
   // this release can parse. Parses the map lazily.
-  std::shared_ptr<const RegionSteeringState> regions() EXCLUDES(mutex_);
+  std::shared_ptr<const RegionSteeringState> current_state() EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
-  void on_delta(const wire::Event& delta) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
 
  private:
   void apply_record(std::string_view kind, const wire::Json& record) REQUIRES(mutex_);
@@ -56,7 +56,7 @@ class SteeringMapTracker final : public ControlSubscriber {
   // milliseconds.
   Mutex mutex_;
   wire::SteeringMapAssembler logged_ GUARDED_BY(mutex_);
-  std::map<std::string, wire::Verdict, std::less<>> unhealthy_ GUARDED_BY(mutex_);
+  std::map<std::string, wire::RegionHealthVerdict, std::less<>> unhealthy_ GUARDED_BY(mutex_);
   steering::DrainingRegions draining_ GUARDED_BY(mutex_);
   std::shared_ptr<const std::string> read_text_ GUARDED_BY(mutex_);
   std::shared_ptr<const steering::SteeringMap> read_map_ GUARDED_BY(mutex_);  // parsed form of `read_text_`

@@ -15,7 +15,7 @@ class TrustedCaTracker final : public ControlSubscriber {
   explicit TrustedCaTracker(std::function<void(const std::string&)> trusts)
       : on_cas_changed_(std::move(trusts)) {}
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
-  void on_delta(const wire::Event& delta) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
 
  private:
   void apply_ca_record(std::string_view ca_record);

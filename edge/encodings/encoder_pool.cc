@@ -21,7 +21,7 @@ std::optional<SharedBytes> compress_piece(const EncoderPool::CompressJob& work) 
 EncoderPool::EncoderPool(EventLoop& loop) : loop_(loop) {}
 EncoderPool::~EncoderPool() = default;
 
-BlockingThread& EncoderPool::thread() {
+BlockingThread& EncoderPool::get_or_start_thread() {
   if (!thread_) thread_ = std::make_unique<BlockingThread>(loop_);
   return *thread_;
 }
@@ -41,14 +41,14 @@ void EncoderPool::release(coding::Coding coding, Encoder encoder) {
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
   if (idle.size() < kMaxIdleEncoders) return idle.push_back(std::move(encoder));
   // Free the encoder off the event loop, because returning a megabyte to the kernel is slow too.
-  thread().submit_job(
+  get_or_start_thread().submit_job(
       [encoder = std::move(encoder)]() mutable { return std::exchange(encoder, nullptr) != nullptr; },
       [](bool) {});
 }
 
 void EncoderPool::compress(CompressJob work, const std::weak_ptr<void>& owner,
                            std::function<void(std::optional<SharedBytes>)> done) {
-  thread().submit_job(
+  get_or_start_thread().submit_job(
       [work = std::move(work), owner] { return owner.expired() ? std::nullopt : compress_piece(work); },
       [owner, done = std::move(done)](std::optional<SharedBytes> coded) {
         if (const std::shared_ptr<void> held = owner.lock()) done(std::move(coded));

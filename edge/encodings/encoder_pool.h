@@ -47,7 +47,7 @@ class EncoderPool {
                 std::function<void(std::optional<SharedBytes>)> done);
 
  private:
-  BlockingThread& thread();
+  BlockingThread& get_or_start_thread();
 
   EventLoop& loop_;
   std::array<std::vector<Encoder>, coding::kCodings> idle_;

@@ -24,14 +24,14 @@ std::vector<SharedBytes> pieces_of(const Object& object) {
 
 // The variant's key starts with the response's key and a line feed, because purges match the text before the
 // first line feed.
-void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
-                         std::string& to) {
+void write_variant_cache_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
+                             std::string& to) {
   to.assign(response.key()).append("\n\nform ").append(coding::coding_name(name.coding));
   to.append(body.data(), body.size());
   if (name.coding == coding::Coding::kDelta) to.append(name.dictionary.data(), name.dictionary.size());
 }
 
-Ref<const Object> VariantWriter::create_variant(const EncodingJob& job) {
+Ref<const Object> EncodedVariantBuilder::create_variant(const VariantEncodingJob& job) {
   const std::optional<BodyEncodingInfo> known = body_encoding_info(*job.response);
   // Requests find a dictionary-compressed variant (a delta) through the response's BodyEncodingInfo. A
   // response gets that only when it is first compressed, so create a brotli variant first.
@@ -58,7 +58,7 @@ Ref<const Object> VariantWriter::create_variant(const EncodingJob& job) {
                        stays_plain ? pieces_of(*job.response) : copy_to_body_buffers(*coded));
 }
 
-std::optional<std::string> VariantWriter::decoded_body(const Object& response) {
+std::optional<std::string> EncodedVariantBuilder::decoded_body(const Object& response) {
   std::string held;
   held.reserve(response.body_size());
   for (std::size_t i = 0; i < response.body_piece_count(); ++i) held.append(response.body_piece(i).view());
@@ -68,7 +68,8 @@ std::optional<std::string> VariantWriter::decoded_body(const Object& response) {
   return plain && coding::sha256_digest(*plain) == encoding_info->digest ? std::move(plain) : std::nullopt;
 }
 
-std::optional<std::string> VariantWriter::encode(const EncodingJob& job, const std::string& plain) {
+std::optional<std::string> EncodedVariantBuilder::encode(const VariantEncodingJob& job,
+                                                         const std::string& plain) {
   if (job.variant_id.coding == coding::Coding::kPlain) return plain;
   if (job.variant_id.coding != coding::Coding::kDelta)
     return coder_.encode(job.variant_id.coding, job.effort, plain);
@@ -79,19 +80,20 @@ std::optional<std::string> VariantWriter::encode(const EncodingJob& job, const s
 
 // Returns the requested variant if it is already in RAM. Another job may have created it since this job was
 // submitted.
-Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, const coding::Digest& body) {
+Ref<const Object> EncodedVariantBuilder::find_existing_variant(const VariantEncodingJob& job,
+                                                               const coding::Digest& body) {
   const auto is_it = [&](const Ref<const Object>& object) {
     const std::optional<BodyEncodingInfo> encoding_info = object ? body_encoding_info(*object) : std::nullopt;
     return encoding_info && encoding_info->digest == body && encoding_info->coding == job.variant_id.coding &&
            encoding_info->effort >= job.effort && object->detached_body() == nullptr;
   };
   const Object& response = *job.response;
-  if (!ram_.holds_instance(response)) {
+  if (!ram_.contains_same_object(response)) {
     if (Ref<const Object> now = ram_.find(response.key_hash(), response.key()); is_it(now)) return now;
   }
   std::string key;
-  encoded_variant_key(response, body, job.variant_id, key);
-  const std::uint64_t hash = hash_of_key(key);
+  write_variant_cache_key(response, body, job.variant_id, key);
+  const std::uint64_t hash = hash_cache_key(key);
   Ref<const Object> variant = ram_.has_key(hash, key) ? ram_.find(hash, key) : Ref<const Object>();
   return is_it(variant) ? variant : Ref<const Object>();
 }
@@ -99,18 +101,20 @@ Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, c
 // Stores an encoded variant in RAM. The first compressed variant becomes the cached response's own body;
 // other variants become separate objects. The body is swapped only if the cache still holds this exact
 // response, so that a concurrent purge, 304 or newer response is not undone.
-Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const BodyEncodingInfo& encoding_info,
-                                               std::vector<SharedBytes> body) {
+Ref<const Object> EncodedVariantBuilder::store_variant(const VariantEncodingJob& job,
+                                                       const BodyEncodingInfo& encoding_info,
+                                                       std::vector<SharedBytes> body) {
   const Object& response = *job.response;
   const std::optional<BodyEncodingInfo> known = body_encoding_info(response);
   std::string key;
-  encoded_variant_key(response, encoding_info.digest, {encoding_info.coding, job.variant_id.dictionary}, key);
+  write_variant_cache_key(response, encoding_info.digest, {encoding_info.coding, job.variant_id.dictionary},
+                          key);
   ObjectMeta meta = response.meta();
   std::string head(response.head());
   set_body_encoding_info(encoding_info, head, meta);
   if (job.variant_id.coding != coding::Coding::kDelta && (!known || known->coding == encoding_info.coding)) {
     Ref<Object> packed = Object::from_fetched_body(response.key(), meta, head, body);
-    if (packed && response.is_hot_copy()) packed->mark_hot_copy();
+    if (packed && response.is_peer_replica()) packed->mark_as_peer_replica();
     if (ram_.replace(response, packed)) {
       ram_.remove(key);
       return packed;
@@ -137,23 +141,23 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
   if (!variant) return variant;
   // Keep the variant out of SSD and memcached, because recreating it is cheaper than storing it there. Those
   // tiers skip objects with the hot-copy flag.
-  variant->mark_hot_copy();
+  variant->mark_as_peer_replica();
   ram_.put_if(variant, [&] {
     // Store the variant only if the response was not purged during encoding. The purge status is kUnknown if
     // the index lacks some purges. In that case, require that the response is still cached.
     const PurgeStatus verdict = check_purges(purges_, response).status;
     return verdict != PurgeStatus::kHardPurged &&
-           (verdict != PurgeStatus::kUnknown || ram_.holds_instance(response));
+           (verdict != PurgeStatus::kUnknown || ram_.contains_same_object(response));
   });
   return variant;
 }
 
-std::vector<SharedBytes> VariantWriter::copy_to_body_buffers(std::string_view bytes) const {
+std::vector<SharedBytes> EncodedVariantBuilder::copy_to_body_buffers(std::string_view bytes) const {
   SharedBytes rest = SharedBytes::copy_of(bytes);
   if (!pages_ || bytes.size() <= Object::kInlineBody) return {rest};
   std::vector<SharedBytes> body;
   PageWriter writer(pages_, bytes.size());
-  while (rest.size > 0) body.push_back(writer.consume_prefix(rest));
+  while (rest.size > 0) body.push_back(writer.move_prefix_to_file(rest));
   return body;
 }
 

@@ -31,10 +31,10 @@ struct EncodedVariantId {
 
 // Writes the cache key of a variant that is stored separately from the response. `body` is the digest in the
 // response's BodyEncodingInfo.
-void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
-                         std::string& to);
+void write_variant_cache_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
+                             std::string& to);
 
-struct EncodingJob {
+struct VariantEncodingJob {
   Ref<const Object> response;  // the cached response; its whole body must be in memory
   EncodedVariantId variant_id;
   coding::CompressionEffort effort = coding::CompressionEffort::kFast;
@@ -45,12 +45,12 @@ struct EncodingJob {
 
 // Compresses or decompresses cached responses and stores the resulting variants. Blocking, so it must not run
 // on an event loop. Used on one thread only.
-class VariantWriter {
+class EncodedVariantBuilder {
  public:
   // Callback for each variant that is encoded or decoded. The constructor's `pages` is the storage for large
   // bodies, and may be nullptr.
   using Count = std::function<void(coding::Coding, coding::CompressionEffort)>;
-  VariantWriter(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages, Count count)
+  EncodedVariantBuilder(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages, Count count)
       : ram_(ram), purges_(purges), pages_(std::move(pages)), count_(std::move(count)) {}
 
   // Creates the requested variant, or reuses it if it is already in RAM. Returns an object with a
@@ -59,13 +59,13 @@ class VariantWriter {
   //
   // Returns an empty Ref if the codec fails, or if the body of `dictionary_source` does not have the
   // requested dictionary's digest.
-  Ref<const Object> create_variant(const EncodingJob& job);
+  Ref<const Object> create_variant(const VariantEncodingJob& job);
 
  private:
   std::optional<std::string> decoded_body(const Object& response);
-  std::optional<std::string> encode(const EncodingJob& job, const std::string& plain);
-  Ref<const Object> find_existing_variant(const EncodingJob& job, const coding::Digest& body);
-  Ref<const Object> store_variant(const EncodingJob& job, const BodyEncodingInfo& encoding_info,
+  std::optional<std::string> encode(const VariantEncodingJob& job, const std::string& plain);
+  Ref<const Object> find_existing_variant(const VariantEncodingJob& job, const coding::Digest& body);
+  Ref<const Object> store_variant(const VariantEncodingJob& job, const BodyEncodingInfo& encoding_info,
                                   std::vector<SharedBytes> body);
   std::vector<SharedBytes> copy_to_body_buffers(std::string_view bytes) const;
 

@@ -29,7 +29,8 @@ VariantEncoder::~VariantEncoder() {
   for (ThreadPool& pool : pools_) pool.request_stop();
 }
 
-bool VariantEncoder::submit(EncodingJob order, const config::EdgeConfig& config, EventLoop& loop, Done done) {
+bool VariantEncoder::submit(VariantEncodingJob order, const config::EdgeConfig& config, EventLoop& loop,
+                            Done done) {
   const coding::CompressionEffort effort = order.effort;
   const bool is_best = effort == coding::CompressionEffort::kBest;
   const bool is_plain = order.variant_id.coding == coding::Coding::kPlain;
@@ -58,24 +59,24 @@ bool VariantEncoder::submit(EncodingJob order, const config::EdgeConfig& config,
   return true;
 }
 
-std::unique_ptr<VariantWriter> VariantEncoder::acquire_writer(coding::CompressionEffort effort) {
+std::unique_ptr<EncodedVariantBuilder> VariantEncoder::acquire_writer(coding::CompressionEffort effort) {
   {
     MutexLock lock(mutex_);
-    std::vector<std::unique_ptr<VariantWriter>>& idle = queue_for(effort).idle_writers;
+    std::vector<std::unique_ptr<EncodedVariantBuilder>>& idle = queue_for(effort).idle_writers;
     if (!idle.empty()) {
-      std::unique_ptr<VariantWriter> writer = std::move(idle.back());
+      std::unique_ptr<EncodedVariantBuilder> writer = std::move(idle.back());
       idle.pop_back();
       return writer;
     }
   }
-  return std::make_unique<VariantWriter>(
+  return std::make_unique<EncodedVariantBuilder>(
       ram_, purges_, pages_, [this](coding::Coding coding, coding::CompressionEffort with) {
         variants_created_[static_cast<std::size_t>(coding)][static_cast<std::size_t>(with)].fetch_add(1);
       });
 }
 
 void VariantEncoder::run_job(const Job& job) {
-  std::unique_ptr<VariantWriter> writer = acquire_writer(job.order.effort);
+  std::unique_ptr<EncodedVariantBuilder> writer = acquire_writer(job.order.effort);
   const Ref<const Object> variant = writer->create_variant(job.order);
   std::list<Job> ended;
   {
@@ -93,10 +94,10 @@ void VariantEncoder::run_job(const Job& job) {
 void VariantEncoder::report_metrics(stats::MetricSink& to) const {
   for (std::size_t i = 0; i < coding::kCodings; ++i) {
     const std::string_view name = coding::coding_name(static_cast<coding::Coding>(i));
-    to.set(stats::SourcedMetric::kFormsMade, static_cast<double>(variants_created_[i][0].load()),
-           {name, "fast"});
-    to.set(stats::SourcedMetric::kFormsMade, static_cast<double>(variants_created_[i][1].load()),
-           {name, "best"});
+    to.report_value(stats::SourcedMetric::kFormsMade, static_cast<double>(variants_created_[i][0].load()),
+                    {name, "fast"});
+    to.report_value(stats::SourcedMetric::kFormsMade, static_cast<double>(variants_created_[i][1].load()),
+                    {name, "best"});
   }
 }
 

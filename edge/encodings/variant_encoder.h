@@ -29,28 +29,29 @@ class VariantEncoder {
   VariantEncoder(const VariantEncoder&) = delete;
   VariantEncoder& operator=(const VariantEncoder&) = delete;
 
-  // Receives the result of VariantWriter::create_variant(), on the event loop that submitted the job.
+  // Receives the result of EncodedVariantBuilder::create_variant(), on the event loop that submitted the job.
   using Done = std::function<void(Ref<const Object>)>;
   // Queues a job; `done` may be empty. Returns false if the queue is full. A decompression job is always
   // accepted and runs first, because its client accepts no other coding.
-  [[nodiscard]] bool submit(EncodingJob order, const config::EdgeConfig& config, EventLoop& loop, Done done);
+  [[nodiscard]] bool submit(VariantEncodingJob order, const config::EdgeConfig& config, EventLoop& loop,
+                            Done done);
   void report_metrics(stats::MetricSink& to) const;
 
  private:
   struct Job {
-    EncodingJob order;
+    VariantEncodingJob order;
     std::vector<std::pair<EventLoop*, Done>> waiters = {};
   };
   // The queued and running jobs of one compression effort level.
   struct JobQueue {
     std::list<Job> jobs;
     // A writer keeps its codec state between jobs. There is at most one writer for each thread.
-    std::vector<std::unique_ptr<VariantWriter>> idle_writers;
+    std::vector<std::unique_ptr<EncodedVariantBuilder>> idle_writers;
   };
   JobQueue& queue_for(coding::CompressionEffort effort) REQUIRES(mutex_) {
     return queues_[static_cast<std::size_t>(effort)];
   }
-  std::unique_ptr<VariantWriter> acquire_writer(coding::CompressionEffort effort) EXCLUDES(mutex_);
+  std::unique_ptr<EncodedVariantBuilder> acquire_writer(coding::CompressionEffort effort) EXCLUDES(mutex_);
   void run_job(const Job& job) EXCLUDES(mutex_);
 
   RamTier& ram_;

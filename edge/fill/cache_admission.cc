@@ -19,8 +19,9 @@ bool allows_single_cors_origin(const http::FieldList& response) {
 
 }  // namespace
 
-bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length,
-                                       bool no_body, FillHead& fill_head) {
+bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
+                                                std::optional<std::uint64_t> length, bool no_body,
+                                                FillHead& fill_head) {
   http::StorabilityDecision decision = rules_.decide_storage(head);
   const bool may_keep = decision.is_storable();
   if (decision.is_storable() && !rules_.should_store_locally(length))
@@ -60,7 +61,7 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
     shareable = rules_.may_share_response(decision.times);
     record_shareability(shareable, fill_head.vary, (fill_head.meta.flags & http::kStoredAssumedPublic) != 0);
   } else if (scope_.plan.may_store) {
-    scope_.count_not_stored(decision.reason);
+    scope_.record_not_stored_reason(decision.reason);
     store_hit_for_miss_marker(head.status, decision.reason);
   }
   // If the body is cached as slices (fixed-size byte ranges), do not let other requests share this fetch.
@@ -70,8 +71,8 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
   if (scope_.plan.validate_range && head.status == 206) shareable = false;
   if (!writer_.try_reserve_storage(fill_head)) {
     fill_head.stored = shareable = false;
-    fill_head.reason = http::bad_message_name(http::NotStoredReason::kTierRefused);
-    scope_.count_not_stored(http::NotStoredReason::kTierRefused);
+    fill_head.reason = http::reason_token(http::NotStoredReason::kTierRefused);
+    scope_.record_not_stored_reason(http::NotStoredReason::kTierRefused);
     store_hit_for_miss_marker(head.status, http::NotStoredReason::kTierRefused);
   }
   if (scope_.range_not_stored_reason != http::NotStoredReason::kNone) return false;
@@ -86,8 +87,8 @@ void CacheAdmission::build_fill_head(const http::ResponseHead& head,
   to.status = head.status;
   if (head.reason != http::reason_phrase(head.status)) to.phrase = head.reason;
   to.stored = decision.is_storable();
-  if (!to.stored) to.reason = http::bad_message_name(decision.reason);
-  to.tier = scope_.tier();
+  if (!to.stored) to.reason = http::reason_token(decision.reason);
+  to.tier = scope_.response_source_tier();
   set_stored_freshness(to.meta, decision.times);
   to.meta.status = static_cast<std::uint16_t>(head.status);
   to.meta.site = scope_.site().id;
@@ -123,7 +124,8 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Exception: a response from
   // the edge of this region that is responsible for the key (a hot copy). That edge holds the other
   // encodings.
-  if (scope_.site().is_compression_enabled && !scope_.is_hot_copy() && !has_content_encoding(head.fields)) {
+  if (scope_.site().is_compression_enabled && !scope_.is_response_from_key_owner() &&
+      !has_content_encoding(head.fields)) {
     remove_accept_encoding(fill_head.vary);
     if (fill_head.vary.empty()) return key;
   }
@@ -137,7 +139,7 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   if (plan.collapse_key.empty() || plan.variant != plan.unnormalized_key || is_partial) return key;
   scope_.close_to_new_requests();
   plan.collapse_key = key + "\n\nsite " + std::to_string(scope_.site().id);
-  context.fills().add_alias_key(hash_of_key(plan.collapse_key), plan.collapse_key, plan.hash,
+  context.fills().add_alias_key(hash_cache_key(plan.collapse_key), plan.collapse_key, plan.hash,
                                 scope_.generation, scope_.fill);
   return key;
 }
@@ -177,7 +179,7 @@ void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason
   // - Only this request prevented caching, for example with no-store. A marker would disable collapsing for
   //   all clients.
   // - Another edge caches the response.
-  if (is_caused_by_request(reason) || reason == http::NotStoredReason::kOtherEdge) return;
+  if (is_request_specific_reason(reason) || reason == http::NotStoredReason::kOtherEdge) return;
   if (status != 304) record_shareability(false);
   if (plan.collapse_key.empty()) return;
   // Normally keep a stale cached response, and store no hit-for-miss marker. Replace it only if it has
@@ -189,8 +191,8 @@ void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason
   if ((plan.stale && !replaced) || scope_.was_purged_meanwhile()) return;
   // This fetch was not collapsed, so another fetch may have cached a shareable response meanwhile. Do not
   // overwrite that response with a hit-for-miss marker.
-  if (scope_.fill->hints().is_likely_private() &&
-      context.store().find(hash_of_key(plan.vary_index_key()), plan.vary_index_key()))
+  if (scope_.fill->collapsing_hints().is_likely_private() &&
+      context.store().find(hash_cache_key(plan.vary_index_key()), plan.vary_index_key()))
     return;
   if (replaced) context.store().remove_if_current(*plan.stale);
   ObjectMeta like;

@@ -25,8 +25,8 @@ class CacheAdmission {
 
   // Writes the response head for the fill's readers to the empty `fill_head`, and sets up the cache writer
   // for the body. Returns true if the response may be shared.
-  bool evaluate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body,
-                         FillHead& fill_head);
+  bool decide_storage_and_sharing(const http::ResponseHead& head, std::optional<std::uint64_t> length,
+                                  bool no_body, FillHead& fill_head);
 
  private:
   void build_fill_head(const http::ResponseHead& head, const http::StorabilityDecision& decision,

@@ -27,7 +27,7 @@ CacheBodyWriter::CacheBodyWriter(FetchContext& scope, std::function<void()> on_w
 
 std::uint64_t CacheBodyWriter::max_storable_bytes() const {
   const std::uint64_t site_limit = scope_.site().config.cache.max_object_bytes;
-  const Store& store = scope_.context.store();
+  const TieredStore& store = scope_.context.store();
   const std::uint64_t most = partial_ ? store.max_object_bytes() : store.max_body_bytes();
   return site_limit == 0 ? most : std::min(most, site_limit);
 }
@@ -43,7 +43,7 @@ void CacheBodyWriter::begin_storing(std::string key, bool is_partial) {
   scope_.context.counters().adjust_gauge(stats::kFillsRunning, +1);
 }
 
-void CacheBodyWriter::clear_storing_flag() {
+void CacheBodyWriter::mark_as_not_storing() {
   storing_ = false;
   scope_.context.counters().adjust_gauge(stats::kFillsRunning, -1);
 }
@@ -61,7 +61,7 @@ bool CacheBodyWriter::try_begin_sliced_storage(FillHead& head, const http::Reque
   if (!object) return false;
   const ByteSpan part{range->range.first, range->range.last + 1};
   const SliceGrid grid(length, scope_.site().config.cache.slice_bytes,
-                       Store::get_ssd_object(*object).chunk_bytes);
+                       TieredStore::get_ssd_object(*object).chunk_bytes);
   // Store slices from this response only if it has a Content-Length. Without one, a body that contradicts its
   // Content-Range is detected only at its end, which is never reached if the client disconnects early. The
   // slices can still be stored by later slice fetches, which check the size first.
@@ -70,23 +70,23 @@ bool CacheBodyWriter::try_begin_sliced_storage(FillHead& head, const http::Reque
   if (head.length)
     slices_.emplace(context.store(), object, grid, part, head.meta,
                     [this] { return scope_.is_still_storable(); });
-  clear_storing_flag();
+  mark_as_not_storing();
   return true;
 }
 
 bool CacheBodyWriter::try_reserve_storage(const FillHead& head) {
   if (!storing_ || !head.length || fits_ram(*head.length) || try_begin_ssd_write(head)) return true;
-  clear_storing_flag();
+  mark_as_not_storing();
   return false;
 }
 
 // Starts writing the body to SSD. Returns false if the SSD tier does not accept it.
 bool CacheBodyWriter::try_begin_ssd_write(const FillHead& head) {
-  if (partial_ || scope_.is_hot_copy()) return false;
-  Store& store = scope_.context.store();
+  if (partial_ || scope_.is_response_from_key_owner()) return false;
+  TieredStore& store = scope_.context.store();
   ObjectMeta meta = head.meta;
   const std::string encoded_head =
-      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
+      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.edge_name(), meta);
   std::unique_ptr<SsdFill> fill = store.begin_ssd_fill(key_, meta, encoded_head, head.length);
   if (!fill) return false;
   ssd_ = std::make_unique<SsdBodyWriter>(scope_, std::move(fill),
@@ -118,16 +118,16 @@ void CacheBodyWriter::append(SharedBytes bytes) {
       stop_storing(http::NotStoredReason::kTooLarge);
     else if (is_writing_to_ssd() && !ssd_->append(bytes))
       stop_storing(http::NotStoredReason::kTierRefused);
-    else if (!is_writing_to_ssd() && !memory_.add(bytes.size))
+    else if (!is_writing_to_ssd() && !memory_.try_grow(bytes.size))
       stop_storing(http::NotStoredReason::kFillsFull);
   }
-  if (storing_ && !is_writing_to_ssd()) return append_in_pages(std::move(bytes));
+  if (storing_ && !is_writing_to_ssd()) return append_via_page_file(std::move(bytes));
   fill.append(std::move(bytes));
 }
 
 // Appends the bytes to the body. A potentially large body is written to the PageFile, an in-memory file.
 // Current and later clients can then be served from it with sendfile(), without copying.
-void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
+void CacheBodyWriter::append_via_page_file(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
   const std::shared_ptr<PageFile>& file = scope_.context.page_file();
   const std::optional<std::uint64_t>& length = fill.head().length;
@@ -135,7 +135,7 @@ void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
     pages_.emplace(file, length.value_or(0));
   if (!pages_) return fill.append(std::move(bytes));
   // Check `closed_`, because readers run inside append() and may end the fetch.
-  while (bytes.size > 0 && !closed_) fill.append(pages_->consume_prefix(bytes));
+  while (bytes.size > 0 && !closed_) fill.append(pages_->move_prefix_to_file(bytes));
 }
 
 // Appends body bytes to the slices being stored. At most one slice is buffered here.
@@ -145,7 +145,7 @@ void CacheBodyWriter::append_to_slices(const SharedBytes& bytes) {
   const bool is_announced = scope_.fill->body().size() + bytes.size <= announced;
   if (is_announced && slices_->can_accept(bytes.size)) {
     slices_->append(bytes);
-    if (memory_.set(slices_->buffered_bytes())) return;
+    if (memory_.try_resize(slices_->buffered_bytes())) return;
   }
   slices_.reset();
   memory_.release();
@@ -176,7 +176,7 @@ bool CacheBodyWriter::finish() {
 // Records the result of committing the body to SSD. Readers get the complete body even if the commit failed.
 void CacheBodyWriter::on_ssd_commit_done(SsdFill::WriteResult written) {
   LoopContext& context = scope_.context;
-  clear_storing_flag();
+  mark_as_not_storing();
   const bool stored = written == SsdFill::WriteResult::kDone;
   if (stored) {
     context.store().on_ssd_fill_committed(key_);
@@ -184,14 +184,14 @@ void CacheBodyWriter::on_ssd_commit_done(SsdFill::WriteResult written) {
     if (!scope_.is_still_storable()) context.store().remove(key_);
     context.counters().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
   } else {
-    scope_.count_not_stored(!ssd_->was_purged_meanwhile()   ? http::NotStoredReason::kTierRefused
-                            : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
-                                                            : http::NotStoredReason::kInvalidated);
+    scope_.record_not_stored_reason(!ssd_->was_purged_meanwhile()   ? http::NotStoredReason::kTierRefused
+                                    : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
+                                                                    : http::NotStoredReason::kInvalidated);
   }
   context.counters().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);
 }
 
-void CacheBodyWriter::abandon_incomplete(http::NotStoredReason reason) {
+void CacheBodyWriter::abandon_incomplete_body(http::NotStoredReason reason) {
   if (!storing_) return;
   if (is_writing_to_ssd()) store_received_slices();
   stop_storing(reason);
@@ -210,17 +210,18 @@ void CacheBodyWriter::store_received_slices() {
   if (!body) return;
   ObjectMeta meta = head.meta;
   const std::string encoded_head =
-      encode_stored_head(stored_lines(head), head.edge_fields, context.name(), meta);
+      encode_stored_head(stored_lines(head), head.edge_fields, context.edge_name(), meta);
   context.store().on_ssd_fill_committed(key_);
-  context.store().put_detached_head(Object::make_detached(key_, meta, encoded_head, *head.length, body),
-                                    [this] { return scope_.is_still_storable(); });
+  context.store().put_head_without_body(
+      Object::make_with_detached_body(key_, meta, encoded_head, *head.length, body),
+      [this] { return scope_.is_still_storable(); });
   if (!scope_.is_still_storable()) context.store().remove(key_);
 }
 
 void CacheBodyWriter::stop_storing(http::NotStoredReason reason) {
   stats::ThreadCounters& counters = scope_.context.counters();
-  if (storing_) clear_storing_flag();
-  scope_.count_not_stored(reason);
+  if (storing_) mark_as_not_storing();
+  scope_.record_not_stored_reason(reason);
   if (reason == http::NotStoredReason::kTooLarge) counters.add(stats::kLimits, stats::Limit::kMaxObject);
   counters.add(stats::kFills, reason == http::NotStoredReason::kBroken      ? stats::FillEnd::kBroken
                               : reason == http::NotStoredReason::kAbandoned ? stats::FillEnd::kAbandoned
@@ -245,13 +246,13 @@ void CacheBodyWriter::share_uncached_response(SlowReaderBudget::Audience readers
       std::make_unique<SlowReaderBudget>(scope_.context.buffered_fill_bytes(), max_bytes, readers), proof);
 }
 
-void CacheBodyWriter::close() {
+void CacheBodyWriter::close_and_release_memory() {
   closed_ = true;
   memory_.release();
 }
 
 void CacheBodyWriter::store_in_ram() {
-  clear_storing_flag();
+  mark_as_not_storing();
   pages_.reset();
   std::vector<SharedBytes> body = scope_.fill->body().retained_pieces();
   if (partial_) return store_partial_response(std::move(body));
@@ -259,9 +260,9 @@ void CacheBodyWriter::store_in_ram() {
   scope_.context.counters().observe(stats::kObjectSize,
                                     static_cast<std::int64_t>(scope_.fill->body().size()));
   ObjectMeta meta = head.meta;
-  scope_.cap_hot_copy_ttl(meta);
+  scope_.cap_ttl_if_from_key_owner(meta);
   const std::string encoded_head =
-      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
+      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.edge_name(), meta);
   Ref<Object> object = Object::from_fetched_body(key_, meta, encoded_head, std::move(body));
   // Pass the new cache object to the requests that wait for a compressed response. They compress its body.
   if (scope_.site().is_compression_enabled) scope_.fill->set_stored_object(object);
@@ -282,7 +283,7 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   PartialBody part{*range, std::move(body)};
   std::string key;
   partial_response_key(key_, key);
-  const Ref<const Object> old = context.store().find(hash_of_key(key), key);
+  const Ref<const Object> old = context.store().find(hash_cache_key(key), key);
   ObjectMeta meta = head.meta;
   EdgeOnlyFields own = head.edge_fields;
   const bool is_alive =
@@ -298,12 +299,12 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kContentRange) http::append_field(block, field.name, field.value);
   }
-  scope_.cap_hot_copy_ttl(meta);
+  scope_.cap_ttl_if_from_key_owner(meta);
   const http::ContentRange& held = part.range;
   if (held.complete_length && held.range.first == 0 && held.range.size() == *held.complete_length) {
     meta.status = 200;
     meta.flags = static_cast<std::uint16_t>(meta.flags & ~http::kStoredPartial);
-    const std::string encoded_head = encode_stored_head(block, own, context.name(), meta);
+    const std::string encoded_head = encode_stored_head(block, own, context.edge_name(), meta);
     store_unless_invalidated(Object::from_fetched_body(key_, meta, encoded_head, std::move(part.body)));
     context.store().remove(key);
     return;
@@ -317,11 +318,11 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   store_unless_invalidated(Object::from_fetched_body(key, meta, block, std::move(part.body)));
 }
 
-bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
+bool CacheBodyWriter::is_prefetch_superseded_in_cache(const Object& object) const {
   const FetchPlan& plan = scope_.plan;
   if (!plan.is_prefetch) return false;
-  const Store& store = scope_.context.store();
-  return store.has_key_in_ram(object) && !(plan.stale && store.holds_instance(*plan.stale));
+  const TieredStore& store = scope_.context.store();
+  return store.has_key_in_ram(object) && !(plan.stale && store.has_same_object_in_ram(*plan.stale));
 }
 
 // Stores the object unless it was invalidated. An invalidation on any thread first increments a counter and
@@ -329,11 +330,11 @@ bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
 // invalidation, or the invalidation finds the object.
 void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
   LoopContext& context = scope_.context;
-  if (object && scope_.is_hot_copy()) object->mark_hot_copy();
+  if (object && scope_.is_response_from_key_owner()) object->mark_as_peer_replica();
   if (!object || !scope_.is_still_storable()) {
-    scope_.count_not_stored(!object                         ? http::NotStoredReason::kTooLarge
-                            : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
-                                                            : http::NotStoredReason::kInvalidated);
+    scope_.record_not_stored_reason(!object                         ? http::NotStoredReason::kTooLarge
+                                    : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
+                                                                    : http::NotStoredReason::kInvalidated);
     context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
     return;
   }
@@ -344,9 +345,9 @@ void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
   if (scope_.plan.is_prefetch && scope_.site().is_compression_enabled)
     list = context.store().find(object->key_hash(), object->key());
   if (list && (list->meta().flags & kObjectVaryIndex) == 0) list.reset();
-  const bool stored = context.store().put_if(object, [&] {
-    return scope_.is_still_storable() &&
-           (!is_prefetch_superseded(*object) || (list && context.store().holds_instance(*list)));
+  const bool stored = context.store().put_if_still_valid(object, [&] {
+    return scope_.is_still_storable() && (!is_prefetch_superseded_in_cache(*object) ||
+                                          (list && context.store().has_same_object_in_ram(*list)));
   });
   if (stored) context.record_cache_access(object->key_hash(), *object);
   context.counters().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);

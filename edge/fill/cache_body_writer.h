@@ -50,9 +50,9 @@ class CacheBodyWriter {
   // Stores the complete body. Returns false if the SSD write buffer is full and the call must be repeated.
   bool finish();
   // Abandons an incomplete body. Keeps the bytes received so far if the missing slices can be fetched later.
-  void abandon_incomplete(http::NotStoredReason reason);
+  void abandon_incomplete_body(http::NotStoredReason reason);
   // Releases the memory reservation. Call when the fetch has finished.
-  void close();
+  void close_and_release_memory();
   // Lets the requests that read this fetch share a response that is not cached. The body is buffered for slow
   // clients while the memory budget allows.
   void share_uncached_response(SlowReaderBudget::Audience readers);
@@ -64,15 +64,15 @@ class CacheBodyWriter {
   bool try_begin_ssd_write(const FillHead& head);
   bool try_move_body_to_ssd();
   void on_ssd_progress(bool has_capacity);
-  void append_in_pages(SharedBytes bytes);
+  void append_via_page_file(SharedBytes bytes);
   void append_to_slices(const SharedBytes& bytes);
-  void clear_storing_flag();
+  void mark_as_not_storing();
   void stop_storing(http::NotStoredReason reason);
   void store_in_ram();
   void store_partial_response(std::vector<SharedBytes> body);
   void store_unless_invalidated(Ref<Object> object);
   // Returns true if a client's request stored another response while this prefetch was running.
-  bool is_prefetch_superseded(const Object& object) const;
+  bool is_prefetch_superseded_in_cache(const Object& object) const;
   void on_ssd_commit_done(SsdFill::WriteResult written);
   void store_received_slices();
 

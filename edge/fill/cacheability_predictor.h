@@ -34,12 +34,13 @@ class CacheabilityPredictor {
     return prediction_key(path_group_hash(key), client_type);
   }
   Prediction predict(std::uint64_t kind) const {
-    const std::uint64_t found = entry_for(kind).load(std::memory_order_relaxed);
+    const std::uint64_t found = slot_for_prediction_key(kind).load(std::memory_order_relaxed);
     return (found ^ kind) >> kLastBits == 0 ? static_cast<Prediction>(found & kLastMask)
                                             : Prediction::kUnknown;
   }
   void record_outcome(std::uint64_t kind, Prediction last) {
-    entry_for(kind).store((kind & ~kLastMask) | static_cast<std::uint64_t>(last), std::memory_order_relaxed);
+    slot_for_prediction_key(kind).store((kind & ~kLastMask) | static_cast<std::uint64_t>(last),
+                                        std::memory_order_relaxed);
   }
 
  private:
@@ -48,8 +49,10 @@ class CacheabilityPredictor {
   static constexpr unsigned kLastBits = 2;
   static constexpr std::uint64_t kLastMask = (1U << kLastBits) - 1;
   using Entry = std::atomic<std::uint64_t>;
-  const Entry& entry_for(std::uint64_t kind) const { return entries_[(kind >> kLastBits) % kTableSize]; }
-  Entry& entry_for(std::uint64_t kind) { return entries_[(kind >> kLastBits) % kTableSize]; }
+  const Entry& slot_for_prediction_key(std::uint64_t kind) const {
+    return entries_[(kind >> kLastBits) % kTableSize];
+  }
+  Entry& slot_for_prediction_key(std::uint64_t kind) { return entries_[(kind >> kLastBits) % kTableSize]; }
 
   std::vector<Entry> entries_ = std::vector<Entry>(kTableSize);
 };

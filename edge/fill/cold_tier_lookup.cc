@@ -16,8 +16,8 @@ void ColdTierLookup::start(ColdLookupRequester& requester, const http::StorePoli
   hash_ = hash;
   primary_hash_ = primary_hash;
   generation_ = generation;
-  context_.store().lookup_cold_tiers(hash, key,
-                                     [this](Ref<const Object> found) { complete(std::move(found)); });
+  context_.store().lookup_cold_tiers(
+      hash, key, [this](Ref<const Object> found) { validate_and_deliver_result(std::move(found)); });
 }
 
 // Returns true if the key was not invalidated during the lookup. An invalidation has three steps: it
@@ -34,16 +34,16 @@ bool ColdTierLookup::is_still_valid(std::int64_t response_time_s) const {
 //
 // With `control` but no control nodes, the edge numbers purges by its clock in milliseconds, so the current
 // time is the limit. Without `control`, it counts from 1.
-bool ColdTierLookup::has_known_purge_seq(const Object& object) const {
-  const ControlThread* const control = context_.control();
+bool ColdTierLookup::has_plausible_purge_seq(const Object& object) const {
+  const ControlThread* const control = context_.control_thread();
   if (control != nullptr && control->has_control_nodes()) return true;
   const std::int64_t now_ms = control != nullptr ? context_.loop().wall_ms() : 0;
   return object.meta().fill_seq <=
          std::max(context_.purges().applied_seq(), static_cast<std::uint64_t>(now_ms));
 }
 
-void ColdTierLookup::complete(Ref<const Object> object) {
-  if (object && (!has_known_purge_seq(*object) || !is_allowed_by_store_policy(*object, rules_)))
+void ColdTierLookup::validate_and_deliver_result(Ref<const Object> object) {
+  if (object && (!has_plausible_purge_seq(*object) || !is_allowed_by_store_policy(*object, rules_)))
     object.reset();
   if (object) {
     const std::int64_t time_s = object->meta().response_time_s;

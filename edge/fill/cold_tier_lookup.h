@@ -33,8 +33,8 @@ class ColdTierLookup {
   void detach_requester() { requester_ = nullptr; }
 
  private:
-  void complete(Ref<const Object> object);
-  bool has_known_purge_seq(const Object& object) const;
+  void validate_and_deliver_result(Ref<const Object> object);
+  bool has_plausible_purge_seq(const Object& object) const;
   bool is_still_valid(std::int64_t response_time_s) const;
 
   LoopContext& context_;

@@ -12,13 +12,13 @@ class RequestCollapsingHints {
   // Returns the wire::PeerRequestRole with which this fetch contacts its first edge, or kOriginOnly. Roles
   // increase along the path to the origin. A peer request with the same or a higher role must not wait for
   // this fetch. The fetch may itself be waiting for that request's sender, which would be a deadlock.
-  std::uint8_t upstream_role() const { return upstream_role_.load(std::memory_order_relaxed); }
-  void set_upstream_role(std::uint8_t role) { upstream_role_.store(role, std::memory_order_relaxed); }
+  std::uint8_t peer_request_role() const { return upstream_role_.load(std::memory_order_relaxed); }
+  void set_peer_request_role(std::uint8_t role) { upstream_role_.store(role, std::memory_order_relaxed); }
 
   // Returns true if a request has already given up waiting for this fetch's response head, after the time set
   // by `stale_wait`. Other requests then serve their stale cached copy at once instead of waiting.
   bool is_slow() const { return is_slow_.load(std::memory_order_relaxed); }
-  void set_slow() { is_slow_.store(true, std::memory_order_relaxed); }
+  void mark_fetch_slow() { is_slow_.store(true, std::memory_order_relaxed); }
 
   // Returns true if the response is probably private, so that other requests should not wait for it.
   bool is_likely_private() const { return is_likely_private_.load(std::memory_order_relaxed); }

@@ -54,8 +54,8 @@ std::shared_ptr<upstream::PinnedConnectionPool> pinned_connection_pool_for(
   std::unique_ptr<http::ConnectionData>& data = exchange.connection_data();
   if (!data) data = std::make_unique<ConnectionLogins>();
   std::vector<Login>& logins = static_cast<ConnectionLogins&>(*data).logins;
-  std::erase_if(logins,
-                [](const Login& login) { return login.origins.expired() || login.pool->is_retired(); });
+  std::erase_if(
+      logins, [](const Login& login) { return login.origins.expired() || login.pool->has_pinning_ended(); });
   std::optional<std::string> client;
   if (proxied_client != nullptr) client = *proxied_client;
   for (const Login& login : logins) {

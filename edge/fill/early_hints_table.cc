@@ -10,7 +10,8 @@ namespace meridian::edge {
 // Returns true if any purge may match the page, including soft purges and purges evicted from the index. A
 // false positive is cheap: the page is served as usual, only without Early Hints.
 bool PageEarlyHints::is_purged(const PurgeIndex& purges) const {
-  return !purges.check_object({key, hash_of_key(key), site, {tags, more_tags}}, age).is_unpurged();
+  return !purges.check_object_against_purges({key, hash_cache_key(key), site, {tags, more_tags}}, age)
+              .is_unpurged();
 }
 
 std::size_t PageEarlyHints::footprint_bytes() const {

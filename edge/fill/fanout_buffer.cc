@@ -27,7 +27,7 @@ void FanoutBuffer::append(SharedBytes piece) {
 bool FanoutBuffer::should_pause_producer() {
   const OptionalLock lock(mutex_, is_shared_);
   if (is_retaining_) return false;
-  discard_read_pieces();
+  discard_consumed_pieces();
   if (is_shared_) drop_slow_readers();
   is_producer_paused_ = !backing_ && (producer_lead_bytes() > window_bytes() ||
                                       (is_shared_ && find_blocking_reader() != nullptr));
@@ -52,7 +52,7 @@ void FanoutBuffer::stop_retaining(std::unique_ptr<SlowReaderBudget> budget, Resu
     budget_ = std::move(budget);
     if (first_offset_ == 0 && proof != ResumeCheck::kNone) discarded_ = std::make_unique<IncrementalHash>();
   }
-  discard_read_pieces();
+  discard_consumed_pieces();
 }
 
 void FanoutBuffer::set_backing_store(Ref<const RefCounted> body, std::uint64_t readable) {
@@ -61,7 +61,7 @@ void FanoutBuffer::set_backing_store(Ref<const RefCounted> body, std::uint64_t r
   is_retaining_ = false;
   old = std::exchange(backing_, std::move(body));
   backing_bytes_ = readable;
-  discard_read_pieces();
+  discard_consumed_pieces();
 }
 
 bool FanoutBuffer::is_retaining_whole_body() const {
@@ -100,7 +100,7 @@ void FanoutBuffer::remove_cursor(const Cursor& cursor) {
     std::erase(cursors_, &cursor);
   else
     sole_cursor_ = nullptr;
-  if (!is_retaining_) discard_read_pieces();
+  if (!is_retaining_) discard_consumed_pieces();
 }
 
 FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std::size_t max) {
@@ -128,7 +128,7 @@ FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std
     to[progress.pieces++] = at->slice.subrange(skip, at->slice.size - skip);
     cursor.offset = at->offset + at->slice.size;
   }
-  if (!is_retaining_) discard_read_pieces();
+  if (!is_retaining_) discard_consumed_pieces();
   progress.has_more = cursor.offset < end_offset_;
   progress.state = progress.has_more ? BodyState::kStreaming : body;
   // Drop slow readers here too, because a paused producer does not check how far they have fallen behind.
@@ -163,7 +163,7 @@ bool FanoutBuffer::drop_reader_if_blocking(Cursor& cursor, bool is_long_stall) {
   return true;
 }
 
-void FanoutBuffer::discard_read_pieces() {
+void FanoutBuffer::discard_consumed_pieces() {
   if (pieces_.empty()) return;
   std::uint64_t slowest = end_offset_;
   if (sole_cursor_ != nullptr) slowest = std::min(slowest, sole_cursor_->offset);
@@ -241,7 +241,7 @@ void FanoutBuffer::drop_reader(Cursor& cursor) {
   if (discarded_ && cursor.offset == first_offset_) cursor.digest = {first_offset_, discarded_->value()};
   ++dropped_;
   std::erase(cursors_, &cursor);
-  discard_read_pieces();
+  discard_consumed_pieces();
 }
 
 }  // namespace meridian::edge

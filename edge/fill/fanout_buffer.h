@@ -109,7 +109,7 @@ class FanoutBuffer {
   void append(SharedBytes piece);
   void set_final_state(BodyState state) { state_.store(state, std::memory_order_release); }
 
-  void discard_read_pieces() REQUIRES(mutex_);
+  void discard_consumed_pieces() REQUIRES(mutex_);
   std::uint64_t producer_lead_bytes() const REQUIRES(mutex_);
   Cursor* find_blocking_reader() const REQUIRES(mutex_);
   bool can_verify_resume(const Cursor& cursor) const REQUIRES(mutex_);

@@ -17,7 +17,7 @@ FetchContext::FetchContext(LoopContext& loop_context, std::shared_ptr<const Site
       fill(std::move(its_fill)),
       generation(context.fills().invalidation_count(plan.hash)) {}
 
-stats::Tier FetchContext::tier() const {
+stats::Tier FetchContext::response_source_tier() const {
   if (peer == nullptr) return stats::Tier::kOrigin;
   return peer->is_same_region ? stats::Tier::kPeer : stats::Tier::kShield;
 }
@@ -27,7 +27,7 @@ bool FetchContext::is_still_storable() const {
 }
 
 bool FetchContext::was_purged_meanwhile() const {
-  const TagHashes tags = edge_fields ? edge_fields->tag_hashes() : TagHashes::unknown();
+  const TagHashes tags = edge_fields ? edge_fields->tag_hashes() : TagHashes::matching_any_tag();
   return context.purges().newest_matching_purge_seq({plan.key, plan.hash, site().id, tags},
                                                     fill->start_purge_seq()) != 0;
 }
@@ -37,23 +37,23 @@ PurgeLogPosition FetchContext::purge_log_position() const {
   return {peer == nullptr ? began : peer->fill.fill_seq, began};
 }
 
-std::uint64_t FetchContext::revalidated_purge_seq() const {
+std::uint64_t FetchContext::purge_seq_after_revalidation() const {
   return std::min(purge_log_position().fill_seq, fill->start_purge_seq());
 }
 
 void FetchContext::close_to_new_requests() {
   if (!plan.collapse_key.empty())
-    context.fills().unregister_fill(hash_of_key(plan.collapse_key), plan.collapse_key, *fill);
+    context.fills().unregister_fill(hash_cache_key(plan.collapse_key), plan.collapse_key, *fill);
 }
 
-void FetchContext::count_not_stored(http::NotStoredReason reason) {
-  context.counters().add(stats::kNotStored, stats::label<stats::NotStoredReason>(reason));
+void FetchContext::record_not_stored_reason(http::NotStoredReason reason) {
+  context.counters().add(stats::kNotStored, stats::to_label_value<stats::NotStoredReason>(reason));
 }
 
-void FetchContext::cap_hot_copy_ttl(ObjectMeta& meta) const {
-  if (!is_hot_copy()) return;
+void FetchContext::cap_ttl_if_from_key_owner(ObjectMeta& meta) const {
+  if (!is_response_from_key_owner()) return;
   const std::int64_t max_s =
-      stored_freshness(meta).current_age_s(context.now_s()) + view->peers->table().config().hot_copy_s;
+      stored_freshness(meta).current_age_s(context.now_s()) + view->peers->peer_table().config().hot_copy_s;
   if (std::int64_t{meta.lifetime_s} <= max_s) return;
   meta.lifetime_s = static_cast<std::uint32_t>(max_s);
   meta.stale_revalidate_s = 0;

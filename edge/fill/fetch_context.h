@@ -96,10 +96,10 @@ struct FetchContext {
   // Returns true if the response comes from the key's owner: the edge of this region that is responsible for
   // caching it. This edge then caches the response only as a short-lived "hot copy", to reduce the owner's
   // load.
-  bool is_hot_copy() const {
+  bool is_response_from_key_owner() const {
     return peer != nullptr && peer->is_same_region && !peer->is_from_previous_owner;
   }
-  stats::Tier tier() const;
+  stats::Tier response_source_tier() const;
 
   // Returns true if no matching purge and no invalidation has arrived since the fetch began.
   bool is_still_storable() const;
@@ -112,15 +112,15 @@ struct FetchContext {
   // Returns the purge sequence number to store with a revalidated body: the lower of this edge's and the
   // responding edge's. The body cached here predates any purge that only the other edge has applied. With the
   // higher number, it would escape that purge.
-  std::uint64_t revalidated_purge_seq() const;
+  std::uint64_t purge_seq_after_revalidation() const;
 
   // Prevents later requests for the key from joining this fetch.
   void close_to_new_requests();
-  void count_not_stored(http::NotStoredReason reason);
-  // Applies to a response copied from the edge that owns its key (see is_hot_copy()), and does nothing for
-  // others. Caps the TTL at the `hot_copy` setting. Also disables stale-while-revalidate, because the owner
-  // answers revalidations at once.
-  void cap_hot_copy_ttl(ObjectMeta& meta) const;
+  void record_not_stored_reason(http::NotStoredReason reason);
+  // Applies to a response copied from the edge that owns its key (see is_response_from_key_owner()), and does
+  // nothing for others. Caps the TTL at the `hot_copy` setting. Also disables stale-while-revalidate, because
+  // the owner answers revalidations at once.
+  void cap_ttl_if_from_key_owner(ObjectMeta& meta) const;
 };
 
 }  // namespace meridian::edge

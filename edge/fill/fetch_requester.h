@@ -38,10 +38,10 @@ struct ClientRequest {
   std::optional<std::uint16_t> caching_edge_id = {};
   // Traces the attempts of the fetch; nullptr if the request is not traced.
   std::shared_ptr<upstream::AttemptTracer> attempt_tracer = {};
-  std::optional<upstream::GrpcCall> call = {};
-  std::uint64_t client_connection = 0;  // client connection ID; see upstream::Request
+  std::optional<upstream::GrpcCallOptions> call = {};
+  std::uint64_t client_connection = 0;  // client connection ID; see upstream::UpstreamRequest
 
-  // Connections pinned to this client; see upstream::Request.
+  // Connections pinned to this client; see upstream::UpstreamRequest.
   std::shared_ptr<upstream::PinnedConnectionPool> pinned = {};
   std::string identity_lines = {};       // header lines that identify the client to the origin
   std::string proxied_client = {};       // client address from a trusted proxy; see http::ForwardedClientInfo

@@ -63,7 +63,7 @@ void Fill::remove_dispatcher(FillDispatcher& dispatcher) {
 }
 
 void Fill::notify_readers() {
-  if (!is_shared()) return owner_dispatcher_.dispatch(*this);
+  if (!is_shared()) return owner_dispatcher_.notify_local_readers(*this);
   bool has_local_readers = false;
   const std::shared_ptr<Fill> self = shared_from_this();
   {
@@ -72,10 +72,10 @@ void Fill::notify_readers() {
       if (watcher.dispatcher == &owner_dispatcher_)
         has_local_readers = true;
       else
-        watcher.dispatcher->schedule_dispatch(self, *watcher.posted);
+        watcher.dispatcher->schedule_reader_notification(self, *watcher.posted);
     }
   }
-  if (has_local_readers) owner_dispatcher_.dispatch(*self);
+  if (has_local_readers) owner_dispatcher_.notify_local_readers(*self);
 }
 
 }  // namespace meridian::edge

@@ -52,15 +52,15 @@ class Fill : public std::enable_shared_from_this<Fill> {
   Status current_status() const { return {result_.load(std::memory_order_acquire), body_.state()}; }
   FanoutBuffer& body() { return body_; }
   const FanoutBuffer& body() const { return body_; }
-  RequestCollapsingHints& hints() { return hints_; }
-  const RequestCollapsingHints& hints() const { return hints_; }
+  RequestCollapsingHints& collapsing_hints() { return hints_; }
+  const RequestCollapsingHints& collapsing_hints() const { return hints_; }
   // Records that a reader was served from this fill, possibly without the body (304).
   void mark_reader_served() { has_served_reader_.store(true, std::memory_order_relaxed); }
   bool has_served_reader() const { return has_served_reader_.load(std::memory_order_relaxed); }
 
   // Marks the response as a cache hit on another edge. Like all producer functions, call it on the producer's
   // event loop, before the result is published.
-  void set_from_cache() { is_from_cache_ = true; }
+  void mark_as_peer_cache_hit() { is_from_cache_ = true; }
   // Returns the response head for the producer to fill in before publish_head().
   FillHead& mutable_head() { return head_; }
   void publish_head(bool shareable, bool retain);
@@ -83,9 +83,9 @@ class Fill : public std::enable_shared_from_this<Fill> {
   // Accessors for readers. Their values are valid and immutable once the result is not kPending. The trailers
   // are valid once the body is complete.
   const FillHead& head() const { return head_; }
-  const Ref<const Object>& object() const { return object_; }
+  const Ref<const Object>& published_object() const { return object_; }
   int upstream_status() const { return upstream_status_; }
-  bool is_from_cache() const { return is_from_cache_; }
+  bool is_peer_cache_hit() const { return is_from_cache_; }
   // Returns the error of the fetch. Valid once the body state is kBroken.
   const Error& error() const { return error_; }
   // Returns the cached object, or an empty Ref if none was set. Valid once the body is complete.

@@ -47,7 +47,7 @@ void FillDispatcher::prune_readers(LocalReaders& local) {
   local_.erase(local.fill.get());
 }
 
-void FillDispatcher::schedule_dispatch(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
+void FillDispatcher::schedule_reader_notification(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
   if (posted.exchange(true, std::memory_order_acq_rel)) return;
   loop_.post([this, fill = std::move(fill)] {
     const auto found = local_.find(fill.get());
@@ -55,11 +55,11 @@ void FillDispatcher::schedule_dispatch(std::shared_ptr<Fill> fill, std::atomic<b
     // Clear the flag with exchange(). A plain store could be reordered after the readers' loads, and they
     // would miss the last change.
     found->second.posted.exchange(false, std::memory_order_acq_rel);
-    dispatch(*fill);
+    notify_local_readers(*fill);
   });
 }
 
-void FillDispatcher::dispatch(const Fill& fill) {
+void FillDispatcher::notify_local_readers(const Fill& fill) {
   if (!fill.is_shared()) {
     if (fill.sole_reader_ != nullptr) fill.sole_reader_->on_fill_progress();
     return;

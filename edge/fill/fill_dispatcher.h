@@ -34,7 +34,7 @@ class FillProducer {
 
 // Tracks which requests of one worker read which fills, and notifies them. A fill wakes each worker once,
 // regardless of its number of readers: by a direct call on the producer's worker, by post() on others. Used
-// on its own event loop only, except for schedule_dispatch().
+// on its own event loop only, except for schedule_reader_notification().
 class FillDispatcher {
  public:
   explicit FillDispatcher(EventLoop& loop) : loop_(loop) {}
@@ -54,8 +54,8 @@ class FillDispatcher {
   static void wake_producer(const std::shared_ptr<Fill>& fill, FillDispatcher& from);
 
   // Schedules a notification of this worker's readers of `fill`. Thread-safe; see Fill::notify_readers().
-  void schedule_dispatch(std::shared_ptr<Fill> fill, std::atomic<bool>& posted);
-  void dispatch(const Fill& fill);
+  void schedule_reader_notification(std::shared_ptr<Fill> fill, std::atomic<bool>& posted);
+  void notify_local_readers(const Fill& fill);
   EventLoop& loop() { return loop_; }
 
  private:

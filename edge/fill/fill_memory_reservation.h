@@ -19,14 +19,14 @@ class FillMemoryReservation {
   FillMemoryReservation& operator=(const FillMemoryReservation&) = delete;
 
   // Reserves `bytes` more. Returns false if the total over all fetches now exceeds the limit.
-  [[nodiscard]] bool add(std::uint64_t bytes) {
+  [[nodiscard]] bool try_grow(std::uint64_t bytes) {
     held_bytes_ += bytes;
     return is_within_limit(scope_.context.buffered_fill_bytes().fetch_add(bytes, std::memory_order_relaxed) +
                            bytes);
   }
   // Replaces the reservation with `bytes`. Returns false if it grows and the total exceeds the limit;
   // shrinking always succeeds.
-  [[nodiscard]] bool set(std::uint64_t bytes) {
+  [[nodiscard]] bool try_resize(std::uint64_t bytes) {
     const std::uint64_t before = held_bytes_;
     release();
     held_bytes_ = bytes;

@@ -40,7 +40,7 @@ class FillSubscription {
   std::uint64_t offset() const { return cursor_.offset; }
   // Returns the hash of the bytes read so far. Valid after the buffer has reported that it dropped this
   // reader.
-  const std::optional<PrefixDigest>& read_prefix_digest() const { return cursor_.digest; }
+  const std::optional<PrefixDigest>& digest_of_bytes_read() const { return cursor_.digest; }
   FanoutBuffer::ReadResult read(SharedBytes* to, std::size_t max) {
     const FanoutBuffer::ReadResult progress = fill_->body().read(cursor_, to, max);
     if (progress.should_wake_producer) FillDispatcher::wake_producer(fill_, context_.fill_dispatcher());

@@ -10,7 +10,7 @@
 
 #include "config/edge_config.h"
 #include "edge/encodings/encoder_pool.h"
-#include "edge/encodings/hot_variant_counter.h"
+#include "edge/encodings/hot_encoded_variant_detector.h"
 #include "edge/fill/cold_tier_lookup_table.h"
 #include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/fill_table.h"
@@ -32,11 +32,11 @@
 namespace meridian::edge {
 
 class ControlThread;
-class FleetHealth;
+class FleetHealthTracker;
 class VariantEncoder;
 class ManagedCertificates;
 class HotObjectLister;
-class LocalPurges;
+class LocalPurgeApplier;
 class PasswordChecker;
 class ColdTierLookup;
 class Tracer;
@@ -55,7 +55,7 @@ struct SharedWorkerState {
   ColdTierLookupTable& cold_lookups;
   std::atomic<std::uint64_t>& fill_bytes;  // total size of the bodies being buffered for the cache
   std::shared_ptr<PageFile> pages;         // storage for large bodies; null if the kernel does not support it
-  LocalPurges& local_purges;               // purges of an edge that runs without `control`
+  LocalPurgeApplier& local_purges;         // purges of an edge that runs without `control`
   ControlThread* control;                  // nullptr if the edge has no control thread
 
   // Called with the outcome of each DNS lookup; see Resolver::Options.
@@ -67,7 +67,7 @@ struct SharedWorkerState {
   ManagedCertificates* certificates = nullptr;  // answers ACME challenges; nullptr if they are not answered
 
   // The fleet's health, reported at the health URL; nullptr if unknown.
-  const FleetHealth* fleet_health = nullptr;
+  const FleetHealthTracker* fleet_health = nullptr;
   Logger logger = process_logger();
 };
 
@@ -97,7 +97,7 @@ class LoopContext {
 
   const Logger& logger() const { return shared_.logger; }
 
-  CurrentSites& sites() { return sites_; }
+  WorkerSiteRegistry& sites() { return sites_; }
   ClientLocationCache& client_locations() { return client_locations_; }
   // Returns the steering map and region states, or nullptr if clients are never redirected to another region.
   const RegionSteeringState* steering_state() const { return regions_.get(); }
@@ -105,15 +105,15 @@ class LoopContext {
   // Returns the request tracer, or nullptr if tracing is disabled.
   Tracer* tracer() const { return tracer_; }
   void attach(Tracer& tracer) { tracer_ = &tracer; }
-  const std::shared_ptr<SiteView>& current_site_view() const { return sites_.view(); }
+  const std::shared_ptr<SiteView>& current_site_view() const { return sites_.current_site_view(); }
   // name() returns the edge's name for Via and CDN-Loop; cache_status_name() returns its name for
   // Cache-Status.
-  const std::string& name() const { return current_site_view()->table->config().name; }
+  const std::string& edge_name() const { return current_site_view()->table->config().name; }
   const std::string& cache_status_name() const {
-    return current_site_view()->peers ? current_site_view()->peers->table().self_name() : name();
+    return current_site_view()->peers ? current_site_view()->peers->peer_table().self_name() : edge_name();
   }
 
-  Store& store() { return store_; }
+  TieredStore& store() { return store_; }
   // Samples an access to a cached response for the miss ratio curve: a hit, or a miss that stored the
   // response.
   void record_cache_access(std::uint64_t hash, const Object& object) {
@@ -130,14 +130,14 @@ class LoopContext {
 
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
   EncoderPool& encoders() { return encoders_; }
-  SharedCompressorMap& shared_variants() { return shared_variants_; }
-  HotVariantCounter& hot_variants() { return hot_variants_; }
+  SharedCompressorMap& shared_compressors() { return shared_variants_; }
+  HotEncodedVariantDetector& hot_variant_counter() { return hot_variants_; }
 
   PasswordChecker* password_checker() const { return shared_.passwords; }
-  ControlThread* control() const { return shared_.control; }
+  ControlThread* control_thread() const { return shared_.control; }
   ManagedCertificates* certificates() const { return shared_.certificates; }
   HotObjectLister* hot_object_lister() const { return shared_.hot_list; }
-  LocalPurges& local_purges() { return shared_.local_purges; }
+  LocalPurgeApplier& local_purges() { return shared_.local_purges; }
   PurgeIndex& purges() { return shared_.purges; }
 
   FillTable& fills() { return shared_.fills; }
@@ -156,8 +156,8 @@ class LoopContext {
   stats::ThreadCounters& counters_;
   FillDispatcher fill_dispatcher_;
   std::unique_ptr<Resolver> resolver_;
-  Store store_;
-  CurrentSites sites_;
+  TieredStore store_;
+  WorkerSiteRegistry sites_;
   ClientLocationCache client_locations_;
   std::shared_ptr<const RegionSteeringState> regions_;
   Tracer* tracer_ = nullptr;
@@ -172,7 +172,7 @@ class LoopContext {
   std::string scratch_;
   EncoderPool encoders_{loop_};
   SharedCompressorMap shared_variants_;
-  HotVariantCounter hot_variants_;
+  HotEncodedVariantDetector hot_variants_;
   const std::int64_t start_time_s_ = now_s();
 };
 

@@ -20,7 +20,7 @@ void invalidate_for(const FetchContext& scope, const OriginRequest& request, con
        http::cache_keys_to_invalidate(request.head_with_cache_key_host(), head, {})) {
     std::string key;
     if (!rules.try_rewrite_query(url, key)) key = url;
-    const std::uint64_t hash = hash_of_key(key);
+    const std::uint64_t hash = hash_cache_key(key);
     context.fills().invalidate(hash);
     context.store().record_removal(hash, context.now_s());
     remove_with_variants(context.store(), key);
@@ -93,7 +93,7 @@ void OriginFetch::continue_in_background() {
 }
 
 void OriginFetch::report_timings() {
-  if (requester_ != nullptr && fetch_) requester_->on_phase_durations(fetch_->info().phases);
+  if (requester_ != nullptr && fetch_) requester_->on_phase_durations(fetch_->diagnostics().phases);
 }
 
 void OriginFetch::on_informational(const http::ResponseHead& head) {
@@ -106,7 +106,7 @@ void OriginFetch::on_upgraded(const http::ResponseHead& head, std::unique_ptr<St
   FetchRequester* const requester = std::exchange(requester_, nullptr);
   phase_ = Phase::kHeadPublished;
   if (requester != nullptr) requester->on_upgraded(head, std::move(stream), std::move(early));
-  end();
+  close_and_unregister();
 }
 
 // Validates the response's Content-Range. Returns false if the response must not be used.
@@ -131,8 +131,8 @@ void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std:
   report_timings();
   const std::shared_ptr<WorkerPeerConnections>& peers = scope_.context.current_site_view()->peers;
   if (scope_.peer != nullptr && !scope_.site().limits.empty() && peers &&
-      peers->table().was_cached_by_peer(head.fields))
-    scope_.fill->set_from_cache();
+      peers->peer_table().was_cached_by_peer(head.fields))
+    scope_.fill->mark_as_peer_cache_hit();
   if (scope_.peer == nullptr) counters.observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
   if (revalidation_.is_conditional() && head.status == 304) return handle_not_modified(head);
   if (scope_.plan.stale &&
@@ -143,7 +143,7 @@ void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std:
   if (scope_.plan.validate && request_.head().method == http::Method::kHead)
     revalidation_.apply_head_response(head);
   const bool shareable = CacheAdmission(scope_, request_, rules_, writer_, hints_.get())
-                             .evaluate_response(head, length, no_body, scope_.fill->mutable_head());
+                             .decide_storage_and_sharing(head, length, no_body, scope_.fill->mutable_head());
   if (!shareable) scope_.close_to_new_requests();
   phase_ = Phase::kHeadPublished;
   no_body_ = no_body;
@@ -183,7 +183,7 @@ void OriginFetch::record_revalidation_failure() {
 void OriginFetch::on_body(SharedBytes bytes) {
   scope_.context.counters().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
                                   bytes.size);
-  if (!range_check_.count_body_bytes(bytes.size)) return on_error(content_range_error());
+  if (!range_check_.add_body_bytes_and_check_limit(bytes.size)) return on_error(content_range_error());
   writer_.append(std::move(bytes));
   // append() runs the readers' callbacks, so the last reader may have left and ended the fetch.
   if (phase_ == Phase::kEnded || !fetch_) return;
@@ -223,12 +223,12 @@ bool OriginFetch::is_worth_finishing() const {
 
 void OriginFetch::abandon_fetch() {
   if (writer_.is_storing())
-    writer_.abandon_incomplete(http::NotStoredReason::kAbandoned);
+    writer_.abandon_incomplete_body(http::NotStoredReason::kAbandoned);
   else
     scope_.context.counters().add(stats::kFills, stats::FillEnd::kAbandoned);
   scope_.close_to_new_requests();
   scope_.fill->abandon();
-  end();
+  close_and_unregister();
 }
 
 void OriginFetch::on_disk_writable() {
@@ -237,7 +237,7 @@ void OriginFetch::on_disk_writable() {
 }
 
 void OriginFetch::on_done(const http::FieldList& trailers) {
-  if (phase_ == Phase::kAllPublished) return end();
+  if (phase_ == Phase::kAllPublished) return close_and_unregister();
   if (!no_body_ && !range_check_.is_complete()) return on_error(content_range_error());
   for (const http::Field& field : trailers) http::append_field(trailer_block_, field.name, field.value);
   has_whole_response_ = true;
@@ -249,29 +249,29 @@ void OriginFetch::finish() {
   scope_.close_to_new_requests();
   phase_ = Phase::kAllPublished;
   scope_.fill->finish(std::move(trailer_block_));
-  end();
+  close_and_unregister();
 }
 
 void OriginFetch::on_error(const Error& error) {
   if (phase_ == Phase::kEnded) return;
-  if (phase_ == Phase::kAllPublished) return end();
+  if (phase_ == Phase::kAllPublished) return close_and_unregister();
   if (phase_ == Phase::kAwaitingHead) report_timings();
   if (phase_ == Phase::kHeadPublished && requester_ != nullptr && !writer_.is_storing()) {
     trailer_block_ = requester_->trailers_for_error(error);
     if (!trailer_block_.empty()) return on_done({});
   }
   if (scope_.plan.stale) record_revalidation_failure();
-  writer_.abandon_incomplete(http::NotStoredReason::kBroken);
+  writer_.abandon_incomplete_body(http::NotStoredReason::kBroken);
   phase_ = Phase::kHeadPublished;
   scope_.close_to_new_requests();
   scope_.fill->publish_error(error);
-  end();
+  close_and_unregister();
 }
 
-void OriginFetch::end() {
+void OriginFetch::close_and_unregister() {
   if (phase_ == Phase::kEnded) return;
   phase_ = Phase::kEnded;
-  writer_.close();
+  writer_.close_and_release_memory();
   if (requester_ != nullptr) std::exchange(requester_, nullptr)->on_fetch_finished();
   fetch_.reset();
   scope_.context.fetches().remove_finished(*this);

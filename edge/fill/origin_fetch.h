@@ -56,7 +56,7 @@ class OriginFetch final : public RunningFetch,
     if (fetch_) fetch_->send_body(bytes);
   }
   void finish_body(std::string_view trailers);
-  bool is_request_body_writable() const { return fetch_ && fetch_->writable(); }
+  bool is_request_body_writable() const { return fetch_ && fetch_->can_accept_body_bytes(); }
   // Ends the fetch with an error that occurred on the requester's side.
   void fail(const Error& error) { on_error(error); }
   // Detaches the requester. Fails the fetch if the request body has not been sent completely.
@@ -93,7 +93,7 @@ class OriginFetch final : public RunningFetch,
   void abandon_fetch();
   void on_disk_writable();
   void finish();
-  void end();
+  void close_and_unregister();
 
   FetchContext scope_;
   OriginRequest request_;
@@ -111,7 +111,7 @@ class OriginFetch final : public RunningFetch,
   bool has_no_readers_ = false;      // true if all readers have left and the fetch continues for the cache
   bool has_whole_response_ = false;  // true once the whole response has been received
   std::string trailer_block_;        // response trailers, held while disk writes catch up
-  std::unique_ptr<upstream::Fetch> fetch_;
+  std::unique_ptr<upstream::UpstreamFetch> fetch_;
 };
 
 }  // namespace meridian::edge

@@ -91,7 +91,7 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
   if (!to_edge && request_.head->method == http::Method::kOther) make_destination_relative(changed);
   const http::RequestHead& head = changed ? *changed : *request_.head;
   http::ForwardingHeaderPolicy policy;
-  policy.via_name = scope_.context.name();
+  policy.via_name = scope_.context.edge_name();
   policy.forwarded = forwarding.forwarded && !to_edge;
   policy.x_forwarded = forwarding.x_forwarded && !to_edge;
   policy.cdn_loop = !to_edge;
@@ -163,7 +163,8 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
 // Builds the request for the origin. A shareable response is requested with the host, path and query under
 // which it is cached (lib/http/target_uri.h). Otherwise an origin that echoes the URL could put one client's
 // spelling of the URL into the shared response.
-upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, std::string_view conditions) {
+upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead& head,
+                                                              std::string_view conditions) {
   const FetchPlan& plan = scope_.plan;
   sent_ms_ = scope_.context.loop().now_ms();
   std::string& lines = scope_.context.scratch_buffer();
@@ -178,7 +179,7 @@ upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, s
   head.method = request_.head->method;
   head.method_name = request_.head->method_name;
   head.path = plan.validate ? plan.target() : request_.head->path;
-  upstream::Request upstream_request;
+  upstream::UpstreamRequest upstream_request;
   upstream_request.head = &head;
   upstream_request.block = lines;
   if (scope_.site().config.host_header == config::HostHeader::kClient)
@@ -196,20 +197,20 @@ upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, s
   return upstream_request;
 }
 
-std::unique_ptr<upstream::Fetch> OriginRequest::send(std::string_view conditions,
-                                                     upstream::FetchHandler& handler) {
+std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send(std::string_view conditions,
+                                                             upstream::FetchHandler& handler) {
   http::RequestHead head;
-  const upstream::Request upstream_request = build_origin_request(head, conditions);
+  const upstream::UpstreamRequest upstream_request = build_origin_request(head, conditions);
   if (!scope_.view->peers) return scope_.site_state().group->start_fetch(upstream_request, handler);
-  std::unique_ptr<upstream::Fetch> fetch;
+  std::unique_ptr<upstream::UpstreamFetch> fetch;
   if (request_.caching_edge_id || (!request_.skips_peers && may_use_peer_caches()))
     fetch = send_to_peers(upstream_request, conditions, handler);
   if (!fetch) fetch = start_origin_fetch(upstream_request, conditions, handler);
   return fetch;
 }
 
-std::unique_ptr<upstream::Fetch> OriginRequest::send_to_origin(std::string_view conditions,
-                                                               upstream::FetchHandler& handler) {
+std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_to_origin(std::string_view conditions,
+                                                                       upstream::FetchHandler& handler) {
   peer_fetch_ = nullptr;
   http::RequestHead head;
   return start_origin_fetch(build_origin_request(head, conditions), conditions, handler);
@@ -217,11 +218,10 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_origin(std::string_view 
 
 // Starts the request to the origin, with fallback to relay edges. gRPC calls (HTTP/2) and NTLM or Negotiate
 // logins (pinned connection) cannot use a relay.
-std::unique_ptr<upstream::Fetch> OriginRequest::start_origin_fetch(const upstream::Request& request,
-                                                                   std::string_view conditions,
-                                                                   upstream::FetchHandler& handler) {
+std::unique_ptr<upstream::UpstreamFetch> OriginRequest::start_origin_fetch(
+    const upstream::UpstreamRequest& request, std::string_view conditions, upstream::FetchHandler& handler) {
   const std::shared_ptr<WorkerPeerConnections>& peers = scope_.view->peers;
-  if (!peers || !peers->table().has_other_regions() || request.call || request.pinned)
+  if (!peers || !peers->peer_table().has_other_regions() || request.call || request.pinned)
     return scope_.site_state().group->start_fetch(request, handler);
   auto fetch = std::make_unique<ReroutingFetch>(scope_, *this, request, conditions, handler);
   rerouting_ = fetch.get();
@@ -252,15 +252,15 @@ bool OriginRequest::may_use_peer_caches() const {
          !request_.head->fields.has(http::FieldId::kAuthorization);
 }
 
-RouteQuery OriginRequest::make_route_query() const {
-  const PeerTable& table = scope_.view->peers->table();
+PeerRouteQuery OriginRequest::make_route_query() const {
+  const PeerTable& table = scope_.view->peers->peer_table();
   const config::SiteConfig& site = scope_.site().config;
-  RouteQuery route_query;
+  PeerRouteQuery route_query;
   route_query.hash = wire::RendezvousHash::hash_key(scope_.plan.key);
   route_query.incoming_role = request_.peer_role;
   route_query.own = table.own_region_ring();
-  table.add_shield_to_query(scope_.site_state().shield, config::allows_all_regions(site),
-                            scope_.context.loop().now_ms(), route_query);
+  table.add_shield_to_route_query(scope_.site_state().shield, config::allows_all_regions(site),
+                                  scope_.context.loop().now_ms(), route_query);
   if (site.serve_from) {
     route_query.may_serve = [&from = *site.serve_from,
                              &countries =
@@ -279,7 +279,7 @@ RouteQuery OriginRequest::make_route_query() const {
 
 PeerRoute OriginRequest::choose_peer_route() const {
   const WorkerPeerConnections& peers = *scope_.view->peers;
-  const PeerTable& table = peers.table();
+  const PeerTable& table = peers.peer_table();
   if (request_.caching_edge_id) {
     const bool is_near = table.edges()[*request_.caching_edge_id].region == table.region();
     const wire::PeerRequestRole role =
@@ -287,7 +287,7 @@ PeerRoute OriginRequest::choose_peer_route() const {
     return {.steps = {PeerRouteStep{role, *request_.caching_edge_id, true}}, .size = 1};
   }
   const auto state_of = [&peers](std::uint16_t edge) { return peers.edge_status(edge); };
-  RouteQuery route_query = make_route_query();
+  PeerRouteQuery route_query = make_route_query();
   const PeerRoute route = choose_peer_route_for_key(route_query, state_of);
   ShieldHealthMonitor* const monitor = table.shield_monitor(scope_.site().config);
   if (monitor == nullptr) return route;
@@ -304,7 +304,7 @@ PeerRoute OriginRequest::choose_peer_route() const {
   return choose_peer_route_for_key(route_query, state_of);
 }
 
-PeerRequestSpec::Shield OriginRequest::monitored_shield() const {
+PeerRequestSpec::Shield OriginRequest::make_shield_spec() const {
   if (request_.caching_edge_id) return {};
   const config::SiteConfig& site = scope_.site().config;
   const auto log_change = [this, &site](bool is_bypassed) {
@@ -314,13 +314,13 @@ PeerRequestSpec::Shield OriginRequest::monitored_shield() const {
             (is_bypassed ? " gets 5xx from the origin while other regions do not; bypassing it"
                          : " works again"));
   };
-  return {site.shield, scope_.view->peers->table().shield_monitor(site), log_change};
+  return {site.shield, scope_.view->peers->peer_table().shield_monitor(site), log_change};
 }
 
 // Starts the fetch through other edges. Returns nullptr if there is no other edge to contact.
-std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Request& to_origin,
-                                                              std::string_view conditions,
-                                                              upstream::FetchHandler& handler) {
+std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_to_peers(
+    const upstream::UpstreamRequest& to_origin, std::string_view conditions,
+    upstream::FetchHandler& handler) {
   const PeerRoute route = choose_peer_route();
   stats::ThreadCounters& counters = scope_.context.counters();
   counters.add_n(stats::kHopsPassedOver, route.skipped_unusable, stats::PassedOver::kBreaker);
@@ -333,28 +333,29 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Re
   const auto steps = route.active_steps();
   const auto waits =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
-  if (waits != steps.end()) scope_.fill->hints().set_upstream_role(static_cast<std::uint8_t>(waits->role));
+  if (waits != steps.end())
+    scope_.fill->collapsing_hints().set_peer_request_role(static_cast<std::uint8_t>(waits->role));
   PeerFetch::StartOrigin origin;
   if (!request_.caching_edge_id) {
-    origin = [this, kept = std::string(conditions)](const upstream::Request& request,
+    origin = [this, kept = std::string(conditions)](const upstream::UpstreamRequest& request,
                                                     upstream::FetchHandler& attempt) {
       return start_origin_fetch(request, kept, attempt);
     };
   }
   PeerRequestSpec peer_request = make_peer_request(to_origin, conditions, Receiver::kEdge);
-  peer_request.shield = monitored_shield();
+  peer_request.shield = make_shield_spec();
   auto fetch = std::make_unique<PeerFetch>(counters, scope_.view->peers, route, std::move(peer_request),
                                            std::move(origin), handler);
   peer_fetch_ = fetch.get();
   return fetch;
 }
 
-PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_origin,
+PeerRequestSpec OriginRequest::make_peer_request(const upstream::UpstreamRequest& to_origin,
                                                  std::string_view conditions, Receiver receiver) const {
   const FetchPlan& plan = scope_.plan;
-  const PeerTable& table = scope_.view->peers->table();
+  const PeerTable& table = scope_.view->peers->peer_table();
   std::string lines;
-  if (receiver == Receiver::kEdge) append_max_age_for_peers(lines);
+  if (receiver == Receiver::kEdge) append_max_age_if_invalidated(lines);
   append_request_headers(receiver, lines);
   lines.append(conditions);
   PeerRequestSpec peer_request(to_origin, std::move(lines));
@@ -385,7 +386,7 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
 // not for a cacheable request, because such a request has already tried the shield.
 PeerRoute OriginRequest::choose_relays() const {
   if (scope_.site().serialized_match.size() > wire::kMaxPeerParameterBytes) return {};
-  RouteQuery route_query = make_route_query();
+  PeerRouteQuery route_query = make_route_query();
   if (may_use_peer_caches() && !request_.skips_peers) route_query.shield = nullptr;
   if (scope_.plan.key.empty()) route_query.hash = scope_.plan.hash;
   const WorkerPeerConnections& peers = *scope_.view->peers;
@@ -397,8 +398,8 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
                                                         upstream::FetchHandler& handler) {
   // The relay edge may itself be fetching this key through this edge. Lower the recorded role, so that a
   // request from the relay does not wait for this fetch. Otherwise each would wait for the other.
-  RequestCollapsingHints& hints = scope_.fill->hints();
-  hints.set_upstream_role(std::min(hints.upstream_role(), static_cast<std::uint8_t>(relay.role)));
+  RequestCollapsingHints& hints = scope_.fill->collapsing_hints();
+  hints.set_peer_request_role(std::min(hints.peer_request_role(), static_cast<std::uint8_t>(relay.role)));
   const bool is_cached = may_use_peer_caches();
   http::RequestHead head;
   PeerRequestSpec peer_request = make_peer_request(build_origin_request(head, conditions), conditions,
@@ -412,7 +413,7 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
 // If this edge has invalidated the key, appends a Cache-Control header with a max-age, so that a peer's
 // response is newer than the invalidation. The peer reads this header before the client's, and the first
 // max-age wins. So the client's own max-age and no-cache are merged into it.
-void OriginRequest::append_max_age_for_peers(std::string& lines) const {
+void OriginRequest::append_max_age_if_invalidated(std::string& lines) const {
   const auto removed_s = scope_.context.store().removal_time_s(scope_.plan.hash);
   if (!removed_s) return;
   http::CacheControl directives;
@@ -438,8 +439,8 @@ bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
   if (head.fields.has(http::FieldId::kMeridianTags) && !parse_tag_hash_header(head.fields, tags))
     tags.set_incomplete();
   const std::uint64_t asked_seq = scope_.fill->start_purge_seq();
-  const PurgeCheckResult purge_check =
-      purges.check_object({plan.key, plan.hash, scope_.site().id, tags.view()}, {fill.fill_seq, asked_seq});
+  const PurgeCheckResult purge_check = purges.check_object_against_purges(
+      {plan.key, plan.hash, scope_.site().id, tags.view()}, {fill.fill_seq, asked_seq});
   if (purge_check.status == PurgeStatus::kSoftPurged)
     return purge_check.seq > asked_seq || fill.age_s >= fill.lifetime_s;
   // kUnknown means that this edge has evicted purges that might match. Accept the response if they precede

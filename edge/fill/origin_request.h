@@ -59,10 +59,10 @@ class OriginRequest {
 
   // Sends the request via other edges if there are any and the response may be shareable, and otherwise to
   // the origin. `conditions` holds extra header lines: the cache's validators or range.
-  std::unique_ptr<upstream::Fetch> send(std::string_view conditions, upstream::FetchHandler& handler);
+  std::unique_ptr<upstream::UpstreamFetch> send(std::string_view conditions, upstream::FetchHandler& handler);
   // Sends the request to the origin, bypassing the caches of other edges.
-  std::unique_ptr<upstream::Fetch> send_to_origin(std::string_view conditions,
-                                                  upstream::FetchHandler& handler);
+  std::unique_ptr<upstream::UpstreamFetch> send_to_origin(std::string_view conditions,
+                                                          upstream::FetchHandler& handler);
   // Returns the time since the last send().
   std::int64_t elapsed_ms() const { return scope_.context.loop().now_ms() - sent_ms_; }
   // Returns the metadata of another edge's response, or nullptr if the origin responded. Valid once the
@@ -73,7 +73,7 @@ class OriginRequest {
 
   // These three functions let ReroutingFetch reach the origin directly or through an edge of another region
   // (a relay). The result of build_origin_request() points into `head` and the event loop's scratch buffer.
-  upstream::Request build_origin_request(http::RequestHead& head, std::string_view conditions);
+  upstream::UpstreamRequest build_origin_request(http::RequestHead& head, std::string_view conditions);
   PeerRoute choose_relays() const;
   std::unique_ptr<PeerFetch> send_to_relay(const PeerRouteStep& relay, std::string_view conditions,
                                            upstream::FetchHandler& handler);
@@ -82,20 +82,20 @@ class OriginRequest {
   enum class Receiver : std::uint8_t { kOrigin, kEdge, kPassingRelay };
   void append_request_headers(Receiver receiver, std::string& lines) const;
   void make_destination_relative(std::optional<http::RequestHead>& changed) const;
-  std::unique_ptr<upstream::Fetch> start_origin_fetch(const upstream::Request& request,
-                                                      std::string_view conditions,
-                                                      upstream::FetchHandler& handler);
+  std::unique_ptr<upstream::UpstreamFetch> start_origin_fetch(const upstream::UpstreamRequest& request,
+                                                              std::string_view conditions,
+                                                              upstream::FetchHandler& handler);
   const PeerFetch::PeerResponseInfo* find_peer_response() const;
   bool may_use_peer_caches() const;
-  RouteQuery make_route_query() const;
-  PeerRequestSpec make_peer_request(const upstream::Request& to_origin, std::string_view conditions,
+  PeerRouteQuery make_route_query() const;
+  PeerRequestSpec make_peer_request(const upstream::UpstreamRequest& to_origin, std::string_view conditions,
                                     Receiver receiver) const;
   PeerRoute choose_peer_route() const;
-  PeerRequestSpec::Shield monitored_shield() const;
-  std::unique_ptr<upstream::Fetch> send_to_peers(const upstream::Request& to_origin,
-                                                 std::string_view conditions,
-                                                 upstream::FetchHandler& handler);
-  void append_max_age_for_peers(std::string& lines) const;
+  PeerRequestSpec::Shield make_shield_spec() const;
+  std::unique_ptr<upstream::UpstreamFetch> send_to_peers(const upstream::UpstreamRequest& to_origin,
+                                                         std::string_view conditions,
+                                                         upstream::FetchHandler& handler);
+  void append_max_age_if_invalidated(std::string& lines) const;
   bool is_peer_response_usable(const http::ResponseHead& head, const wire::PeerResponseHeader& fill) const;
 
   const FetchContext& scope_;

@@ -38,7 +38,7 @@ PeerPrefetch::~PeerPrefetch() {
 }
 
 std::size_t PeerPrefetch::find_prefetchable_site(const http::RequestHead& head, SiteView& view) {
-  std::size_t index = context_.sites().find(head.authority, view);
+  std::size_t index = context_.sites().find_site_index(head.authority, view);
   if (index == SiteTable::kNone) return index;
   const auto make_key = [&] {
     return http::make_cache_key(head.scheme, head.authority, head.path, view.sites[index]->uri_policy,
@@ -68,17 +68,17 @@ PeerPrefetch::Outcome PeerPrefetch::start(const wire::HotObject& object, std::ui
     return Outcome::kNotEligible;
   const std::size_t site = find_prefetchable_site(head, *view);
   if (site == SiteTable::kNone ||
-      (keys == KeyFilter::kOwn &&
-       !view->peers->table().owns_key(wire::RendezvousHash::hash_key(key_.text), context_.loop().wall_ms())))
+      (keys == KeyFilter::kOwn && !view->peers->peer_table().owns_key(
+                                      wire::RendezvousHash::hash_key(key_.text), context_.loop().wall_ms())))
     return Outcome::kNotEligible;
 
   const WorkerSite& worker_site = *view->sites[site];
   const std::int64_t now_s = context_.now_s();
   FetchPlan plan;
-  plan.hash = hash_of_key(key_.text);
+  plan.hash = hash_cache_key(key_.text);
   plan.variant = key_.key_with_raw_target;
-  const CacheLookupResult found = lookup_response(context_.store(), {}, key_.text, plan.hash, head.fields,
-                                                  worker_site.vary_policy, now_s, plan.variant);
+  const CacheLookupResult found = lookup_cached_response(
+      context_.store(), {}, key_.text, plan.hash, head.fields, worker_site.vary_policy, now_s, plan.variant);
   if (found.hit_for_miss) return Outcome::kNotEligible;
   if (found.object && found.object->meta().site == worker_site.site->id) {
     const bool is_fresh =
@@ -114,11 +114,11 @@ void PeerPrefetch::on_fetch_finished() {
 // Returns true if the prefetched response is in this edge's cache. The lookup deliberately counts as a hit,
 // which protects the object from eviction until the other region's clients arrive.
 bool PeerPrefetch::is_cached_locally() const {
-  if (fill_->object()) return true;
+  if (fill_->published_object()) return true;
   if (!fill_->head().stored) return false;
   const std::string& variant = fill_->head().variant;
   const std::string& key = variant.empty() ? key_.storage_key() : variant;
-  return static_cast<bool>(context_.store().find(hash_of_key(key), key));
+  return static_cast<bool>(context_.store().find(hash_cache_key(key), key));
 }
 
 }  // namespace meridian::edge

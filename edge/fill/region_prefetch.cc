@@ -50,8 +50,8 @@ std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table
 void RegionPrefetch::request_hot_lists() {
   const SiteView& view = *context_.current_site_view();
   const std::vector<std::uint16_t> edges =
-      view.peers ? draining_edges(view.peers->table()) : std::vector<std::uint16_t>();
-  const double share = view.peers ? view.peers->table().config().prefetch : 0;
+      view.peers ? draining_edges(view.peers->peer_table()) : std::vector<std::uint16_t>();
+  const double share = view.peers ? view.peers->peer_table().config().prefetch : 0;
   if (edges.empty() || share <= 0 || context_.purges().has_missing_purges())
     return begin_timer_.arm(kPrefetchRetryMs);
   left_bytes_ = static_cast<std::uint64_t>(share * static_cast<double>(view.table->config().cache.ram_bytes));
@@ -105,7 +105,7 @@ bool RegionPrefetch::process_next_hot_list_entry() {
 
 void RegionPrefetch::prefetch_entry(const std::string& edge, std::string_view line) {
   const std::shared_ptr<WorkerPeerConnections>& peers = context_.current_site_view()->peers;
-  const auto holder = peers ? peers->table().find_edge(from_.region, edge) : std::nullopt;
+  const auto holder = peers ? peers->peer_table().find_edge(from_.region, edge) : std::nullopt;
   const Result<wire::HotObject> object = wire::parse_hot_object(line);
   if (!holder || !object || object->bytes > left_bytes_) return;
   auto running = std::make_unique<ActivePrefetch>();
@@ -117,7 +117,7 @@ void RegionPrefetch::prefetch_entry(const std::string& edge, std::string_view li
   if (outcome != Outcome::kStarted) return record_outcome(outcome);
   running_.push_back(std::move(running));
   left_bytes_ -= object->bytes;
-  const auto rate = static_cast<double>(peers->table().config().prefetch_bytes_per_s);
+  const auto rate = static_cast<double>(peers->peer_table().config().prefetch_bytes_per_s);
   next_us_ = std::max(next_us_, context_.loop().now_ms() * 1000) +
              static_cast<std::int64_t>(static_cast<double>(object->bytes) / rate * 1e6);
 }

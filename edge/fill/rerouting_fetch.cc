@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "edge/fill/origin_request.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
 namespace {
@@ -28,7 +28,7 @@ bool is_relay_error_page(const http::ResponseHead& head) {
 }  // namespace
 
 ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request,
-                               const upstream::Request& direct, std::string_view conditions,
+                               const upstream::UpstreamRequest& direct, std::string_view conditions,
                                upstream::FetchHandler& handler)
     : scope_(scope),
       request_(request),
@@ -36,19 +36,19 @@ ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request
       reachability_(scope.site().origins->reachability()),
       conditions_(conditions),
       is_repeatable_(http::is_safe_method(direct.head->method) && !direct.has_body),
-      stall_timer_(scope.context.loop(), [this] { on_stalled(); }) {
+      stall_timer_(scope.context.loop(), [this] { on_origin_response_overdue(); }) {
   // Connect to the origin directly if it is considered reachable. Also do so if this edge is relaying for
   // another edge: PeerRequestService has then already checked that the origin is reachable.
   if (request_.is_relayed() || reachability_.should_bypass_relays(is_repeatable_, now_ms())) {
     start_direct_fetch(direct);
     return;
   }
-  if (reachability_.fault() == NetworkPathFault::kNoConnection)
+  if (reachability_.current_path_fault() == NetworkPathFault::kNoConnection)
     scope_.site_state().group->probe_connectivity();
   if (!try_start_relay_fetch()) start_direct_fetch(direct);
 }
 
-void ReroutingFetch::start_direct_fetch(const upstream::Request& request) {
+void ReroutingFetch::start_direct_fetch(const upstream::UpstreamRequest& request) {
   has_tried_direct_ = true;
   direct_ = scope_.site_state().group->start_fetch(request, *this);
   stall_timer_.arm(kStallCheckMs);
@@ -75,25 +75,27 @@ bool ReroutingFetch::has_other_network_path(const Error& error) {
   if (request_.is_relayed()) return true;
   const bool is_slow = error.code == ErrorCode::kTimeout;
   if (next_relay_ > 0) return is_slow;
-  has_skipped_retry_ = (is_slow || reachability_.fault() != NetworkPathFault::kNone) && has_untried_relay();
+  has_skipped_retry_ =
+      (is_slow || reachability_.current_path_fault() != NetworkPathFault::kNone) && has_untried_relay();
   return has_skipped_retry_;
 }
 
 // Handles an origin that has not responded in time. Probes it on a new connection, to distinguish packet loss
 // from a slow origin. The direct request continues, because the origin may still respond.
-void ReroutingFetch::on_stalled() {
-  const bool is_broken = reachability_.fault() == NetworkPathFault::kNoConnection;
+void ReroutingFetch::on_origin_response_overdue() {
+  const bool is_broken = reachability_.current_path_fault() == NetworkPathFault::kNoConnection;
   if (is_broken && is_repeatable_ && try_start_relay_fetch()) return;
-  if (direct_->info().reused || !direct_->info().is_sent) scope_.site_state().group->probe_connectivity();
+  if (direct_->diagnostics().reused || !direct_->diagnostics().is_sent)
+    scope_.site_state().group->probe_connectivity();
   stall_timer_.arm(kStallCheckMs);
 }
 
 void ReroutingFetch::send_body(std::string_view bytes) {
-  if (body_ && (has_head_ || (body_->size() + bytes.size() > kReplayableBodyBytes && info().is_sent)))
+  if (body_ && (has_head_ || (body_->size() + bytes.size() > kReplayableBodyBytes && diagnostics().is_sent)))
     body_.reset();
   if (body_) body_->append(bytes);
   active_fetch().send_body(bytes);
-  is_sender_waiting_ = !writable();
+  is_sender_waiting_ = !can_accept_body_bytes();
 }
 
 void ReroutingFetch::finish_body(std::string_view trailer_block) {
@@ -112,7 +114,7 @@ void ReroutingFetch::replay_request_body() {
   if (!request_.has_body() || !body_) return;
   active_fetch().send_body(*body_);
   if (trailers_) return active_fetch().finish_body(*trailers_);
-  if (is_sender_waiting_ && writable()) on_request_writable();
+  if (is_sender_waiting_ && can_accept_body_bytes()) on_request_writable();
 }
 
 void ReroutingFetch::accept_direct_response() {
@@ -150,7 +152,7 @@ void ReroutingFetch::accept_relay_response(const http::ResponseHead& head) {
   // record the network path as faulty. Before this success, the request itself could have been the cause.
   if (direct_fault_ == NetworkPathFault::kNoResponse) reachability_.record_fault(direct_fault_, now_ms());
   if (!reachability_.should_log_relay_start(now_ms())) return;
-  const PeerEdge& relay = scope_.view->peers->table().edges()[relays_->steps[next_relay_ - 1].edge];
+  const PeerEdge& relay = scope_.view->peers->peer_table().edges()[relays_->steps[next_relay_ - 1].edge];
   scope_.context.logger().warning("site " + scope_.site().config.name +
                                   ": this edge cannot reach the origin" +
                                   (direct_error_ ? " (" + direct_error_->context + ")" : "") +
@@ -173,11 +175,11 @@ void ReroutingFetch::on_error(const Error& error) {
   if (has_head_) return handler_.on_error(error);
   stall_timer_.cancel();
   direct_error_ = error;
-  direct_fault_ = direct_->info().fault;
+  direct_fault_ = direct_->diagnostics().fault;
   if (direct_fault_ == NetworkPathFault::kNoConnection) {
     // Record the network path as broken only if all origin servers were tried. Otherwise the probe tests the
     // remaining servers.
-    if (!direct_->info().has_untried_target) reachability_.record_fault(direct_fault_, now_ms());
+    if (!direct_->diagnostics().has_untried_target) reachability_.record_fault(direct_fault_, now_ms());
     scope_.site_state().group->probe_connectivity();
   }
   if (relay_) return direct_.reset();
@@ -186,7 +188,7 @@ void ReroutingFetch::on_error(const Error& error) {
     direct_.reset();
     return replay_request_body();
   }
-  scope_.fill->hints().set_origin_unreachable();
+  scope_.fill->collapsing_hints().set_origin_unreachable();
   handler_.on_error(error);
 }
 
@@ -199,7 +201,7 @@ bool ReroutingFetch::may_retry_relayed_request() const {
 // Skips the remaining relays of the failed relay's region, because a region's edges share their path to the
 // origin.
 void ReroutingFetch::skip_relays_in_same_region() {
-  const std::vector<PeerEdge>& edges = scope_.view->peers->table().edges();
+  const std::vector<PeerEdge>& edges = scope_.view->peers->peer_table().edges();
   const std::string& region = edges[relays_->steps[next_relay_ - 1].edge].region;
   while (next_relay_ < relays_->size && edges[relays_->steps[next_relay_].edge].region == region)
     ++next_relay_;

@@ -11,8 +11,8 @@
 #include "edge/fill/fetch_context.h"
 #include "edge/peers/peer_fetch.h"
 #include "edge/peers/peer_route.h"
-#include "origin/upstream/group_reachability.h"
 #include "origin/upstream/upstream.h"
+#include "origin/upstream/upstream_group_reachability.h"
 
 namespace meridian::edge {
 
@@ -21,11 +21,11 @@ class OriginRequest;
 // A request to the origin in a multi-region fleet. Connects directly, or through a relay (an edge of another
 // region) if the direct path fails or is known to be broken. The handler sees one ordinary fetch. Used on one
 // event loop. See docs/internals/peer-protocol.md.
-class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHandler {
+class ReroutingFetch final : public upstream::UpstreamFetch, private upstream::FetchHandler {
  public:
   // `direct` is the request to send to the origin. `request` has built it, and rebuilds it for later attempts
   // with the same extra header lines, `conditions`. The constructor does not call the handler.
-  ReroutingFetch(const FetchContext& scope, OriginRequest& request, const upstream::Request& direct,
+  ReroutingFetch(const FetchContext& scope, OriginRequest& request, const upstream::UpstreamRequest& direct,
                  std::string_view conditions, upstream::FetchHandler& handler);
 
   // Returns the metadata of the relay's response, or nullptr if the response came by the direct path. Valid
@@ -36,10 +36,10 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
 
   void send_body(std::string_view bytes) override;
   void finish_body(std::string_view trailer_block) override;
-  bool writable() const override { return active_fetch().writable(); }
+  bool can_accept_body_bytes() const override { return active_fetch().can_accept_body_bytes(); }
   void pause() override { active_fetch().pause(); }
   void resume() override { active_fetch().resume(); }
-  const upstream::FetchInfo& info() const override { return active_fetch().info(); }
+  const upstream::FetchDiagnostics& diagnostics() const override { return active_fetch().diagnostics(); }
 
  private:
   // Receives the events of `relay_`.
@@ -70,13 +70,13 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
                    SharedBytes early) override;
   bool has_other_network_path(const Error& error) override;
 
-  upstream::Fetch& active_fetch() const { return direct_ ? *direct_ : *relay_; }
+  upstream::UpstreamFetch& active_fetch() const { return direct_ ? *direct_ : *relay_; }
   std::int64_t now_ms() const { return scope_.context.loop().now_ms(); }
-  void start_direct_fetch(const upstream::Request& request);
+  void start_direct_fetch(const upstream::UpstreamRequest& request);
   bool has_untried_relay();
   bool try_start_relay_fetch();
   void replay_request_body();
-  void on_stalled();
+  void on_origin_response_overdue();
   void on_relay_error(const Error& error);
   bool may_retry_relayed_request() const;
   void skip_relays_in_same_region();
@@ -86,7 +86,7 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   const FetchContext& scope_;
   OriginRequest& request_;
   upstream::FetchHandler& handler_;
-  upstream::GroupReachability& reachability_;
+  upstream::UpstreamGroupReachability& reachability_;
   const std::string conditions_;
   const bool is_repeatable_;  // true for a safe method without a request body
   bool has_head_ = false;
@@ -110,7 +110,7 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   Timer stall_timer_;
   RelayHandler relay_handler_{*this};
   // At least one of `direct_` and `relay_` exists. Both run only while a stalled direct request is hedged.
-  std::unique_ptr<upstream::Fetch> direct_;
+  std::unique_ptr<upstream::UpstreamFetch> direct_;
   std::unique_ptr<PeerFetch> relay_;
 };
 

@@ -28,7 +28,7 @@ void add_plugin_tags(std::string_view value, TagList& to) {
 
 }  // namespace
 
-bool is_caused_by_request(http::NotStoredReason reason) {
+bool is_request_specific_reason(http::NotStoredReason reason) {
   switch (reason) {
     case http::NotStoredReason::kMethod:
     case http::NotStoredReason::kRequestBody:
@@ -72,16 +72,16 @@ void ResponseCachingRules::apply_peer_freshness(http::StorabilityDecision& decis
 }
 
 bool ResponseCachingRules::should_store_locally(std::optional<std::uint64_t> length) const {
-  if (!scope_.is_hot_copy()) return true;
+  if (!scope_.is_response_from_key_owner()) return true;
   const bool fits_ram = !length || *length <= scope_.context.store().max_object_bytes();
-  return scope_.view->peers->table().config().hot_copy_s > 0 && fits_ram;
+  return scope_.view->peers->peer_table().config().hot_copy_s > 0 && fits_ram;
 }
 
 bool ResponseCachingRules::may_store_as_slices(const http::ResponseHead& head) const {
   const config::CachePolicyConfig& policy = scope_.site().config.cache;
   // Only the edge that is responsible for the key stores slices. A short-lived copy from that edge (a hot
   // copy) is never sliced.
-  if (policy.slice_bytes == 0 || head.status != 206 || scope_.is_hot_copy()) return false;
+  if (policy.slice_bytes == 0 || head.status != 206 || scope_.is_response_from_key_owner()) return false;
   const auto range = http::parse_content_range(head.fields.value(http::FieldId::kContentRange));
   if (!range || !range->has_range || !range->complete_length) return false;
   const std::uint64_t length = *range->complete_length;
@@ -92,10 +92,10 @@ bool ResponseCachingRules::may_store_as_slices(const http::ResponseHead& head) c
 // Returns true if the response is fresh, or is a peer's stale response within its stale-while-revalidate
 // period.
 bool ResponseCachingRules::may_share_response(const http::StoredFreshness& times) const {
-  if (times.has(http::kStoredNoCache)) return false;
+  if (times.has_flag(http::kStoredNoCache)) return false;
   const std::int64_t ttl_s = times.remaining_ttl_s(scope_.context.now_s());
   if (ttl_s > 0) return true;
-  return scope_.peer != nullptr && !times.has(http::kStoredMustRevalidate) &&
+  return scope_.peer != nullptr && !times.has_flag(http::kStoredMustRevalidate) &&
          -ttl_s <= std::int64_t{times.stale_revalidate_s};
 }
 
@@ -116,7 +116,7 @@ void ResponseCachingRules::append_headers_for_client(const http::ResponseHead& h
     both = hidden;
     for (const std::string& name : strip) both->add(name);
   }
-  http::append_client_response_fields(head, scope_.context.name(), scope_.context.http_date(),
+  http::append_client_response_fields(head, scope_.context.edge_name(), scope_.context.http_date(),
                                       both ? *both : hidden, lines);
   if (scope_.site().config.forwarding.rewrite_redirects) rewrite_location(lines);
 }

@@ -14,7 +14,7 @@
 namespace meridian::edge {
 
 // Returns true if the reason for not storing a response is a property of the request, not of the response.
-bool is_caused_by_request(http::NotStoredReason reason);
+bool is_request_specific_reason(http::NotStoredReason reason);
 
 // Applies the rules of HTTP and the site's configuration to a response: whether it may be stored and for how
 // long, which fields clients get, and which fields only edges keep.

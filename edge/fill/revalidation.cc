@@ -22,7 +22,7 @@ bool is_partial_cached_as_complete(const Object& object, std::string_view edge_n
 
 }  // namespace
 
-PurgeStatus Revalidation::record_purge_status() {
+PurgeStatus Revalidation::check_and_record_purge_status() {
   const PurgeCheckResult purge_check = scope_.context.store().check_purges(*scope_.plan.stale);
   if (purge_check.status == PurgeStatus::kSoftPurged)
     scope_.context.purges().record_revalidation(purge_check.seq);
@@ -34,7 +34,7 @@ PurgeStatus Revalidation::record_purge_status() {
 // response.
 void Revalidation::discard_if_purged() {
   FetchPlan& plan = scope_.plan;
-  if (!plan.stale || record_purge_status() != PurgeStatus::kHardPurged) return;
+  if (!plan.stale || check_and_record_purge_status() != PurgeStatus::kHardPurged) return;
   plan.stale.reset();
   plan.validate_range = false;
 }
@@ -46,10 +46,10 @@ void Revalidation::append_validators(std::string& lines) {
   const Object& stale = *scope_.plan.stale;
   // Do not revalidate a partial response that an older release cached as complete, because 304 responses
   // would keep it forever.
-  if (is_partial_cached_as_complete(stale, scope_.context.name())) return;
+  if (is_partial_cached_as_complete(stale, scope_.context.edge_name())) return;
   http::FieldList stored;
   std::string text;
-  http::parse_header_block(restore_full_head(stale, scope_.context.name(), text), stored);
+  http::parse_header_block(restore_full_head(stale, scope_.context.edge_name(), text), stored);
   const bool is_sufficient = scope_.context.store().check_purges(stale).status != PurgeStatus::kUnknown ||
                              !strong_validator(stored, stale.meta().response_time_s).empty();
   is_conditional_ = is_sufficient && http::append_revalidation_headers(
@@ -63,7 +63,7 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
   const Object& stale = *scope_.plan.stale;
   std::string text;
   http::FieldList stored;
-  http::parse_header_block(restore_full_head(stale, context.name(), text), stored);
+  http::parse_header_block(restore_full_head(stale, context.edge_name(), text), stored);
   if (!http::is_304_for_stored_response(head.fields, http::response_validators(stale.meta().status, stored),
                                         true, context.now_s()))
     return {{}, false, "the origin answered 304 for another validator than the edge had sent"};
@@ -71,12 +71,12 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
   rules_.merge_headers(stale, stored, head, now);
   const http::StorabilityDecision& decision = now.decision;
   ObjectMeta meta = stale.meta();
-  meta.fill_seq = scope_.revalidated_purge_seq();
+  meta.fill_seq = scope_.purge_seq_after_revalidation();
   set_stored_freshness(meta, decision.times);
   meta.flags |= http::kStoredHasValidator;
-  scope_.cap_hot_copy_ttl(meta);
+  scope_.cap_ttl_if_from_key_owner(meta);
   scope_.edge_fields = now.edge_fields;
-  const std::string encoded_head = encode_stored_head(now.lines, now.edge_fields, context.name(), meta);
+  const std::string encoded_head = encode_stored_head(now.lines, now.edge_fields, context.edge_name(), meta);
   const Ref<const Object> fresh = make_freshened_object(meta, encoded_head);
   if (!fresh) return {{}, false, "the stored header fields have grown too large with their updates"};
   // A changed Vary requires another cache key (RFC 9111 section 4.1). Remove the response; the next fetch
@@ -86,11 +86,11 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
     context.store().remove_if_current(stale);
   } else if (decision.is_storable()) {
     if (scope_.is_still_storable())
-      context.store().replace(stale, fresh, [this] { return scope_.is_still_storable(); });
+      context.store().replace_revalidated(stale, fresh, [this] { return scope_.is_still_storable(); });
     if (!scope_.is_still_storable()) context.store().remove_if_current(*fresh);
-  } else if (!is_caused_by_request(decision.reason)) {
+  } else if (!is_request_specific_reason(decision.reason)) {
     // The 304's headers no longer allow storing the response.
-    scope_.count_not_stored(decision.reason);
+    scope_.record_not_stored_reason(decision.reason);
     context.store().remove_if_current(stale);
   }
   return {fresh, same_vary && decision.is_storable() && rules_.may_share_response(decision.times)};
@@ -100,11 +100,11 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
 // GET would return (RFC 9111 section 4.3.5).
 void Revalidation::apply_head_response(const http::ResponseHead& head) {
   if (!scope_.plan.stale || head.status != 200) return;
-  Store& store = scope_.context.store();
+  TieredStore& store = scope_.context.store();
   const Object& stale = *scope_.plan.stale;
   std::string text;
   http::FieldList stored;
-  http::parse_header_block(restore_full_head(stale, scope_.context.name(), text), stored);
+  http::parse_header_block(restore_full_head(stale, scope_.context.edge_name(), text), stored);
   switch (http::evaluate_head_response(head, http::response_validators(stale.meta().status, stored),
                                        original_body_size(stale))) {
     case http::HeadResponseEffect::kNone:
@@ -126,47 +126,50 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
   if (!now.decision.is_storable() || rules_.canonical_vary(stored) != rules_.canonical_vary(now.head.fields))
     return;
   ObjectMeta meta = stale.meta();
-  meta.fill_seq = scope_.revalidated_purge_seq();
+  meta.fill_seq = scope_.purge_seq_after_revalidation();
   set_stored_freshness(meta, now.decision.times);
-  scope_.cap_hot_copy_ttl(meta);
+  scope_.cap_ttl_if_from_key_owner(meta);
   scope_.edge_fields = now.edge_fields;
   const std::string encoded_head =
-      encode_stored_head(now.lines, now.edge_fields, scope_.context.name(), meta);
+      encode_stored_head(now.lines, now.edge_fields, scope_.context.edge_name(), meta);
   const Ref<const Object> fresh = make_freshened_object(meta, encoded_head);
-  if (fresh) store.replace(stale, fresh, [this] { return scope_.is_still_storable(); });
+  if (fresh) store.replace_revalidated(stale, fresh, [this] { return scope_.is_still_storable(); });
 }
 
 // A large body is cached in slices (byte ranges) that share one set of headers. Each 206 that delivers
 // another slice of the same representation updates those headers (RFC 9111 section 3.4).
-Revalidation::SliceSharing Revalidation::apply_slice_response(const http::ResponseHead& head,
-                                                              const http::FieldList& stored) {
+Revalidation::SliceSharing Revalidation::update_headers_from_slice(const http::ResponseHead& head,
+                                                                   const http::FieldList& stored) {
   const Object& known = *scope_.plan.stale;
   ResponseCachingRules::MergedHead now;
   rules_.merge_headers(known, stored, head, now);
   scope_.edge_fields = now.edge_fields;
   // Reject the slice if Vary has changed. Skip this check and the header update if the slice came from the
-  // edge that owns the key (is_hot_copy()), because that edge adds its own Vary when it compresses.
-  if (!scope_.is_hot_copy() && rules_.canonical_vary(stored) != rules_.canonical_vary(now.head.fields))
+  // edge that owns the key (is_response_from_key_owner()), because that edge adds its own Vary when it
+  // compresses.
+  if (!scope_.is_response_from_key_owner() &&
+      rules_.canonical_vary(stored) != rules_.canonical_vary(now.head.fields))
     return SliceSharing::kNone;
   if (!now.decision.is_storable())
-    return is_caused_by_request(now.decision.reason) ? SliceSharing::kForRequester : SliceSharing::kNone;
-  if (scope_.is_hot_copy()) return SliceSharing::kAllRequests;
+    return is_request_specific_reason(now.decision.reason) ? SliceSharing::kForRequester
+                                                           : SliceSharing::kNone;
+  if (scope_.is_response_from_key_owner()) return SliceSharing::kAllRequests;
   ObjectMeta meta = known.meta();
   meta.fill_seq = std::min(meta.fill_seq, scope_.purge_log_position().fill_seq);
   set_stored_freshness(meta, now.decision.times);
   meta.flags |= http::kStoredHasValidator;
   const std::string encoded_head =
-      encode_stored_head(now.lines, now.edge_fields, scope_.context.name(), meta);
+      encode_stored_head(now.lines, now.edge_fields, scope_.context.edge_name(), meta);
   if (scope_.is_still_storable()) {
-    scope_.context.store().replace(known, known.with_new_head(meta, encoded_head),
-                                   [this] { return scope_.is_still_storable(); });
+    scope_.context.store().replace_revalidated(known, known.with_new_head(meta, encoded_head),
+                                               [this] { return scope_.is_still_storable(); });
   }
   return SliceSharing::kAllRequests;
 }
 
 Ref<Object> Revalidation::make_freshened_object(const ObjectMeta& meta, std::string_view head) const {
   Ref<Object> fresh = scope_.context.store().with_updated_head(*scope_.plan.stale, meta, head);
-  if (fresh && scope_.is_hot_copy()) fresh->mark_hot_copy();
+  if (fresh && scope_.is_response_from_key_owner()) fresh->mark_as_peer_replica();
   return fresh;
 }
 

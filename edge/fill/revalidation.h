@@ -20,9 +20,9 @@ class Revalidation {
 
   // Checks the cached response against purges that may have arrived since the lookup. If it is soft-purged,
   // records in the purge index that it is being revalidated.
-  PurgeStatus record_purge_status();
-  // Like record_purge_status(), but also discards the cached response from the plan if a hard purge matches
-  // it.
+  PurgeStatus check_and_record_purge_status();
+  // Like check_and_record_purge_status(), but also discards the cached response from the plan if a hard purge
+  // matches it.
   void discard_if_purged();
   // Appends If-None-Match or If-Modified-Since from the cached response's validators, if they are strong
   // enough to revalidate it.
@@ -47,7 +47,7 @@ class Revalidation {
   };
   // Updates the cached headers from a response that carries one slice of the body. `stored` holds all header
   // fields of the cached response.
-  SliceSharing apply_slice_response(const http::ResponseHead& head, const http::FieldList& stored);
+  SliceSharing update_headers_from_slice(const http::ResponseHead& head, const http::FieldList& stored);
 
  private:
   Ref<Object> make_freshened_object(const ObjectMeta& meta, std::string_view head) const;

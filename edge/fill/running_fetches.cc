@@ -26,7 +26,7 @@ void RunningFetches::remove_finished(RunningFetch& fetch) {
   }
   fetches_.pop_back();
   if (ended_.size() > 1) return;
-  loop_.at_end_of_iteration([this] {
+  loop_.defer_to_end_of_iteration([this] {
     ended_.clear();
     on_ended_();
   });

@@ -29,7 +29,7 @@ void SliceFetch::start(ClientRequest&& request) {
   request_.set_background_request(std::move(request));
   // Slices hold the uncompressed body. With Accept-Encoding, a peer edge would send a compressed variant.
   if (scope_.site().is_compression_enabled) request_.remove_header(http::FieldId::kAcceptEncoding);
-  revalidation_.record_purge_status();
+  revalidation_.check_and_record_purge_status();
   std::string range;
   append_range_headers(range);
   fetch_ = request_.send(range, *this);
@@ -38,7 +38,7 @@ void SliceFetch::start(ClientRequest&& request) {
 void SliceFetch::append_range_headers(std::string& lines) const {
   http::FieldList stored;
   std::string text;
-  http::parse_header_block(restore_full_head(*scope_.plan.stale, scope_.context.name(), text), stored);
+  http::parse_header_block(restore_full_head(*scope_.plan.stale, scope_.context.edge_name(), text), stored);
   append_slice_request_headers(remaining_range(), strong_validator(stored, scope_.context.now_s()), lines);
 }
 
@@ -66,12 +66,12 @@ SliceResponseKind SliceFetch::validate_response(const http::ResponseHead& head,
   const Object& object = *scope_.plan.stale;
   http::FieldList stored;
   std::string text;
-  http::parse_header_block(restore_full_head(object, scope_.context.name(), text), stored);
+  http::parse_header_block(restore_full_head(object, scope_.context.edge_name(), text), stored);
   const SliceResponseKind answer =
       classify_slice_response(head, remaining_range(), stored, object.body_size(), scope_.context.now_s());
   if (answer != SliceResponseKind::kGood) return answer;
   if (length && *length != remaining_range().size()) return SliceResponseKind::kNotSliced;
-  if (!is_head_published_) sharing = revalidation_.apply_slice_response(head, stored);
+  if (!is_head_published_) sharing = revalidation_.update_headers_from_slice(head, stored);
   return sharing == Revalidation::SliceSharing::kNone ? SliceResponseKind::kChanged
                                                       : SliceResponseKind::kGood;
 }
@@ -86,13 +86,13 @@ void SliceFetch::publish_head(bool for_all) {
   head.edge_fields.tags = scope_.edge_fields->tags;
   head.edge_fields.more_tags = scope_.edge_fields->more_tags;
   head.is_cacheable = for_all;
-  head.tier = scope_.tier();
-  head.stored = may_store_ && for_all && !scope_.is_hot_copy() && scope_.is_still_storable();
+  head.tier = scope_.response_source_tier();
+  head.stored = may_store_ && for_all && !scope_.is_response_from_key_owner() && scope_.is_still_storable();
   const bool stored = head.stored;
   if (stored) {
     scope_.context.counters().adjust_gauge(stats::kFillsRunning, +1);
     const SliceGrid grid(object->body_size(), scope_.site().config.cache.slice_bytes,
-                         Store::get_ssd_object(*object).chunk_bytes);
+                         TieredStore::get_ssd_object(*object).chunk_bytes);
     tee_.emplace(scope_.context.store(), object, grid, span_, head.meta,
                  [this] { return scope_.is_still_storable(); });
   }
@@ -127,7 +127,7 @@ void SliceFetch::on_body(SharedBytes bytes) {
 void SliceFetch::append(SharedBytes bytes) {
   if (tee_) {
     tee_->append(bytes);
-    if (!memory_.add(bytes.size)) stop_storing(http::NotStoredReason::kFillsFull);
+    if (!memory_.try_grow(bytes.size)) stop_storing(http::NotStoredReason::kFillsFull);
   }
   scope_.fill->append(std::move(bytes));
 }
@@ -148,7 +148,7 @@ void SliceFetch::on_readers_changed() {
     scope_.context.counters().add(stats::kFills, stats::FillEnd::kAbandoned);
     scope_.close_to_new_requests();
     scope_.fill->abandon();
-    return end();
+    return close_and_unregister();
   }
   if (paused_ && !scope_.fill->body().should_pause_producer()) {
     paused_ = false;
@@ -171,7 +171,7 @@ void SliceFetch::on_done(const http::FieldList&) {
   scope_.close_to_new_requests();
   paused_ = false;  // no more data will arrive, so the fetch must not be resumed
   scope_.fill->finish({});
-  end();
+  close_and_unregister();
 }
 
 void SliceFetch::on_error(const Error& error) {
@@ -228,7 +228,7 @@ void SliceFetch::fail(const Error& error) {
   is_head_published_ = true;
   scope_.close_to_new_requests();
   scope_.fill->publish_error(error);
-  end();
+  close_and_unregister();
 }
 
 // Stops storing the slice. Its readers still receive it.
@@ -236,7 +236,7 @@ void SliceFetch::stop_storing(http::NotStoredReason reason) {
   stats::ThreadCounters& counters = scope_.context.counters();
   tee_.reset();
   counters.adjust_gauge(stats::kFillsRunning, -1);
-  scope_.count_not_stored(reason);
+  scope_.record_not_stored_reason(reason);
   counters.add(stats::kFills, reason == http::NotStoredReason::kBroken ? stats::FillEnd::kBroken
                                                                        : stats::FillEnd::kNotStored);
   memory_.release();
@@ -245,7 +245,7 @@ void SliceFetch::stop_storing(http::NotStoredReason reason) {
 }
 
 // Ends the fetch. Idempotent, because a reader's callback may already have ended it.
-void SliceFetch::end() {
+void SliceFetch::close_and_unregister() {
   if (std::exchange(ended_, true)) return;
   memory_.release();
   fetch_.reset();

@@ -59,7 +59,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   void request_remaining_range();
   void reject_response(SliceResponseKind answer);
   void fail(const Error& error);
-  void end();
+  void close_and_unregister();
 
   FetchContext scope_;
   const ByteSpan span_;
@@ -82,7 +82,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   bool ended_ = false;
   unsigned resumes_ = 0;
   std::optional<Timer> resume_timer_;
-  std::unique_ptr<upstream::Fetch> fetch_;
+  std::unique_ptr<upstream::UpstreamFetch> fetch_;
 };
 
 }  // namespace meridian::edge

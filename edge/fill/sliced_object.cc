@@ -15,7 +15,7 @@ Ref<const Object> begin_sliced_object(const FetchContext& scope, std::string_vie
                                       std::uint64_t length) {
   LoopContext& context = scope.context;
   const config::CachePolicyConfig& policy = scope.site().config.cache;
-  const Ref<const Object> old = context.store().find(hash_of_key(key), key);
+  const Ref<const Object> old = context.store().find(hash_cache_key(key), key);
   const auto valid = [&scope] { return scope.is_still_storable(); };
   http::FieldList stored;
   std::string text;
@@ -27,15 +27,15 @@ Ref<const Object> begin_sliced_object(const FetchContext& scope, std::string_vie
                             old->meta().status == 200 && old->meta().site == scope.site().id &&
                             context.store().check_purges(*old).status != PurgeStatus::kHardPurged;
   if (is_same_kind) {
-    http::parse_header_block(restore_full_head(*old, context.name(), text), stored);
+    http::parse_header_block(restore_full_head(*old, context.edge_name(), text), stored);
     if (strong_validator(stored, context.now_s()) == strong_validator(fields, context.now_s())) {
       http::merge_updated_headers(stored, fields, {}, lines);
       meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
       EdgeOnlyFields own = head.edge_fields;
       merge_edge_only_fields(parse_edge_only_fields(*old), policy.tags_max, own);
-      const std::string encoded_head = encode_stored_head(lines, own, context.name(), meta);
+      const std::string encoded_head = encode_stored_head(lines, own, context.edge_name(), meta);
       Ref<const Object> fresh = old->with_new_head(meta, encoded_head);
-      context.store().replace(*old, fresh, valid);
+      context.store().replace_revalidated(*old, fresh, valid);
       return fresh;
     }
   }
@@ -45,7 +45,7 @@ Ref<const Object> begin_sliced_object(const FetchContext& scope, std::string_vie
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kContentRange) http::append_field(lines, field.name, field.value);
   }
-  const std::string encoded_head = encode_stored_head(lines, head.edge_fields, context.name(), meta);
+  const std::string encoded_head = encode_stored_head(lines, head.edge_fields, context.edge_name(), meta);
   return context.store().begin_sliced_object(key, meta, encoded_head, length, policy.slice_bytes, old.get(),
                                              valid);
 }

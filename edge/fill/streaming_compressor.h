@@ -53,7 +53,7 @@ class StreamingCompressor : public std::enable_shared_from_this<StreamingCompres
   // Starts compressing the next piece. Must not be called while is_compressing() is true.
   void compress_next_piece(std::string plain, bool is_last);
   // Registers `made` to be called when the piece being compressed is ready.
-  void wait_for_piece(std::function<void()> made) { waiters_.push_back(std::move(made)); }
+  void notify_when_piece_ready(std::function<void()> made) { waiters_.push_back(std::move(made)); }
 
  private:
   void add_piece(Piece piece);

@@ -39,8 +39,8 @@ wire::FirstByteHistogram first_byte_histogram(const SiteCounterTotals& sums, sta
   return sums.first_byte[static_cast<std::size_t>(from)].counts;
 }
 
-wire::SiteCounts to_site_counts(const SiteCounterTotals& sums) {
-  wire::SiteCounts counts;
+wire::SiteRequestCounters to_site_counts(const SiteCounterTotals& sums) {
+  wire::SiteRequestCounters counts;
   for (std::size_t i = 0; i < sums.requests.size(); ++i) {
     counts.requests += sums.requests[i];
     constexpr std::size_t kStatuses = stats::LabelTraits<stats::StatusClass>::kCount;

@@ -13,7 +13,7 @@ namespace meridian::edge {
 FleetAgent::FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const Dependencies& deps)
     : lost_regions_(deps.lost_regions),
       pid_file_(config.control->data_folder + "/running", is_upgrade),
-      observer_(observer_dependencies(config, deps)),
+      observer_(make_probe_thread_dependencies(config, deps)),
       observed_edges_(
           [this](std::vector<probe::ObservedEdge> edges) { observer_.set_edges(std::move(edges)); }),
       reports_(config,
@@ -26,8 +26,8 @@ FleetAgent::FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const 
                 .has_steering_map = deps.subscriptions.has_steering_map(),
                 .is_draining = deps.is_draining}) {}
 
-probe::ObserverThread::Dependencies FleetAgent::observer_dependencies(const config::EdgeConfig& config,
-                                                                      const Dependencies& deps) {
+probe::ObserverThread::Dependencies FleetAgent::make_probe_thread_dependencies(
+    const config::EdgeConfig& config, const Dependencies& deps) {
   return {.program = "meridian-edge",
           .self = edge_name(config),
           .lost_requests =
@@ -36,25 +36,26 @@ probe::ObserverThread::Dependencies FleetAgent::observer_dependencies(const conf
           .logger = deps.logger,
           .on_results =
               [this, partition = PartitionDetector()](
-                  const std::vector<probe::RegionObserver::RegionStatus>& seen) mutable {
-                if (partition.check_partition_ended(seen)) lost_regions_.mark_verdicts_uncertain();
+                  const std::vector<probe::RegionHealthObserver::RegionStatus>& seen) mutable {
+                if (partition.check_partition_ended(seen)) lost_regions_.mark_region_health_outdated();
               }};
 }
 
-Result<std::unique_ptr<FleetAgent>> FleetAgent::open(const config::EdgeConfig& config, bool is_upgrade,
-                                                     const Dependencies& deps) {
+Result<std::unique_ptr<FleetAgent>> FleetAgent::create_and_replay_journal(const config::EdgeConfig& config,
+                                                                          bool is_upgrade,
+                                                                          const Dependencies& deps) {
   auto agent = std::unique_ptr<FleetAgent>(new FleetAgent(config, is_upgrade, deps));
   std::vector<ControlSubscriber*> subscribers = {&agent->observed_edges_, &deps.lost_regions};
   for (ControlSubscriber* const subscriber : deps.subscriptions.subscribers())
     subscribers.push_back(subscriber);
-  auto control = ControlThread::open(
+  auto control = ControlThread::create(
       {.config = *config.control,
        .edge_name = edge_name(config),
        .index = deps.purges,
        .has_persistent_tiers = config.cache.ssd || config.cache.memcached,
        .fill_report = [self = agent.get()](
                           wire::EdgeStatusReport& report,
-                          const ControlLinkStatus& link) { self->fill_report(report, link); },
+                          const ControlLinkStatus& link) { self->populate_status_report(report, link); },
        .logger = deps.logger,
        .subscribers = std::move(subscribers),
        .credentials = deps.credentials,
@@ -67,7 +68,7 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::open(const config::EdgeConfig& c
   // Distrust the health verdicts loaded from disk. They may be outdated: this region may have been declared
   // dead while the edge was down. This is unnecessary after an upgrade, which has no downtime. At the first
   // start there is no `health` setting yet.
-  if (config.health && !is_upgrade) deps.lost_regions.mark_verdicts_uncertain();
+  if (config.health && !is_upgrade) deps.lost_regions.mark_region_health_outdated();
   return agent;
 }
 
@@ -77,14 +78,14 @@ void FleetAgent::stop() {
   control_.reset();
 }
 
-void FleetAgent::fill_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link) {
+void FleetAgent::populate_status_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link) {
   // Verdicts arrive on the event stream, so they are up to date as of its last message.
-  if (link.is_up) lost_regions_.mark_verdicts_current(system_clock().mono_ms() - link.silent_ms);
-  reports_.populate(report);
+  if (link.is_up) lost_regions_.mark_region_health_up_to_date(system_clock().mono_ms() - link.silent_ms);
+  reports_.populate_report(report);
 }
 
 void FleetAgent::set_peers(const PeerTable* peers) {
-  std::vector<Neighbour> neighbours;
+  std::vector<NeighbourEdge> neighbours;
   std::string peer_header;
   SocketAddress self;
   std::shared_ptr<TlsClientContext> tls;
@@ -92,7 +93,7 @@ void FleetAgent::set_peers(const PeerTable* peers) {
     for (const PeerEdge& edge : peers->edges()) {
       if (edge.region != peers->region() || edge.until_ms != 0) continue;
       neighbours.push_back({edge.group->options().tls_server_name, edge.address});
-      tls = edge.group->tls();
+      tls = edge.group->tls_context();
     }
     for (const config::PeerConfig& member : peers->config().members) {
       if (member.name == peers->self_name()) self = member.address;
@@ -104,14 +105,14 @@ void FleetAgent::set_peers(const PeerTable* peers) {
   control_->set_neighbours(std::move(neighbours), self, std::move(peer_header), std::move(tls));
 }
 
-void FleetAgent::configure_observer(const config::EdgeConfig& config) {
-  observer_.configure(observer_settings(config));
+void FleetAgent::configure_region_probes(const config::EdgeConfig& config) {
+  observer_.configure(make_region_probe_settings(config));
 }
 
 void FleetAgent::report_metrics(stats::MetricSink& to) const {
   control_->report_metrics(to);
   report_probe_metrics(
-      observer_.region_statuses().value_or(std::vector<probe::RegionObserver::RegionStatus>()), to);
+      observer_.region_statuses().value_or(std::vector<probe::RegionHealthObserver::RegionStatus>()), to);
 }
 
 }  // namespace meridian::edge

@@ -43,8 +43,8 @@ class FleetAgent {
   };
   // Creates the agent and replays the journal into the purge index, so call it before any cache lookup.
   // `config` must have `control`. `is_upgrade` is true if the previous process is still running.
-  [[nodiscard]] static Result<std::unique_ptr<FleetAgent>> open(const config::EdgeConfig& config,
-                                                                bool is_upgrade, const Dependencies& deps);
+  [[nodiscard]] static Result<std::unique_ptr<FleetAgent>> create_and_replay_journal(
+      const config::EdgeConfig& config, bool is_upgrade, const Dependencies& deps);
   ~FleetAgent() { stop(); }
   FleetAgent(const FleetAgent&) = delete;
   FleetAgent& operator=(const FleetAgent&) = delete;
@@ -59,19 +59,19 @@ class FleetAgent {
   // be nullptr.
   void set_peers(const PeerTable* peers);
   // Starts, reconfigures or stops the health probes that this edge sends to other regions.
-  void configure_observer(const config::EdgeConfig& config);
+  void configure_region_probes(const config::EdgeConfig& config);
   void set_admin_port(std::uint16_t port) { reports_.set_admin_port(port); }
   // Claims the PID file once this process is certain to serve.
   void claim_pid_file() { pid_file_.write_own_pid(); }
 
-  ControlThread& control() { return *control_; }
+  ControlThread& control_thread() { return *control_; }
   void report_metrics(stats::MetricSink& to) const;
 
  private:
   FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const Dependencies& deps);
-  probe::ObserverThread::Dependencies observer_dependencies(const config::EdgeConfig& config,
-                                                            const Dependencies& deps);
-  void fill_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link);
+  probe::ObserverThread::Dependencies make_probe_thread_dependencies(const config::EdgeConfig& config,
+                                                                     const Dependencies& deps);
+  void populate_status_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link);
 
   RegionOutageTracker& lost_regions_;
   PidFile pid_file_;

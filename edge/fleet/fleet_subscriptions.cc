@@ -12,7 +12,7 @@ FleetSubscriptions::FleetSubscriptions(EventLoop& main_loop, const config::EdgeC
       callbacks_(std::move(callbacks)),
       config_follower_(
           edge_name(config), config.region,
-          [this](std::shared_ptr<const FleetConfigOverlay> overlay) {
+          [this](std::shared_ptr<const DesiredFleetConfig> overlay) {
             post_to_main_loop([this, overlay = std::move(overlay)] { set_desired_config(overlay); });
           }),
       map_([this] { post_to_main_loop(callbacks_.on_steering); }),
@@ -37,7 +37,7 @@ void FleetSubscriptions::post_to_main_loop(std::function<void()> work) {
 
 // Defers the callback, so that only the last version is applied when a journal replay delivers many versions
 // at once.
-void FleetSubscriptions::set_desired_config(std::shared_ptr<const FleetConfigOverlay> overlay) {
+void FleetSubscriptions::set_desired_config(std::shared_ptr<const DesiredFleetConfig> overlay) {
   desired_config_ = std::move(overlay);
   if (std::exchange(is_config_callback_pending_, true)) return;
   post_to_main_loop([this] {

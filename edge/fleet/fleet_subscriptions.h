@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/announce/announce_state_tracker.h"
+#include "edge/announce/bgp_announce_state_tracker.h"
 #include "edge/control/fleet_config_tracker.h"
 #include "edge/control/steering_map_tracker.h"
-#include "edge/health/fleet_health.h"
+#include "edge/health/fleet_health_tracker.h"
 #include "edge/peers/region_drain_tracker.h"
 #include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
@@ -27,7 +27,7 @@ class FleetSubscriptions {
   // are destroyed.
   struct Callbacks {
     std::function<void()> on_config;            // called when desired_config() has changed
-    std::function<void()> on_steering;          // called when steered_regions() may have changed
+    std::function<void()> on_steering;          // called when region_steering_state() may have changed
     std::function<void()> on_fleet_update;      // called when fleet_announce_state() has changed
     std::function<void()> on_draining_regions;  // called when draining_regions() has changed
     std::function<void()> on_credentials;  // called when the certificate for peer connections was replaced
@@ -43,29 +43,29 @@ class FleetSubscriptions {
 
   // Returns the fleet configuration that the control plane has assigned to this edge, or nullptr if none has
   // arrived.
-  const std::shared_ptr<const FleetConfigOverlay>& desired_config() const { return desired_config_; }
+  const std::shared_ptr<const DesiredFleetConfig>& desired_config() const { return desired_config_; }
   // Returns the steering map with the region states, or nullptr if there is no steering map.
-  std::shared_ptr<const RegionSteeringState> steered_regions() { return map_.regions(); }
+  std::shared_ptr<const RegionSteeringState> region_steering_state() { return map_.current_state(); }
   // Returns a flag that is true while a steering map exists. Any thread may read the flag.
   const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }
   // Returns the fleet's health state, which any thread may read.
-  const FleetHealth& health() const { return health_; }
+  const FleetHealthTracker& health() const { return health_; }
   FleetAnnounceState fleet_announce_state() const { return update_follower_.current_state(); }
   const std::set<std::string>& draining_regions() const { return draining_regions_; }
 
  private:
   void post_to_main_loop(std::function<void()> work);
-  void set_desired_config(std::shared_ptr<const FleetConfigOverlay> overlay);
+  void set_desired_config(std::shared_ptr<const DesiredFleetConfig> overlay);
 
   EventLoop& main_loop_;
   const Callbacks callbacks_;
   CancellationSource cancellation_;
   FleetConfigTracker config_follower_;
   SteeringMapTracker map_;
-  FleetHealth health_;
-  AnnounceStateTracker update_follower_;
+  FleetHealthTracker health_;
+  BgpAnnounceStateTracker update_follower_;
   RegionDrainTracker drain_follower_;
-  std::shared_ptr<const FleetConfigOverlay> desired_config_;
+  std::shared_ptr<const DesiredFleetConfig> desired_config_;
   bool is_config_callback_pending_ = false;
   std::set<std::string> draining_regions_;
 };

@@ -20,7 +20,7 @@ StatusReportBuilder::StatusReportBuilder(const config::EdgeConfig& config, Proce
       process_(std::move(process)),
       sources_(std::move(sources)) {}
 
-void StatusReportBuilder::populate(wire::EdgeStatusReport& report) {
+void StatusReportBuilder::populate_report(wire::EdgeStatusReport& report) {
   report.edge = name_;
   report.region = region_;
   report.version = process_.version;
@@ -60,14 +60,14 @@ std::uint64_t StatusReportBuilder::measure_cpu_load_permille() {
 }
 
 void StatusReportBuilder::add_probe_observations(wire::EdgeStatusReport& report) {
-  const std::optional<std::vector<probe::RegionObserver::RegionStatus>> seen =
+  const std::optional<std::vector<probe::RegionHealthObserver::RegionStatus>> seen =
       sources_.observer.region_statuses();
   if (!seen) return;
   const OriginRequestCounts counts = sum_origin_request_counts(sources_.counters.all_counters());
   report.health_view.emplace();
   report.health_view->regions = probe::extract_observations(*seen);
-  report.health_view->reaches_origin =
-      origin_reachability_.update(system_clock().mono_ms(), counts.answers, counts.failures);
+  report.health_view->reaches_origin = origin_reachability_.sample_and_check_reachable(
+      system_clock().mono_ms(), counts.answers, counts.failures);
 }
 
 // Adds the traffic by geographic area. It is large, so it is included only during every tenth report

@@ -36,7 +36,7 @@ class StatusReportBuilder {
 
   // Sets the port of the /metrics URL in later reports. Thread-safe.
   void set_admin_port(std::uint16_t port) { admin_port_.store(port, std::memory_order_relaxed); }
-  void populate(wire::EdgeStatusReport& report);
+  void populate_report(wire::EdgeStatusReport& report);
 
  private:
   // Returns the CPU use per worker since the previous measurement, in thousandths of one processor.

@@ -11,7 +11,8 @@ namespace meridian::edge {
 
 void SteeringUpdater::update_region_redirects(const config::EdgeConfig& config) {
   const bool is_needed = std::any_of(config.sites.begin(), config.sites.end(), config::has_region_redirects);
-  std::shared_ptr<const RegionSteeringState> regions = is_needed ? subscriptions_.steered_regions() : nullptr;
+  std::shared_ptr<const RegionSteeringState> regions =
+      is_needed ? subscriptions_.region_steering_state() : nullptr;
   if (regions == regions_) return;
   regions_ = std::move(regions);
   workers_.set_steered_regions(regions_);
@@ -29,7 +30,7 @@ void SteeringUpdater::update_drain_prefetch(const SiteTable& sites, std::int64_t
         places.insert(DrainTarget{own_region, edge});
     }
   }
-  workers_.prefetch_for_drains(std::move(places));
+  workers_.prefetch_for_draining_peers(std::move(places));
 }
 
 }  // namespace meridian::edge

@@ -5,11 +5,11 @@
 
 namespace meridian::edge {
 
-void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeCondition& condition) {
+void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeHealthHeader& condition) {
   static constexpr std::string_view kBody = "this edge serves\n";
   std::string fields = "Content-Type: text/plain\r\nCache-Control: no-store\r\n";
   if (const std::string text = serialize(condition); !text.empty())
-    http::append_field(fields, wire::EdgeCondition::kField, text);
+    http::append_field(fields, wire::EdgeHealthHeader::kField, text);
   const std::string_view blocks[] = {fields};
   http::OutgoingResponseHead start;
   start.blocks = blocks;

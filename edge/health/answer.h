@@ -13,6 +13,6 @@ inline bool is_health_probe(const http::RequestHead& request) {
 }
 
 // Responds to a health probe from memory.
-void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeCondition& condition);
+void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeHealthHeader& condition);
 
 }  // namespace meridian::edge

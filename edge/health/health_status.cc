@@ -29,7 +29,7 @@ std::vector<std::string> probed_hosts(const config::EdgeConfig& config, const st
 }
 
 // Returns kServing unless the verdict lists a fault for every one of the hosts.
-HealthStatus status_of_hosts(const std::vector<std::string>& hosts, const wire::Verdict& verdict,
+HealthStatus status_of_hosts(const std::vector<std::string>& hosts, const wire::RegionHealthVerdict& verdict,
                              const config::SiteConfig* site) {
   HealthStatus status = HealthStatus::kServing;
   for (const std::string& host : hosts) {
@@ -43,7 +43,7 @@ HealthStatus status_of_hosts(const std::vector<std::string>& hosts, const wire::
 }
 
 HealthStatus status_of_region(const config::EdgeConfig& config, const FleetState& fleet,
-                              const std::string& name, const HealthQuery& query) {
+                              const std::string& name, const HealthStatusQuery& query) {
   const auto found = fleet.regions.find(name);
   if (found == fleet.regions.end()) return HealthStatus::kServing;
   const FleetState::Region& region = found->second;
@@ -89,7 +89,7 @@ std::string_view health_status_text(HealthStatus status) {
 }
 
 HealthStatus health_status(const config::EdgeConfig& config, const FleetState& fleet,
-                           const HealthQuery& query) {
+                           const HealthStatusQuery& query) {
   if (config.sites.empty()) return HealthStatus::kNoSites;
   const auto self = fleet.edge_drains.find(config.peers ? config.peers->self : config.name);
   if (query.is_stopping || (self != fleet.edge_drains.end() && self->second))
@@ -104,7 +104,7 @@ HealthStatus health_status(const config::EdgeConfig& config, const FleetState& f
   if (status == HealthStatus::kServing) return status;
   // This region is unhealthy. Report that only if another region, or another address of this region, is
   // healthy. Otherwise report success (fail open), so that DNS still has somewhere to send clients.
-  HealthQuery anywhere = query;
+  HealthStatusQuery anywhere = query;
   anywhere.checked_addresses.clear();
   for (const auto& [region, country] : config.fleet_regions) {
     if (may_serve_site(query.site, region, country) &&

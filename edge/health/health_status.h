@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/health/fleet_health.h"
+#include "edge/health/fleet_health_tracker.h"
 
 // Whether a DNS provider should send clients to this edge's region and, if not, why.
 namespace meridian::edge {
@@ -27,7 +27,7 @@ inline bool is_healthy(HealthStatus status) { return status <= HealthStatus::kLa
 // Returns the response text for a status. The text is public, so it names no region, edge or address.
 std::string_view health_status_text(HealthStatus status);
 
-struct HealthQuery {
+struct HealthStatusQuery {
   const config::SiteConfig* site = nullptr;  // nullptr to query the region as a whole
 
   // If true, report only on this edge, and ignore whether its region is drained or unhealthy.
@@ -40,7 +40,7 @@ struct HealthQuery {
   bool are_verdicts_stale = false;
 };
 HealthStatus health_status(const config::EdgeConfig& config, const FleetState& fleet,
-                           const HealthQuery& query);
+                           const HealthStatusQuery& query);
 
 // Returns the host of a URL or an authority, without port and brackets; empty if it is malformed.
 std::string_view host_of_url(std::string_view url);

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "edge/control/control_thread.h"
-#include "edge/health/fleet_health.h"
+#include "edge/health/fleet_health_tracker.h"
 #include "edge/health/health_status.h"
 
 namespace meridian::edge {
@@ -41,12 +41,12 @@ void send_health_answer(http::Exchange& exchange, int status, std::string_view r
 
 }  // namespace
 
-void respond_to_health_url(http::Exchange& exchange, const HealthSources& sources) {
+void respond_to_health_url(http::Exchange& exchange, const HealthEndpointInputs& sources) {
   const http::RequestHead& request = exchange.request();
   const std::string_view rest = request.path.substr(wire::kHealthPath.size());
   const std::size_t mark = rest.find('?');
   const std::string_view below = rest.substr(0, mark);
-  HealthQuery query{
+  HealthStatusQuery query{
       .is_edge_only = mark != std::string_view::npos && has_edge_scope_parameter(rest.substr(mark + 1)),
       .checked_addresses = {std::string(host_of_url(request.authority)), exchange.local_address().ip()},
       .is_stopping = sources.is_stopping,

@@ -12,7 +12,7 @@
 namespace meridian::edge {
 
 class ControlThread;
-class FleetHealth;
+class FleetHealthTracker;
 
 // Returns true for a GET or HEAD of the health URL. Hot path: called for every request.
 inline bool is_health_url(const http::RequestHead& request) {
@@ -23,15 +23,15 @@ inline bool is_health_url(const http::RequestHead& request) {
          (request.method == http::Method::kGet || request.method == http::Method::kHead);
 }
 
-struct HealthSources {
+struct HealthEndpointInputs {
   const config::EdgeConfig& config;
   // Looks up a site by host name; returns nullptr if there is none.
   std::function<const config::SiteConfig*(std::string_view host)> find_site;
-  const FleetHealth* fleet;      // the fleet's health state; may be nullptr
-  const ControlThread* control;  // nullptr if the edge has no control plane
+  const FleetHealthTracker* fleet;  // the fleet's health state; may be nullptr
+  const ControlThread* control;     // nullptr if the edge has no control plane
   bool is_stopping;
 };
 // Answers a request for which is_health_url() is true.
-void respond_to_health_url(http::Exchange& exchange, const HealthSources& sources);
+void respond_to_health_url(http::Exchange& exchange, const HealthEndpointInputs& sources);
 
 }  // namespace meridian::edge

@@ -10,9 +10,9 @@
 namespace meridian::edge {
 
 // Returns the settings for probing other regions, or nullopt if the fleet configuration has no `health`.
-std::optional<probe::ObserverThread::Settings> observer_settings(const config::EdgeConfig& config);
+std::optional<probe::ObserverThread::Settings> make_region_probe_settings(const config::EdgeConfig& config);
 
-void report_probe_metrics(const std::vector<probe::RegionObserver::RegionStatus>& seen,
+void report_probe_metrics(const std::vector<probe::RegionHealthObserver::RegionStatus>& seen,
                           stats::MetricSink& to);
 
 }  // namespace meridian::edge

@@ -18,7 +18,8 @@ class OriginReachability {
 
   // Records a sample and returns whether an origin is reachable, or nullopt if none was contacted recently.
   // `answers` and `failures` are totals since the process started.
-  std::optional<bool> update(std::int64_t now_ms, std::uint64_t answers, std::uint64_t failures) {
+  std::optional<bool> sample_and_check_reachable(std::int64_t now_ms, std::uint64_t answers,
+                                                 std::uint64_t failures) {
     // Reports for several control nodes are built in quick succession, so limit the sampling rate.
     if (samples_.empty() || now_ms - samples_.back().now_ms >= kWindowMs / 20)
       samples_.push_back({now_ms, answers, failures});

@@ -15,9 +15,9 @@ class PartitionDetector {
  public:
   // Returns true if a network partition has just ended. Call after each round of probes. The edge considers
   // itself partitioned while it reaches fewer than half of the other regions.
-  bool check_partition_ended(const std::vector<probe::RegionObserver::RegionStatus>& seen) {
+  bool check_partition_ended(const std::vector<probe::RegionHealthObserver::RegionStatus>& seen) {
     const auto answer = static_cast<std::size_t>(
-        std::count_if(seen.begin(), seen.end(), [](const probe::RegionObserver::RegionStatus& region) {
+        std::count_if(seen.begin(), seen.end(), [](const probe::RegionHealthObserver::RegionStatus& region) {
           // Count a region as reachable unless its state is kDead. The state lags behind the probes, so also
           // count a kDead region that has answered its latest probe (`is_in_doubt`).
           return region.observation.state != wire::RegionHealthState::kDead || region.is_in_doubt;

@@ -13,7 +13,7 @@ void ProbedEdgeTracker::on_snapshot(std::uint64_t, const SnapshotSections& membe
   changed_(edges_.participating_edges());
 }
 
-void ProbedEdgeTracker::on_delta(const wire::Event& delta) {
+void ProbedEdgeTracker::on_delta(const wire::ControlStreamEvent& delta) {
   if (delta.kind != "edge") return;
   const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;

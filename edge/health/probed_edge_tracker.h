@@ -16,7 +16,7 @@ class ProbedEdgeTracker final : public ControlSubscriber {
   explicit ProbedEdgeTracker(Changed changed) : changed_(std::move(changed)) {}
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
-  void on_delta(const wire::Event& delta) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
 
  private:
   const Changed changed_;

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/limits/key_rate_counter.h"
+#include "edge/limits/per_key_rate_counter.h"
 #include "lib/http/message.h"
 #include "lib/net/address.h"
 #include "lib/wire/json.h"
@@ -37,7 +37,7 @@ class RateLimit {
   // Returns the normalised path patterns of the limit's rule. Empty means all paths.
   const std::vector<std::string>& paths() const { return paths_; }
   void set_paths(const std::vector<std::string>& paths) { paths_ = paths; }
-  Stage stage() const { return stage_; }
+  Stage enforcement_stage() const { return stage_; }
   bool needs_path() const;
   bool is_client_exempt(const SocketAddress& client) const;
   // Returns the request's rate limit key, which is the same on every edge and across reloads. `scratch` is a

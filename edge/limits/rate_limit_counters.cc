@@ -46,12 +46,12 @@ Result<void> RateLimitCounters::set_peers(std::vector<Peer> peers, std::string p
 
 // Reuses the sender of each edge that remains, so that its queued counts are still sent.
 void RateLimitCounters::update_senders(const std::vector<Peer>& peers, const std::string& peer_header) {
-  std::map<std::string, std::unique_ptr<RateCountSender>> senders;
+  std::map<std::string, std::unique_ptr<RateLimitUsageSender>> senders;
   for (const Peer& peer : peers) {
-    std::unique_ptr<RateCountSender>& sender = senders[peer.member.name];
+    std::unique_ptr<RateLimitUsageSender>& sender = senders[peer.member.name];
     sender = std::move(senders_[peer.member.name]);
     if (!sender)
-      sender = std::make_unique<RateCountSender>(*loop_, *resolver_, peer_tracker_, peer.member.name);
+      sender = std::make_unique<RateLimitUsageSender>(*loop_, *resolver_, peer_tracker_, peer.member.name);
     sender->configure(peer.server, peer_header);
   }
   senders_ = std::move(senders);
@@ -88,9 +88,9 @@ int RateLimitCounters::receive_counts(std::string_view edge, std::string_view te
 
 void RateLimitCounters::report_metrics(stats::MetricSink& to) const {
   if (!has_peers()) return;
-  to.set(stats::SourcedMetric::kLimitShare, quota_share());
-  to.set(stats::SourcedMetric::kLimitCountsDropped,
-         static_cast<double>(dropped_.load(std::memory_order_relaxed)));
+  to.report_value(stats::SourcedMetric::kLimitShare, quota_share());
+  to.report_value(stats::SourcedMetric::kLimitCountsDropped,
+                  static_cast<double>(dropped_.load(std::memory_order_relaxed)));
 }
 
 }  // namespace meridian::edge::limits

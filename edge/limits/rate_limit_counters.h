@@ -9,9 +9,9 @@
 #include <thread>
 #include <vector>
 
-#include "edge/limits/rate_count_sender.h"
 #include "edge/limits/rate_limit_peers.h"
 #include "edge/limits/rate_limit_table.h"
+#include "edge/limits/rate_limit_usage_sender.h"
 #include "lib/base/result.h"
 #include "lib/stats/registry.h"
 
@@ -55,7 +55,7 @@ class RateLimitCounters {
   // The following members are used by the sender thread.
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
-  std::map<std::string, std::unique_ptr<RateCountSender>> senders_;
+  std::map<std::string, std::unique_ptr<RateLimitUsageSender>> senders_;
   std::unique_ptr<Timer> timer_;
   std::int64_t last_sent_ms_ = 0;
   std::thread thread_;

@@ -29,7 +29,7 @@ RateLimitPeers::MessageStatus RateLimitPeers::record_message(std::string_view ed
   return MessageStatus::kNew;
 }
 
-void RateLimitPeers::mark_as_needing_no_quota(std::string_view edge, std::int64_t now_ms) {
+void RateLimitPeers::mark_peer_without_regional_limits(std::string_view edge, std::int64_t now_ms) {
   const MutexLock lock(mutex_);
   const auto found = edges_.find(edge);
   if (found == edges_.end()) return;
@@ -37,7 +37,7 @@ void RateLimitPeers::mark_as_needing_no_quota(std::string_view edge, std::int64_
   found->second.is_exempt = true;
 }
 
-bool RateLimitPeers::needs_no_quota(std::string_view edge) const {
+bool RateLimitPeers::is_peer_without_regional_limits(std::string_view edge) const {
   const MutexLock lock(mutex_);
   const auto found = edges_.find(edge);
   return found != edges_.end() && found->second.is_exempt;

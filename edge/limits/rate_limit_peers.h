@@ -33,9 +33,9 @@ class RateLimitPeers {
   // Records a message from `edge`. Returns whether it is new, a duplicate, or from an unknown edge.
   MessageStatus record_message(std::string_view edge, std::uint64_t id, std::int64_t now_ms) EXCLUDES(mutex_);
   // Records that the edge has no region-wide limit, and so needs no share of the quota.
-  void mark_as_needing_no_quota(std::string_view edge, std::int64_t now_ms) EXCLUDES(mutex_);
+  void mark_peer_without_regional_limits(std::string_view edge, std::int64_t now_ms) EXCLUDES(mutex_);
   // Returns true if the edge last reported that it needs no share of the quota.
-  bool needs_no_quota(std::string_view edge) const EXCLUDES(mutex_);
+  bool is_peer_without_regional_limits(std::string_view edge) const EXCLUDES(mutex_);
 
   // Records that this process was suspended for `paused_ms`. That time does not count as silence of the other
   // edges.

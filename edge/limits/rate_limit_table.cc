@@ -9,12 +9,13 @@ namespace meridian::edge::limits {
 RateLimitTable::RateLimitTable(std::size_t max_keys, std::uint64_t secret)
     : sets_(std::max<std::size_t>(max_keys / kWays, 1)), secret_(secret) {}
 
-RateLimitTable::SetLocation RateLimitTable::locate_set(std::uint64_t key) {
+RateLimitTable::SetLocation RateLimitTable::locate_hash_bucket(std::uint64_t key) {
   const std::size_t set = hash_bytes({reinterpret_cast<const char*>(&key), sizeof key}, secret_) % sets_;
   return {shards_[set % kShards], set / kShards};
 }
 
-KeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query& query, std::int64_t now_ms) {
+PerKeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query& query,
+                                        std::int64_t now_ms) {
   if (shard.sets.empty()) shard.sets.resize(sets_ / kShards + 1);
   for (Entry& entry : shard.sets[set]) {
     if (entry.key != query.key) continue;
@@ -26,7 +27,8 @@ KeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query&
 
 // Inserts a counter for a new key into the hash bucket `set`. If the bucket is full, evicts the least used
 // counter. Returns nullptr if every key in a full bucket has exhausted its quota.
-KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded) {
+PerKeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_t now_ms,
+                                          bool& is_crowded) {
   for (Entry& entry : set) entry.count.advance_time(now_ms);
   std::erase_if(set, [](const Entry& entry) { return entry.count.used_fraction() <= 0; });
   if (set.size() == kWays) {
@@ -44,7 +46,7 @@ KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_
 
 // Queues a count for the other edges of the region. Returns false if the shard already has too many unsent
 // counts.
-bool RateLimitTable::record_unsent(Shard& shard, const Query& query, std::int32_t passed) {
+bool RateLimitTable::try_queue_count_for_peers(Shard& shard, const Query& query, std::int32_t passed) {
   if (!query.is_shared) return true;
   if (shard.unsent.size() >= kMaxUnsent && !shard.unsent.contains(query.key)) return false;
   constexpr auto kMax = static_cast<std::int32_t>(wire::RateLimitQuota::kMaxRequests);
@@ -54,13 +56,13 @@ bool RateLimitTable::record_unsent(Shard& shard, const Query& query, std::int32_
 }
 
 RateLimitTable::Decision RateLimitTable::try_acquire(const Query& query, std::int64_t now_ms) {
-  const SetLocation place = locate_set(query.key);
+  const SetLocation place = locate_hash_bucket(query.key);
   Shard& shard = place.shard;
   const MutexLock lock(shard.mutex);
   Decision decision;
-  KeyRateCounter* count = find(shard, place.set, query, now_ms);
+  PerKeyRateCounter* count = find(shard, place.set, query, now_ms);
   if (count == nullptr) count = insert(shard.sets[place.set], query, now_ms, decision.is_crowded);
-  KeyRateCounter unplaced;
+  PerKeyRateCounter unplaced;
   if (count == nullptr) {
     unplaced.advance_time(query.quota, query.share, now_ms);
     count = &unplaced;
@@ -68,37 +70,37 @@ RateLimitTable::Decision RateLimitTable::try_acquire(const Query& query, std::in
   decision.is_allowed = count->used_fraction() < 1;
   if (decision.is_allowed) {
     count->add_requests(1);
-    if (!record_unsent(shard, query, 1)) decision.is_crowded = true;
+    if (!try_queue_count_for_peers(shard, query, 1)) decision.is_crowded = true;
   }
   decision.quota_status = count->quota_status();
   return decision;
 }
 
 RateLimitTable::Decision RateLimitTable::peek(const Query& query, std::int64_t now_ms) {
-  const SetLocation place = locate_set(query.key);
+  const SetLocation place = locate_hash_bucket(query.key);
   Shard& shard = place.shard;
   const MutexLock lock(shard.mutex);
-  KeyRateCounter unknown;
+  PerKeyRateCounter unknown;
   unknown.advance_time(query.quota, query.share, now_ms);
-  const KeyRateCounter* const found = find(shard, place.set, query, now_ms);
-  const KeyRateCounter& count = found != nullptr ? *found : unknown;
+  const PerKeyRateCounter* const found = find(shard, place.set, query, now_ms);
+  const PerKeyRateCounter& count = found != nullptr ? *found : unknown;
   return {.is_allowed = count.used_fraction() < 1, .is_crowded = false, .quota_status = count.quota_status()};
 }
 
 void RateLimitTable::refund(const Query& query, std::int64_t now_ms) {
-  const SetLocation place = locate_set(query.key);
+  const SetLocation place = locate_hash_bucket(query.key);
   Shard& shard = place.shard;
   const MutexLock lock(shard.mutex);
-  if (KeyRateCounter* const count = find(shard, place.set, query, now_ms)) count->add_requests(-1);
-  record_unsent(shard, query, -1);
+  if (PerKeyRateCounter* const count = find(shard, place.set, query, now_ms)) count->add_requests(-1);
+  try_queue_count_for_peers(shard, query, -1);
 }
 
 void RateLimitTable::add_peer_count(const wire::RateLimitUsage& count, double share, std::int64_t now_ms) {
   const Query query{count.key, count.quota, share, false};
-  const SetLocation place = locate_set(query.key);
+  const SetLocation place = locate_hash_bucket(query.key);
   Shard& shard = place.shard;
   const MutexLock lock(shard.mutex);
-  KeyRateCounter* known = find(shard, place.set, query, now_ms);
+  PerKeyRateCounter* known = find(shard, place.set, query, now_ms);
   bool is_crowded = false;
   if (known == nullptr && count.allowed_requests > 0)
     known = insert(shard.sets[place.set], query, now_ms, is_crowded);

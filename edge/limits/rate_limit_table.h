@@ -5,7 +5,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "edge/limits/key_rate_counter.h"
+#include "edge/limits/per_key_rate_counter.h"
 #include "lib/base/mutex.h"
 #include "lib/wire/rate_limit_usage.h"
 
@@ -29,7 +29,7 @@ class RateLimitTable {
   struct Query {
     std::uint64_t key = 0;
     wire::RateLimitQuota quota;
-    double share = 1;        // usable fraction of the quota; see KeyRateCounter::advance_time()
+    double share = 1;        // usable fraction of the quota; see PerKeyRateCounter::advance_time()
     bool is_shared = false;  // if true, the count is sent to the other edges of the region
   };
   struct Decision {
@@ -56,7 +56,7 @@ class RateLimitTable {
   static constexpr std::size_t kMaxUnsent = 4096;
   struct Entry {
     std::uint64_t key;
-    KeyRateCounter count;
+    PerKeyRateCounter count;
   };
   using Set = std::vector<Entry>;  // one set of the set-associative table, in insertion order
   struct alignas(64) Shard {
@@ -70,11 +70,12 @@ class RateLimitTable {
     Shard& shard;
     std::size_t set;
   };
-  SetLocation locate_set(std::uint64_t key);
-  KeyRateCounter* find(Shard& shard, std::size_t set, const Query& query, std::int64_t now_ms)
+  SetLocation locate_hash_bucket(std::uint64_t key);
+  PerKeyRateCounter* find(Shard& shard, std::size_t set, const Query& query, std::int64_t now_ms)
       REQUIRES(shard.mutex);
-  static KeyRateCounter* insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded);
-  static bool record_unsent(Shard& shard, const Query& query, std::int32_t passed) REQUIRES(shard.mutex);
+  static PerKeyRateCounter* insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded);
+  static bool try_queue_count_for_peers(Shard& shard, const Query& query, std::int32_t passed)
+      REQUIRES(shard.mutex);
 
   const std::size_t sets_;
   const std::uint64_t secret_;

@@ -56,9 +56,9 @@ void ResourceMonitor::configure(const config::EdgeConfig& config) {
 
 void ResourceMonitor::sample_usage() {
   timer_.arm(kMeasureMs);
-  memory_usage_ = measure_memory();
+  memory_usage_ = measure_memory_usage_ratio();
   if (loop_.now_ms() >= next_trim_ms_) adjust_cache_limit();
-  last_descriptors_.push_back(measure_descriptors());
+  last_descriptors_.push_back(measure_fd_usage_ratio());
   if (last_descriptors_.size() > kDescriptorSamples) last_descriptors_.pop_front();
   descriptors_ = *std::min_element(last_descriptors_.begin(), last_descriptors_.end());
   descriptor_pressure_ = descriptors_ >= clients_descriptors_ ? descriptors_.load() : 0;
@@ -85,7 +85,7 @@ void ResourceMonitor::adjust_cache_limit() {
 
 // The second number in statm is the count of resident pages; see proc(5). It includes the in-memory file that
 // holds large cached bodies (PageFile).
-double ResourceMonitor::measure_memory() const {
+double ResourceMonitor::measure_memory_usage_ratio() const {
   std::array<char, 128> buffer{};
   const ssize_t size = ::pread(statm_fd_, buffer.data(), buffer.size(), 0);
   if (size <= 0) return 0;
@@ -98,7 +98,7 @@ double ResourceMonitor::measure_memory() const {
 }
 
 // Estimates descriptor usage from the lowest free descriptor number; see lib/net/descriptors.h.
-double ResourceMonitor::measure_descriptors() const {
+double ResourceMonitor::measure_fd_usage_ratio() const {
   if (statm_fd_ < 0) return 0;
   const int next = ::fcntl(statm_fd_, F_DUPFD_CLOEXEC, 0);
   if (next < 0) return 1;
@@ -119,9 +119,9 @@ void ResourceMonitor::log_shedding(ShedReason cause, std::int64_t now_ms) {
 void ResourceMonitor::report_metrics(stats::MetricSink& to) const {
   std::int64_t max_us = 0;
   for (const std::atomic<std::int64_t>& lag_us : lags_us_) max_us = std::max(max_us, lag_us.load());
-  to.set(stats::SourcedMetric::kLoopLag, static_cast<double>(max_us) / 1e6);
-  to.set(stats::SourcedMetric::kResourceUse, memory_usage_, {"memory"});
-  to.set(stats::SourcedMetric::kResourceUse, descriptors_, {"descriptors"});
+  to.report_value(stats::SourcedMetric::kLoopLag, static_cast<double>(max_us) / 1e6);
+  to.report_value(stats::SourcedMetric::kResourceUse, memory_usage_, {"memory"});
+  to.report_value(stats::SourcedMetric::kResourceUse, descriptors_, {"descriptors"});
 }
 
 }  // namespace meridian::edge::limits

@@ -32,7 +32,7 @@ class ResourceMonitor {
 
   void configure(const config::EdgeConfig& config);
   // Registers a worker. Returns the variable to which it writes its event loop lag, in microseconds.
-  std::atomic<std::int64_t>& add_worker() { return lags_us_.emplace_back(0); }
+  std::atomic<std::int64_t>& add_worker_lag_gauge() { return lags_us_.emplace_back(0); }
   void report_metrics(stats::MetricSink& to) const;
 
   // is_enabled() and the following public methods are thread-safe.
@@ -48,8 +48,8 @@ class ResourceMonitor {
  private:
   void sample_usage();
   void adjust_cache_limit();
-  double measure_memory() const;
-  double measure_descriptors() const;
+  double measure_memory_usage_ratio() const;
+  double measure_fd_usage_ratio() const;
 
   EventLoop& loop_;
   const Logger logger_;

@@ -29,7 +29,7 @@ WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources,
       counters_(counters),
       pressure_(pressure),
       out_of_memory_(std::move(out_of_memory)),
-      lag_us_(resources.add_worker()),
+      lag_us_(resources.add_worker_lag_gauge()),
       timer_(loop, [this] { loop_.post([this] { begin_lag_measurement(); }); }) {
   timer_.arm(kSampleMs);
 }

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "config/certificate_expiry.h"
-#include "edge/certificates/crl_expiry.h"
+#include "edge/certificates/crl_expiry_monitor.h"
 #include "lib/base/bounded_file.h"
 
 namespace meridian::edge {
@@ -12,15 +12,16 @@ namespace {
 
 std::optional<SniSettings::Host> find_tls_host(const SiteTable& sites, std::string_view host) {
   std::size_t index = sites.find(host);
-  if (index == SiteTable::kRegionHost) index = sites.find(sites.region_hosts().find(host)->host);
+  if (index == SiteTable::kRegionHost)
+    index = sites.find(sites.region_hosts().split_regional_name(host)->host);
   if (index >= SiteTable::kRegionHost) return std::nullopt;
   return SniSettings::Host{sites.at(index).client_ca};
 }
 
 bool had_files_in(const std::string& folder, const CertificateIndex& files) {
   const std::string inside = folder.ends_with('/') ? folder : folder + '/';
-  return std::any_of(files.all().begin(), files.all().end(),
-                     [&](const auto& each) { return each->source().starts_with(inside); });
+  return std::any_of(files.all_certificates().begin(), files.all_certificates().end(),
+                     [&](const auto& each) { return each->source_name().starts_with(inside); });
 }
 
 }  // namespace
@@ -32,7 +33,7 @@ std::optional<config::ListenConfig> peer_listener_config(const config::EdgeConfi
   config::ListenConfig listen;
   listen.address = peers.listen;
   for (const config::PeerConfig& member : peers.members) {
-    if (!peers.listen.valid() && member.name == peers.self) listen.address = member.address;
+    if (!peers.listen.is_valid() && member.name == peers.self) listen.address = member.address;
   }
   listen.tls.emplace();
   if (peers.tls) {
@@ -90,8 +91,8 @@ Result<std::shared_ptr<const SniSettings>> build_sni_config(const config::Listen
   offer->files =
       std::make_shared<const CertificateIndex>(files, previous == nullptr ? nullptr : previous->files.get());
   if (offer->has_default) {
-    ServerCertificate& first = *offer->files->all().front();
-    first.load();
+    ServerCertificate& first = *offer->files->all_certificates().front();
+    first.decode_once();
     if (first.state() == ServerCertificate::State::kBroken)
       return fail(ErrorCode::kTls, ErrorSource::kOperator, first.error_message());
   }
@@ -118,7 +119,7 @@ Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
 
 const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files) {
   const ServerCertificate* first = nullptr;
-  for (const auto& each : files.all()) {
+  for (const auto& each : files.all_certificates()) {
     if (each->state() == ServerCertificate::State::kBroken) continue;
     if (first == nullptr || each->summary().validity.not_after_ms < first->summary().validity.not_after_ms)
       first = each.get();
@@ -138,11 +139,11 @@ std::vector<std::string> certificate_warnings(const SocketAddress& listener, con
                                               std::int64_t now_ms) {
   constexpr std::size_t kMaxNamed = 20;
   std::vector<std::string> warnings = files.reload_warnings();
-  for (const auto& each : files.all()) {
+  for (const auto& each : files.all_certificates()) {
     std::string warning =
         each->state() == ServerCertificate::State::kBroken
             ? each->error_message()
-            : certificate_warning(listener, each->source(), each->summary().validity, now_ms);
+            : certificate_warning(listener, each->source_name(), each->summary().validity, now_ms);
     if (!warning.empty()) warnings.push_back(std::move(warning));
   }
   if (warnings.size() <= kMaxNamed) return warnings;
@@ -157,12 +158,12 @@ Result<std::vector<std::string>> load_and_check_certificates(const std::shared_p
                                                              std::int64_t now_ms) {
   const config::EdgeConfig& config = sites->config();
   if (const auto secret = read_ticket_secret(config); !secret) return Failure(secret.error());
-  std::vector<std::string> warnings = CrlExpiry(config).warnings(now_ms);
+  std::vector<std::string> warnings = CrlExpiryMonitor(config).warnings(now_ms);
   for (const config::ListenConfig& listen : config.listen) {
     if (!listen.tls) continue;
     const auto offer = build_sni_config(*listen.tls, sites, nullptr);
     if (!offer) return Failure(offer.error());
-    for (const auto& each : (*offer)->files->all()) each->load();
+    for (const auto& each : (*offer)->files->all_certificates()) each->decode_once();
     for (std::string& warning : certificate_warnings(listen.address, *(*offer)->files, now_ms))
       warnings.push_back(std::move(warning));
   }

@@ -15,24 +15,24 @@ void report_tls(const BoundListener& entry, std::int64_t now_ms, stats::MetricSi
   using State = ServerCertificate::State;
   const TlsServerContext::HandshakeCounters* const handshakes = entry.handshake_counters();
   if (handshakes == nullptr) return;
-  to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->full), {"full"});
-  to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->resumed), {"resumed"});
-  to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->failed), {"failed"});
+  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes->full), {"full"});
+  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes->resumed), {"resumed"});
+  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes->failed), {"failed"});
   if (const std::int64_t until_ms = entry.earliest_certificate_expiry().validity.not_after_ms;
       until_ms != 0) {
-    to.set(SourcedMetric::kCertificateLeft, static_cast<double>(until_ms - now_ms) / 1000,
-           {entry.sockets->front().address().to_string()});
+    to.report_value(SourcedMetric::kCertificateLeft, static_cast<double>(until_ms - now_ms) / 1000,
+                    {entry.sockets->front().address().to_string()});
   }
   if (!entry.sni_settings) return;
   const CertificateIndex& files = *entry.sni_settings->files;
   const auto count = [&](State state) {
-    return static_cast<double>(std::count_if(files.all().begin(), files.all().end(),
+    return static_cast<double>(std::count_if(files.all_certificates().begin(), files.all_certificates().end(),
                                              [state](const auto& each) { return each->state() == state; }));
   };
-  to.set(SourcedMetric::kCertificateFiles, count(State::kUnused), {"unused"});
-  to.set(SourcedMetric::kCertificateFiles, count(State::kLoaded), {"loaded"});
-  to.set(SourcedMetric::kCertificateFiles,
-         count(State::kBroken) + static_cast<double>(files.reload_warnings().size()), {"broken"});
+  to.report_value(SourcedMetric::kCertificateFiles, count(State::kUnused), {"unused"});
+  to.report_value(SourcedMetric::kCertificateFiles, count(State::kLoaded), {"loaded"});
+  to.report_value(SourcedMetric::kCertificateFiles,
+                  count(State::kBroken) + static_cast<double>(files.reload_warnings().size()), {"broken"});
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ BoundListener::CertificateExpiry BoundListener::earliest_certificate_expiry() co
   const ServerCertificate* const first =
       sni_settings ? earliest_expiring_certificate(*sni_settings->files) : nullptr;
   return first == nullptr ? CertificateExpiry()
-                          : CertificateExpiry{first->source(), first->summary().validity};
+                          : CertificateExpiry{first->source_name(), first->summary().validity};
 }
 
 Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
@@ -107,8 +107,8 @@ Result<void> Listeners::set_up_peer_tls(BoundListener& entry, const config::Peer
 }
 
 // Reuses existing sockets, whether this process opened them or inherited them in an upgrade.
-Result<Listeners::PendingListeners> Listeners::open(const std::shared_ptr<const SiteTable>& sites,
-                                                    InheritedSockets& inherited) const {
+Result<Listeners::PendingListeners> Listeners::open_pending_listeners(
+    const std::shared_ptr<const SiteTable>& sites, InheritedSockets& inherited) const {
   const config::EdgeConfig& config = sites->config();
   Result<std::string> ticket_secret = read_ticket_secret(config);
   if (!ticket_secret) return Failure(ticket_secret.error());
@@ -158,7 +158,7 @@ Result<Listeners::PendingListeners> Listeners::open(const std::shared_ptr<const 
   return PendingListeners{std::move(made), *std::move(ticket_secret)};
 }
 
-Listeners::Set Listeners::activate(PendingListeners next) {
+Listeners::Set Listeners::activate_pending_listeners(PendingListeners next) {
   const auto files_of = [](const BoundListener& entry) {
     return std::tie(entry.config.tls->certificate, entry.config.tls->key, entry.client_ca_file);
   };

@@ -57,15 +57,15 @@ class Listeners {
     std::string ticket_secret;
   };
   // Opens the listeners that `sites` configures, each address with a socket for each worker. An address that
-  // is already in use gets no new sockets: activate() transfers the existing ones.
-  [[nodiscard]] Result<PendingListeners> open(const std::shared_ptr<const SiteTable>& sites,
-                                              InheritedSockets& inherited) const;
+  // is already in use gets no new sockets: activate_pending_listeners() transfers the existing ones.
+  [[nodiscard]] Result<PendingListeners> open_pending_listeners(const std::shared_ptr<const SiteTable>& sites,
+                                                                InheritedSockets& inherited) const;
   // Makes `next` the current set, and returns the previous one.
-  Set activate(PendingListeners next);
+  Set activate_pending_listeners(PendingListeners next);
   // Removes all listeners from this object and returns them. The certificate store keeps their certificate
   // files loaded, for the connections that remain open.
-  Set release() { return std::exchange(current_, std::make_shared<std::vector<BoundListener>>()); }
-  const Set& current() const { return current_; }
+  Set take_all_listeners() { return std::exchange(current_, std::make_shared<std::vector<BoundListener>>()); }
+  const Set& active_listeners() const { return current_; }
   std::vector<const ListenSocket*> sockets() const;
   std::vector<SocketAddress> addresses() const;
   // Reports metrics on TLS handshakes and on the state of the certificate files.

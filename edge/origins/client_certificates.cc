@@ -1,17 +1,17 @@
 #include "edge/origins/client_certificates.h"
 
 #include "config/certificate_expiry.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
 namespace {
 
 // Adds an origin group's client certificate to `to`. If two groups have read the same file at different
 // times, keeps the earlier expiry.
-void add(const upstream::SharedGroup& origins, std::map<std::string, ValidityPeriod>& to) {
+void add(const upstream::SharedUpstreamGroup& origins, std::map<std::string, ValidityPeriod>& to) {
   const std::string& file = origins.options().tls.certificate_file;
-  if (file.empty() || origins.tls() == nullptr) return;
-  const ValidityPeriod validity = origins.tls()->certificate_validity();
+  if (file.empty() || origins.tls_context() == nullptr) return;
+  const ValidityPeriod validity = origins.tls_context()->certificate_validity();
   const auto [known, is_new] = to.emplace(file, validity);
   if (!is_new && validity.not_after_ms < known->second.not_after_ms) known->second = validity;
 }

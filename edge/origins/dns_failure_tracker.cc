@@ -55,7 +55,7 @@ void DnsFailureTracker::report_metrics(stats::MetricSink& to, std::int64_t now_m
   constexpr std::array<std::string_view, 3> kReasons = {"gone", "refused", "silent"};
   for (std::size_t i = 0; i < kReasons.size(); ++i) {
     const std::uint64_t count = counts_[i].load(std::memory_order_relaxed);
-    to.set(SourcedMetric::kLookupFailures, static_cast<double>(count), {kReasons[i]});
+    to.report_value(SourcedMetric::kLookupFailures, static_cast<double>(count), {kReasons[i]});
   }
   std::size_t names = 0;
   std::int64_t oldest_ms = 0;
@@ -64,8 +64,8 @@ void DnsFailureTracker::report_metrics(stats::MetricSink& to, std::int64_t now_m
     ++names;
     oldest_ms = std::max(oldest_ms, *each.out_of_date_ms);
   }
-  to.set(SourcedMetric::kOldNames, static_cast<double>(names));
-  to.set(SourcedMetric::kOldestAddresses, static_cast<double>(oldest_ms) / 1000);
+  to.report_value(SourcedMetric::kOldNames, static_cast<double>(names));
+  to.report_value(SourcedMetric::kOldestAddresses, static_cast<double>(oldest_ms) / 1000);
 }
 
 }  // namespace meridian::edge

@@ -87,7 +87,7 @@ void BodyDigestSender::flush() {
   if (!pending_.empty() || !trailers_) return;
   send_record({});
   const std::string trailers = *std::move(trailers_);
-  discard();
+  discard_pending_body();
   inner_->finish(trailers);
 }
 
@@ -132,16 +132,16 @@ std::size_t BodyDigestSender::withdraw_unsent_body(std::size_t bytes) {
 }
 
 void BodyDigestSender::abort() {
-  discard();
+  discard_pending_body();
   inner_->abort();
 }
 
 void BodyDigestSender::truncate_response() {
-  discard();
+  discard_pending_body();
   inner_->truncate_response();
 }
 
-void BodyDigestSender::discard() {
+void BodyDigestSender::discard_pending_body() {
   encoder_.reset();
   pending_.clear();
   pending_bytes_ = 0;
@@ -169,7 +169,7 @@ void BodyDigestSender::on_stalled(std::int64_t still_ms) {
 }
 
 void BodyDigestSender::on_closed(bool completed) {
-  discard();
+  discard_pending_body();
   if (handler_ != nullptr) std::exchange(handler_, nullptr)->on_closed(completed);
 }
 

@@ -72,7 +72,7 @@ class BodyDigestSender final : public http::Exchange, private http::ExchangeHand
   void flush();
   void send_record(SharedBytes payload);
   void request_drain_notification();
-  void discard();
+  void discard_pending_body();
 
   http::Exchange* inner_ = nullptr;
   http::ExchangeHandler* handler_ = nullptr;

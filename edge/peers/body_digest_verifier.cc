@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-BodyDigestVerifier::BodyDigestVerifier(EventLoop& loop, upstream::Fetch& fetch,
+BodyDigestVerifier::BodyDigestVerifier(EventLoop& loop, upstream::UpstreamFetch& fetch,
                                        upstream::FetchHandler& handler, std::optional<std::uint64_t> length,
                                        OnFailure on_failure)
     : fetch_(fetch),
@@ -30,7 +30,7 @@ void BodyDigestVerifier::on_head(const http::ResponseHead& head, std::optional<s
 
 void BodyDigestVerifier::on_body(SharedBytes bytes) {
   if (has_ended_) return;
-  const wire::BodyRecordError error = decoder_.add(bytes, verified_);
+  const wire::BodyRecordError error = decoder_.feed(bytes, verified_);
   if (error != wire::BodyRecordError::kNone) return fail(error);
   deliver_verified_bytes();
 }

@@ -26,7 +26,7 @@ class BodyDigestVerifier final : public upstream::FetchHandler {
   using OnFailure = std::function<Error(wire::BodyRecordError error, std::uint64_t verified_bytes)>;
 
   // `length` is the body length, if the other edge has announced it.
-  BodyDigestVerifier(EventLoop& loop, upstream::Fetch& fetch, upstream::FetchHandler& handler,
+  BodyDigestVerifier(EventLoop& loop, upstream::UpstreamFetch& fetch, upstream::FetchHandler& handler,
                      std::optional<std::uint64_t> length, OnFailure on_failure);
 
   // Call these instead of the fetch's own pause() and resume().
@@ -45,7 +45,7 @@ class BodyDigestVerifier final : public upstream::FetchHandler {
   void deliver_verified_bytes();
   void fail(wire::BodyRecordError error);
 
-  upstream::Fetch& fetch_;
+  upstream::UpstreamFetch& fetch_;
   upstream::FetchHandler& handler_;
   const std::optional<std::uint64_t> length_;
   const OnFailure on_failure_;

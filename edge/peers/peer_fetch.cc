@@ -24,7 +24,7 @@ bool is_stale_answer(const wire::PeerResponseHeader& fill) {
 
 using stats::HopEnd;
 
-PeerRequestSpec::PeerRequestSpec(const upstream::Request& to_origin, std::string lines)
+PeerRequestSpec::PeerRequestSpec(const upstream::UpstreamRequest& to_origin, std::string lines)
     : method(to_origin.head->method),
       method_name(to_origin.head->method_name),
       path(to_origin.head->path),
@@ -48,7 +48,7 @@ PeerFetch::PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeer
       handler_(handler),
       hedge_timer_(peers_->loop(), [this] { send_hedged_request(); }) {
   spec_.peer_header.accepts_digest = true;
-  peers_->table().counts().hedges.count_request(peers_->loop().now_ms());
+  peers_->peer_table().peer_request_counts().hedges.count_request(peers_->loop().now_ms());
   try_next_route_step();
 }
 
@@ -80,7 +80,7 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
   lines += spec_.edge_lines;
   http::append_field(lines, wire::PeerRequestHeader::kField,
                      value ? *value : wire::serialize(peer_header).value_or(""));
-  upstream::Request request;
+  upstream::UpstreamRequest request;
   request.block = lines;
   request.authority = spec_.edge_authority;
   request.has_body = spec_.has_body;
@@ -93,14 +93,14 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
 void PeerFetch::send_to_origin() {
   next_ = route_.size + 1;
   hedge_timer_.cancel();
-  upstream::Request request;
+  upstream::UpstreamRequest request;
   request.block = spec_.origin_lines;
   request.authority = spec_.origin_authority;
   request.hash = spec_.origin_hash;
   start_attempt(PeerRouteStep(), request);
 }
 
-void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::Request& request) {
+void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::UpstreamRequest& request) {
   http::RequestHead head;
   head.method = spec_.method;
   head.method_name = spec_.method_name;
@@ -118,12 +118,13 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::Request& requ
 void PeerFetch::arm_hedge_timer(const PeerRequestAttempt& attempt) {
   hedge_timer_.cancel();
   if (attempts_.size() > 1) return;
-  if (const auto after_ms = peers_->table().hedge_delay_ms(attempt.step().edge)) hedge_timer_.arm(*after_ms);
+  if (const auto after_ms = peers_->peer_table().hedge_delay_ms(attempt.route_step().edge))
+    hedge_timer_.arm(*after_ms);
 }
 
 void PeerFetch::send_hedged_request() {
   if (winner_ != nullptr || attempts_.size() != 1 || is_route_exhausted()) return;
-  if (!peers_->table().counts().hedges.try_consume(peers_->loop().now_ms())) {
+  if (!peers_->peer_table().peer_request_counts().hedges.try_consume(peers_->loop().now_ms())) {
     counters_.add(stats::kHedges, stats::HedgeEnd::kOverBudget);
     return;
   }
@@ -151,10 +152,10 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       // Count an invalid response as a circuit breaker failure, even for a trial request that was already
       // counted as a success. Exempt 4xx: the peer may just have stricter request limits, and a client must
       // not be able to make it look broken.
-      const auto pass = attempt.fetch().info().trial ? CircuitBreaker::Admission::kTrial
-                                                     : CircuitBreaker::Admission::kNormal;
+      const auto pass = attempt.fetch().diagnostics().trial ? CircuitBreaker::Admission::kTrial
+                                                            : CircuitBreaker::Admission::kNormal;
       if (!refused && head.status / 100 != 4)
-        peers_->table().edges()[attempt.step().edge].group->record_outcome(
+        peers_->peer_table().edges()[attempt.route_step().edge].group->record_outcome(
             0, pass, upstream::AttemptOutcome::kFailed, 0, peers_->loop().now_ms());
       return on_attempt_failed(attempt, refused ? HopEnd::kRefused : HopEnd::kUnproven,
                                {ErrorCode::kInvalid, ErrorSource::kOrigin, true,
@@ -167,7 +168,7 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
           attempt, HopEnd::kRefused,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the other edge has other rules for the site"});
     const bool is_only_one = is_route_exhausted() && attempts_.size() == 1;
-    if (attempt.step().is_cache_only && head.status == kGatewayTimeout && !is_only_one)
+    if (attempt.route_step().is_cache_only && head.status == kGatewayTimeout && !is_only_one)
       return on_attempt_failed(
           attempt, HopEnd::kAbsent,
           {ErrorCode::kNotFound, ErrorSource::kOrigin, true, "the other edge has not stored the response"});
@@ -175,23 +176,24 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       return on_attempt_failed(
           attempt, HopEnd::kOutdated,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the other edge's answer is older than a purge"});
-    if (is_shield_step(attempt.step()) && !evaluate_shield_response(attempt, head.status, *fill))
+    if (goes_to_monitored_shield(attempt.route_step()) &&
+        !evaluate_shield_response(attempt, head.status, *fill))
       return on_attempt_failed(
           attempt, HopEnd::kFailed,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the origin fails for the shield"});
     // Record whether the origin works for regions other than the shield. The response shows that only if the
     // peer had to fetch it, which its heartbeats (102 responses) reveal. A cache hit shows nothing about the
     // origin.
-    if (attempt.has_sent_heartbeat() && !is_shield_step(attempt.step()))
-      record_non_shield_result(head.status < 500 && !is_stale_answer(*fill));
-    const PeerTable& table = peers_->table();
-    const bool is_from_here = table.edges()[attempt.step().edge].region == table.region();
-    peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.step().is_cache_only,
-                                      attempt.silent_ms()};
+    if (attempt.has_sent_heartbeat() && !goes_to_monitored_shield(attempt.route_step()))
+      record_result_without_shield(head.status < 500 && !is_stale_answer(*fill));
+    const PeerTable& table = peers_->peer_table();
+    const bool is_from_here = table.edges()[attempt.route_step().edge].region == table.region();
+    peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.route_step().is_cache_only,
+                                      attempt.last_activity_gap_ms()};
     // A request to the origin may have been rerouted through another edge, which adds Meridian-Fill and may
     // answer from its cache. Only a response without that header shows whether the origin works.
   } else if (!head.fields.has(http::FieldId::kMeridianFill)) {
-    record_non_shield_result(head.status < 500);
+    record_result_without_shield(head.status < 500);
   }
   select_winning_attempt(attempt);
   // An announced digest is checked even if the body is empty.
@@ -200,9 +202,9 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
   handler().on_head(head, length, no_body);
 }
 
-bool PeerFetch::is_shield_step(const PeerRouteStep& step) const {
+bool PeerFetch::goes_to_monitored_shield(const PeerRouteStep& step) const {
   return spec_.shield.monitor != nullptr && step.role == wire::PeerRequestRole::kShield &&
-         peers_->table().edges()[step.edge].region == spec_.shield.region;
+         peers_->peer_table().edges()[step.edge].region == spec_.shield.region;
 }
 
 // Reports a response from the shield (the region that fetches from the origin for the others) to its
@@ -224,12 +226,12 @@ bool PeerFetch::evaluate_shield_response(const PeerRequestAttempt& attempt, int 
   is_comparing_ = true;
   // The origin has failed for this shield edge. Skip the shield's other edges, which would fail too, because
   // the edges of a region share their path to the origin.
-  while (next_ < route_.size && is_shield_step(route_.steps[next_])) ++next_;
+  while (next_ < route_.size && goes_to_monitored_shield(route_.steps[next_])) ++next_;
   return false;
 }
 
-void PeerFetch::record_non_shield_result(bool has_succeeded) {
-  if (is_comparing_ && spec_.shield.monitor->record_alternate_path_result(has_succeeded, spec_.key_hash))
+void PeerFetch::record_result_without_shield(bool has_succeeded) {
+  if (is_comparing_ && spec_.shield.monitor->record_retry_without_shield(has_succeeded, spec_.key_hash))
     spec_.shield.on_change(true);
 }
 
@@ -256,8 +258,8 @@ void PeerFetch::verify_body(std::optional<std::uint64_t> length) {
 // Suspends a peer whose body failed digest verification, so that the next request takes another path. Its
 // circuit breaker would not open, because the response head counted as a success.
 Error PeerFetch::handle_digest_failure(wire::BodyRecordError error, std::uint64_t verified_bytes) {
-  const PeerTable& table = peers_->table();
-  const std::uint16_t edge = winner_->step().edge;
+  const PeerTable& table = peers_->peer_table();
+  const std::uint16_t edge = winner_->route_step().edge;
   counters_.add(stats::kPeerDigestFailures);
   std::string message = "a body from edge " + table.edges()[edge].name + " failed its check after " +
                         std::to_string(verified_bytes) + " bytes: " + std::string(wire::describe(error));
@@ -293,7 +295,7 @@ void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const
   if (&attempt == winner_) return handler().on_error(error);
   attempt.record_outcome(end);
   if (end == HopEnd::kFailed) {
-    const upstream::FetchInfo& failed = attempt.fetch().info();
+    const upstream::FetchDiagnostics& failed = attempt.fetch().diagnostics();
     refusal_.reset();
     is_unprocessed_ = !failed.is_sent || failed.fault == upstream::NetworkPathFault::kNoConnection;
   }
@@ -321,7 +323,9 @@ void PeerFetch::finish_body(std::string_view trailer_block) {
   if (!attempts_.empty()) attempts_.back()->fetch().finish_body(trailer_block);
 }
 
-bool PeerFetch::writable() const { return !attempts_.empty() && attempts_.back()->fetch().writable(); }
+bool PeerFetch::can_accept_body_bytes() const {
+  return !attempts_.empty() && attempts_.back()->fetch().can_accept_body_bytes();
+}
 
 void PeerFetch::pause() {
   if (verifier_) return verifier_->pause();
@@ -333,11 +337,11 @@ void PeerFetch::resume() {
   if (winner_ != nullptr) winner_->fetch().resume();
 }
 
-const upstream::FetchInfo& PeerFetch::info() const {
+const upstream::FetchDiagnostics& PeerFetch::diagnostics() const {
   const PeerRequestAttempt* shown = winner_ != nullptr  ? winner_
                                     : attempts_.empty() ? nullptr
                                                         : attempts_.back().get();
-  return shown == nullptr ? no_info_ : shown->fetch().info();
+  return shown == nullptr ? no_info_ : shown->fetch().diagnostics();
 }
 
 }  // namespace meridian::edge

@@ -21,7 +21,7 @@ namespace meridian::edge {
 
 // A request that may be sent to several edges, one after the other, and then to the origin. Owns its memory.
 struct PeerRequestSpec {
-  PeerRequestSpec(const upstream::Request& to_origin, std::string edge_lines);
+  PeerRequestSpec(const upstream::UpstreamRequest& to_origin, std::string edge_lines);
 
   http::Method method;
   std::string method_name;
@@ -35,7 +35,7 @@ struct PeerRequestSpec {
   // The Meridian-Hop header; its `role` field (the stage on the path to the origin) is set for each edge
   // tried.
   wire::PeerRequestHeader peer_header;
-  std::shared_ptr<upstream::AttemptTracer> attempt_tracer;  // see upstream::Request
+  std::shared_ptr<upstream::AttemptTracer> attempt_tracer;  // see upstream::UpstreamRequest
   std::uint64_t key_hash = 0;
   // True if the request has a body. Only a request to a relay can have a body or be a protocol upgrade.
   bool has_body;
@@ -58,11 +58,11 @@ struct PeerRequestSpec {
 // when an edge fails, or in parallel when an edge is slow (a hedged request). The first usable response head
 // wins, and other attempts are dropped. The handler sees an ordinary fetch. Owned by the caller that started
 // it; used on one event loop only.
-class PeerFetch final : public upstream::Fetch {
+class PeerFetch final : public upstream::UpstreamFetch {
  public:
   // Starts the request to the origin.
-  using StartOrigin = std::function<std::unique_ptr<upstream::Fetch>(const upstream::Request& request,
-                                                                     upstream::FetchHandler& handler)>;
+  using StartOrigin = std::function<std::unique_ptr<upstream::UpstreamFetch>(
+      const upstream::UpstreamRequest& request, upstream::FetchHandler& handler)>;
 
   // The handler must outlive the fetch or destroy it. The constructor does not call the handler. If `origin`
   // is empty, the route must contain an edge, and the fetch fails if no edge returns a usable response.
@@ -95,10 +95,10 @@ class PeerFetch final : public upstream::Fetch {
   // fallback.
   void send_body(std::string_view bytes) override;
   void finish_body(std::string_view trailer_block) override;
-  bool writable() const override;
+  bool can_accept_body_bytes() const override;
   void pause() override;
   void resume() override;
-  const upstream::FetchInfo& info() const override;
+  const upstream::FetchDiagnostics& diagnostics() const override;
 
  private:
   friend class PeerRequestAttempt;
@@ -112,12 +112,12 @@ class PeerFetch final : public upstream::Fetch {
   void try_next_route_step();
   void send_to_peer(const PeerRouteStep& step);
   void send_to_origin();
-  void start_attempt(const PeerRouteStep& step, upstream::Request& request);
+  void start_attempt(const PeerRouteStep& step, upstream::UpstreamRequest& request);
   void record_rejection(const http::ResponseHead& head, std::optional<wire::PeerRefusalReason> refusal);
-  bool is_shield_step(const PeerRouteStep& step) const;
+  bool goes_to_monitored_shield(const PeerRouteStep& step) const;
   bool evaluate_shield_response(const PeerRequestAttempt& attempt, int status,
                                 const wire::PeerResponseHeader& fill);
-  void record_non_shield_result(bool has_succeeded);
+  void record_result_without_shield(bool has_succeeded);
   // Returns true if no edge or origin is left to try.
   bool is_route_exhausted() const { return next_ >= route_.size + (origin_ ? 1 : 0); }
   void arm_hedge_timer(const PeerRequestAttempt& attempt);
@@ -145,7 +145,7 @@ class PeerFetch final : public upstream::Fetch {
   // origin. If that succeeds, only the shield is affected.
   bool is_comparing_ = false;
   Timer hedge_timer_;
-  upstream::FetchInfo no_info_;
+  upstream::FetchDiagnostics no_info_;
 };
 
 }  // namespace meridian::edge

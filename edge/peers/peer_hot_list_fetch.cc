@@ -27,7 +27,7 @@ PeerHotListFetch::PeerHotListFetch(std::shared_ptr<WorkerPeerConnections> peers,
 }
 
 void PeerHotListFetch::send_request() {
-  const PeerTable& table = peers_->table();
+  const PeerTable& table = peers_->peer_table();
   ++tries_;
   status_ = 0;
   text_.clear();
@@ -37,7 +37,7 @@ void PeerHotListFetch::send_request() {
   std::string lines;
   const wire::PeerRequestHeader peer_header{.edge = table.self_name(), .region = table.region()};
   http::append_field(lines, wire::PeerRequestHeader::kField, wire::serialize(peer_header).value_or(""));
-  upstream::Request request;
+  upstream::UpstreamRequest request;
   request.head = &head;
   request.block = lines;
   fetch_ = peers_->upstream_group(edge_).start_fetch(request, *this);
@@ -50,11 +50,13 @@ void PeerHotListFetch::on_head(const http::ResponseHead& head, std::optional<std
 void PeerHotListFetch::on_body(SharedBytes bytes) {
   if (status_ != 200) return;
   text_.append(bytes.view());
-  if (text_.size() >= max_bytes_) end();
+  if (text_.size() >= max_bytes_) finish_and_notify();
 }
 
 // A busy edge responds with 503, which is retried; an older release responds with 404, which is not.
-void PeerHotListFetch::on_done(const http::FieldList&) { status_ / 100 == 5 ? retry_or_give_up() : end(); }
+void PeerHotListFetch::on_done(const http::FieldList&) {
+  status_ / 100 == 5 ? retry_or_give_up() : finish_and_notify();
+}
 
 void PeerHotListFetch::on_error(const Error&) { retry_or_give_up(); }
 
@@ -62,10 +64,10 @@ void PeerHotListFetch::retry_or_give_up() {
   fetch_.reset();
   if (tries_ < kMaxTries) return retry_timer_.arm(kListRetryMs);
   status_ = 0;
-  end();
+  finish_and_notify();
 }
 
-void PeerHotListFetch::end() {
+void PeerHotListFetch::finish_and_notify() {
   fetch_.reset();
   has_list_ = status_ == 200;
   text_.resize(has_list_ ? std::min(text_.size(), max_bytes_) : 0);

@@ -24,7 +24,7 @@ class PeerHotListFetch final : private upstream::FetchHandler {
   PeerHotListFetch(std::shared_ptr<WorkerPeerConnections> peers, std::uint16_t edge, std::size_t max_bytes,
                    std::function<void()> done);
 
-  const std::string& edge_name() const { return peers_->table().edges()[edge_].name; }
+  const std::string& edge_name() const { return peers_->peer_table().edges()[edge_].name; }
   // Returns false if the edge did not respond or does not support the request.
   bool has_list() const { return has_list_; }
   // Returns the next line of the list, or nullopt after the last. Call only after `done`.
@@ -40,7 +40,7 @@ class PeerHotListFetch final : private upstream::FetchHandler {
   void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
   void send_request();
   void retry_or_give_up();
-  void end();
+  void finish_and_notify();
 
   const std::shared_ptr<WorkerPeerConnections> peers_;
   const std::uint16_t edge_;
@@ -51,7 +51,7 @@ class PeerHotListFetch final : private upstream::FetchHandler {
   bool has_list_ = false;
   std::string text_;
   std::size_t next_ = 0;  // offset of the next line in `text_`
-  std::unique_ptr<upstream::Fetch> fetch_;
+  std::unique_ptr<upstream::UpstreamFetch> fetch_;
   Timer retry_timer_;
 };
 

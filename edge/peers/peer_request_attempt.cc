@@ -38,7 +38,7 @@ bool PeerRequestAttempt::record_peer_activity() {
     has_responded_ = true;
     const std::int64_t took_us = silent_ns_ / 1000;
     if (!is_origin_request()) {
-      peers_.table().edges()[step_.edge].latency->add(took_us);
+      peers_.peer_table().edges()[step_.edge].latency->add(took_us);
       counters_.observe(stats::kHopFirstSign, took_us, metrics_role(step_));
     }
     if (parent_ != nullptr) parent_->on_attempt_activity(*this);

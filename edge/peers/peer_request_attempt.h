@@ -25,24 +25,24 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   PeerRequestAttempt(const PeerRequestAttempt&) = delete;
   PeerRequestAttempt& operator=(const PeerRequestAttempt&) = delete;
 
-  void set_fetch(std::unique_ptr<upstream::Fetch> fetch) { fetch_ = std::move(fetch); }
-  upstream::Fetch& fetch() { return *fetch_; }
-  const upstream::Fetch& fetch() const { return *fetch_; }
-  const PeerRouteStep& step() const { return step_; }
+  void set_fetch(std::unique_ptr<upstream::UpstreamFetch> fetch) { fetch_ = std::move(fetch); }
+  upstream::UpstreamFetch& fetch() { return *fetch_; }
+  const upstream::UpstreamFetch& fetch() const { return *fetch_; }
+  const PeerRouteStep& route_step() const { return step_; }
   bool is_origin_request() const { return step_.role == wire::PeerRequestRole::kNone; }
   bool is_hedge() const { return is_hedge_; }
   bool has_responded() const { return has_responded_; }
   // Returns true if the edge has sent a heartbeat (102), which it does not do when it serves from its cache.
   bool has_sent_heartbeat() const { return has_sent_heartbeat_; }
   // Returns how long the edge had been silent before its latest heartbeat or response.
-  std::int64_t silent_ms() const { return silent_ns_ / 1'000'000; }
+  std::int64_t last_activity_gap_ms() const { return silent_ns_ / 1'000'000; }
   // Records the outcome of the attempt in the metrics. Only the first call has an effect.
   void record_outcome(stats::HopEnd end);
   // Detaches the attempt from its PeerFetch. The attempt then keeps running until one of these happens:
   // - The edge sends a heartbeat or a response head.
   // - The wait for that times out.
   // - A response that had already begun ends.
-  void detach() { parent_ = nullptr; }
+  void detach_from_peer_fetch() { parent_ = nullptr; }
 
  private:
   void on_informational(const http::ResponseHead& head) override;
@@ -69,7 +69,7 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   bool has_responded_ = false;
   bool has_sent_heartbeat_ = false;
   bool counted_ = false;
-  std::unique_ptr<upstream::Fetch> fetch_;
+  std::unique_ptr<upstream::UpstreamFetch> fetch_;
 };
 
 }  // namespace meridian::edge

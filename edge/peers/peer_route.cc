@@ -22,7 +22,7 @@ std::uint64_t in_flight_requests(const RegionRing& region, const StateOf& get_ed
 // - Stops on reaching this edge, because it is a better choice for the key than all that follow.
 // - Skips unusable edges.
 // - Adds an overloaded edge only if no other edge, including this edge, is available.
-void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery& query,
+void add_region(const RegionRing& region, PeerRequestRole role, const PeerRouteQuery& query,
                 const StateOf& get_edge_status, PeerRoute& to) {
   if (region.edges.empty()) return;
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
@@ -61,7 +61,7 @@ void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery
 // If this edge owns the key, adds the key's previous owners to the route, because they may still cache a
 // fresh response. They are queried cache-only and never forward the request. So it cannot loop back here,
 // even if they disagree about which edge owns the key.
-void add_previous_owners(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
+void add_previous_owners(const PeerRouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   const bool may_query = query.own != nullptr && query.own->self &&
                          wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
   if (!may_query || to.size != 0) return;
@@ -79,7 +79,7 @@ double key_fraction(std::uint64_t hash) {
   return static_cast<double>((hash * 0x9e3779b97f4a7c15U) >> 11U) * 0x1.0p-53;
 }
 
-bool is_allowed(const RegionRing& region, const RouteQuery& query) {
+bool is_allowed(const RegionRing& region, const PeerRouteQuery& query) {
   return !query.may_serve || query.may_serve(region);
 }
 
@@ -87,7 +87,7 @@ bool is_allowed(const RegionRing& region, const RouteQuery& query) {
 // edge's own region.
 //
 // If this edge's own region is the stand-in, adds nothing, so the request goes to the origin next.
-void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const RouteQuery& query,
+void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const PeerRouteQuery& query,
                          const StateOf& get_edge_status, PeerRoute& to) {
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
   for (const RendezvousHash::Index place : query.fallbacks->ring.preference_order(query.hash, buffer)) {
@@ -104,7 +104,7 @@ void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const Rou
 // While this edge's region recovers from an outage, adds the region that served the key meanwhile and so has
 // it cached. The request uses the highest role, kShieldPeer, which every incoming request may forward with.
 // So a client's request and another region's shield request can share one fetch.
-void add_refill_region(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
+void add_refill_region(const PeerRouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   if (query.fallbacks == nullptr || key_fraction(query.hash) < query.own_share) return;
   const PeerRequestRole role = PeerRequestRole::kShieldPeer;
   if (wire::may_forward_with_role(query.incoming_role, role))
@@ -113,7 +113,7 @@ void add_refill_region(const RouteQuery& query, const StateOf& get_edge_status, 
 
 }  // namespace
 
-PeerRoute choose_peer_route_for_key(const RouteQuery& query, const StateOf& get_edge_status) {
+PeerRoute choose_peer_route_for_key(const PeerRouteQuery& query, const StateOf& get_edge_status) {
   PeerRoute route;
   // Forward the request to the key's owner in this region, at most once. This applies to client requests. It
   // also applies to a shield request that reached the wrong edge, because its sender has a different list of
@@ -140,7 +140,7 @@ PeerRoute choose_peer_route_for_key(const RouteQuery& query, const StateOf& get_
   return route;
 }
 
-PeerRoute choose_relays(const RouteQuery& query, const StateOf& get_edge_status) {
+PeerRoute choose_relays(const PeerRouteQuery& query, const StateOf& get_edge_status) {
   PeerRoute route;
   if (query.fallbacks == nullptr) return route;
   const auto add = [&](const RegionRing* region, const StateOf& state) {

@@ -40,7 +40,7 @@ struct PeerEdgeStatus {
   bool is_drained = false;    // the edge is unusable only because its region is drained
 };
 
-struct RouteQuery {
+struct PeerRouteQuery {
   std::uint64_t hash = 0;  // RendezvousHash::hash_key() of the primary cache key
   wire::PeerRequestRole incoming_role =
       wire::PeerRequestRole::kNone;    // the role in which this edge received the request
@@ -86,12 +86,12 @@ struct PeerRoute {
 };
 
 // Returns the edges to try for a key. `get_edge_status` is called for the candidate edges.
-PeerRoute choose_peer_route_for_key(const RouteQuery& query,
+PeerRoute choose_peer_route_for_key(const PeerRouteQuery& query,
                                     const std::function<PeerEdgeStatus(std::uint16_t)>& get_edge_status);
 // Returns the edges of other regions through which to fetch if this edge cannot reach the origin. The regions
 // are ordered by rendezvous hashing of the cache key, so that all edges choose the same one. The shield, if
 // any, is first, and drained regions are last.
-PeerRoute choose_relays(const RouteQuery& query,
+PeerRoute choose_relays(const PeerRouteQuery& query,
                         const std::function<PeerEdgeStatus(std::uint16_t)>& get_edge_status);
 
 }  // namespace meridian::edge

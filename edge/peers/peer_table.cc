@@ -74,10 +74,10 @@ const config::PeerConfig* find_edge_by_name(const std::vector<config::PeerConfig
 
 }  // namespace
 
-Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfig& config,
-                                                         const PeerTable* previous,
-                                                         std::shared_ptr<const PeerCredentials> credentials,
-                                                         RegionOutageTracker* lost) {
+Result<std::shared_ptr<const PeerTable>> PeerTable::create(const config::EdgeConfig& config,
+                                                           const PeerTable* previous,
+                                                           std::shared_ptr<const PeerCredentials> credentials,
+                                                           RegionOutageTracker* lost) {
   const bool shielded = std::any_of(config.sites.begin(), config.sites.end(),
                                     [](const config::SiteConfig& site) { return !site.shield.empty(); });
   if (!config.peers && !shielded) return std::shared_ptr<const PeerTable>();
@@ -214,11 +214,12 @@ ShieldHealthMonitor* PeerTable::shield_monitor(const config::SiteConfig& site) c
   return found == shield_monitors_.end() ? nullptr : found->second.get();
 }
 
-void PeerTable::add_shield_to_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
-                                    RouteQuery& to) const {
+void PeerTable::add_shield_to_route_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
+                                          PeerRouteQuery& to) const {
   to.fallbacks = fallbacks_.get();
   if (shield == nullptr) {
-    if (may_refill && availability_ != nullptr) to.own_share = availability_->direct_origin_share(now_ms);
+    if (may_refill && availability_ != nullptr)
+      to.own_share = availability_->direct_origin_fetch_fraction(now_ms);
     return;
   }
   to.shield = shield;
@@ -266,7 +267,7 @@ PeerEdgeStatus PeerTable::edge_status(std::uint16_t edge, std::int64_t now_ms) c
   const bool is_suspended = now_ms < edges_[edge].suspended_until_ms->load(std::memory_order_relaxed);
   const bool is_drained = edges_[edge].drain != nullptr && edges_[edge].drain->is_unavailable();
   const bool works = !is_lost && !is_suspended && target.is_usable(now_ms);
-  return {works && !is_drained, target.slots().running(), works && is_drained};
+  return {works && !is_drained, target.concurrency_limiter().running_request_count(), works && is_drained};
 }
 
 bool PeerTable::suspend_edge(std::uint16_t edge, std::int64_t now_ms) const {
@@ -316,14 +317,16 @@ void PeerTable::report_metrics(stats::MetricSink& to, std::int64_t now_ms) const
   for (std::size_t i = 0; i < edges_.size(); ++i) {
     const PeerEdge& edge = edges_[i];
     if (edge.until_ms != 0) continue;
-    const upstream::TargetStateSnapshot state = edge.group->target(0).state(now_ms);
-    to.set(SourcedMetric::kPeerRunning, state.running, {edge.region, edge.name});
+    const upstream::TargetStateSnapshot state = edge.group->target(0).snapshot(now_ms);
+    to.report_value(SourcedMetric::kPeerRunning, state.running, {edge.region, edge.name});
     const std::pair<Breaker, std::string_view> states[] = {
         {Breaker::kClosed, "closed"}, {Breaker::kOpen, "open"}, {Breaker::kHalfOpen, "half-open"}};
     for (const auto& [breaker, name] : states)
-      to.set(SourcedMetric::kPeerBreaker, state.breaker == breaker ? 1 : 0, {edge.region, edge.name, name});
+      to.report_value(SourcedMetric::kPeerBreaker, state.breaker == breaker ? 1 : 0,
+                      {edge.region, edge.name, name});
     if (const auto after_ms = hedge_delay_ms(static_cast<std::uint16_t>(i)))
-      to.set(SourcedMetric::kPeerHedgeAfter, static_cast<double>(*after_ms) / 1000, {edge.region, edge.name});
+      to.report_value(SourcedMetric::kPeerHedgeAfter, static_cast<double>(*after_ms) / 1000,
+                      {edge.region, edge.name});
   }
 }
 

@@ -18,7 +18,7 @@
 #include "lib/http/server.h"
 #include "lib/stats/registry.h"
 #include "origin/upstream/retry_budget.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
 
@@ -30,7 +30,7 @@ struct PeerEdge {
   std::string region;
   SocketAddress address;
   // Upstream group with this edge as its only target; holds the circuit breaker and connection slots.
-  std::shared_ptr<upstream::SharedGroup> group;
+  std::shared_ptr<upstream::SharedUpstreamGroup> group;
   std::shared_ptr<LatencySketch> latency;  // time from a request to the edge's first heartbeat or response
 
   // Availability of the peer's region; nullptr if that is this edge's region or there are no health verdicts.
@@ -59,7 +59,7 @@ class PeerTable {
   // keep their state from `previous`, which may be nullptr. `credentials` are those issued by the control
   // plane; certificates in `peers.tls` take precedence. `lost` supplies the regions' health verdicts and may
   // be nullptr.
-  [[nodiscard]] static Result<std::shared_ptr<const PeerTable>> make(
+  [[nodiscard]] static Result<std::shared_ptr<const PeerTable>> create(
       const config::EdgeConfig& config, const PeerTable* previous,
       std::shared_ptr<const PeerCredentials> credentials = nullptr, RegionOutageTracker* lost = nullptr);
 
@@ -67,7 +67,7 @@ class PeerTable {
   const std::string& self_name() const { return config_.self; }
   const std::string& region() const { return region_; }
   const std::vector<PeerEdge>& edges() const { return edges_; }
-  PeerRequestCounts& counts() const { return *counts_; }
+  PeerRequestCounts& peer_request_counts() const { return *counts_; }
 
   const RegionRing* own_region_ring() const { return own_ring_.get(); }
   bool has_other_regions() const { return fallbacks_ != nullptr; }
@@ -87,10 +87,10 @@ class PeerTable {
   // Returns the monitor of the site's shield, or nullptr if the site has no shield in another region.
   ShieldHealthMonitor* shield_monitor(const config::SiteConfig& site) const;
   // Adds the site's shield region and the fallback regions to a route query. With no shield and `may_refill`
-  // set, it also adds direct_origin_share(): after an outage, this region sends some cache misses to other
-  // regions instead of the origin.
-  void add_shield_to_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
-                           RouteQuery& to) const;
+  // set, it also adds direct_origin_fetch_fraction(): after an outage, this region sends some cache misses to
+  // other regions instead of the origin.
+  void add_shield_to_route_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
+                                 PeerRouteQuery& to) const;
   PeerEdgeStatus edge_status(std::uint16_t edge, std::int64_t now_ms) const;
   // Stops requests to the edge for the duration configured in `peers.breaker_open`. Returns false if it was
   // already suspended.

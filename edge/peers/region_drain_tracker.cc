@@ -4,7 +4,7 @@
 
 namespace meridian::edge {
 
-void RegionDrainTracker::set_regions(steering::DrainingRegions now) {
+void RegionDrainTracker::update_draining_regions(steering::DrainingRegions now) {
   const bool is_same = now.drained_by_operators() == regions_.drained_by_operators();
   regions_ = std::move(now);
   if (!is_same) changed_(regions_.drained_by_operators());
@@ -17,16 +17,16 @@ void RegionDrainTracker::on_snapshot(std::uint64_t, const SnapshotSections& memb
     const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
     for (std::size_t i = 0; json && i < json->items().size(); ++i) now.apply_drain_record(json->items()[i]);
   }
-  set_regions(std::move(now));
+  update_draining_regions(std::move(now));
 }
 
-void RegionDrainTracker::on_delta(const wire::Event& delta) {
+void RegionDrainTracker::on_delta(const wire::ControlStreamEvent& delta) {
   if (delta.kind != wire::kRegionDrainKind) return;
   const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
   steering::DrainingRegions now = regions_;
   now.apply_drain_record(*json);
-  set_regions(std::move(now));
+  update_draining_regions(std::move(now));
 }
 
 }  // namespace meridian::edge

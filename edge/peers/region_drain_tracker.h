@@ -19,10 +19,10 @@ class RegionDrainTracker final : public ControlSubscriber {
   explicit RegionDrainTracker(Changed changed) : changed_(std::move(changed)) {}
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
-  void on_delta(const wire::Event& delta) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
 
  private:
-  void set_regions(steering::DrainingRegions now);
+  void update_draining_regions(steering::DrainingRegions now);
 
   const Changed changed_;
   steering::DrainingRegions regions_;

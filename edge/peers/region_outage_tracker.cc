@@ -17,7 +17,7 @@ std::shared_ptr<const RegionAvailability> RegionOutageTracker::region_drain_stat
   return drained_.try_emplace(region, std::make_shared<RegionAvailability>()).first->second;
 }
 
-void RegionOutageTracker::set_drained(const std::set<std::string>& regions) {
+void RegionOutageTracker::set_drained_regions(const std::set<std::string>& regions) {
   const MutexLock lock(mutex_);
   for (const std::string& region : regions)
     drained_.try_emplace(region, std::make_shared<RegionAvailability>());
@@ -29,20 +29,20 @@ void RegionOutageTracker::set_drained(const std::set<std::string>& regions) {
   }
 }
 
-// Marks every region as uncertain. Only this edge's own region is affected, because direct_origin_share() is
-// called only for that region.
-void RegionOutageTracker::mark_verdicts_uncertain() {
+// Marks every region as uncertain. Only this edge's own region is affected, because
+// direct_origin_fetch_fraction() is called only for that region.
+void RegionOutageTracker::mark_region_health_outdated() {
   const MutexLock lock(mutex_);
-  for (const auto& [name, availability] : regions_) availability->mark_uncertain(clock_.mono_ms());
+  for (const auto& [name, availability] : regions_) availability->mark_possible_outage(clock_.mono_ms());
 }
 
-void RegionOutageTracker::mark_verdicts_current(std::int64_t confirmed_ms) {
+void RegionOutageTracker::mark_region_health_up_to_date(std::int64_t confirmed_ms) {
   const MutexLock lock(mutex_);
-  for (const auto& [name, availability] : regions_) availability->clear_uncertainty(confirmed_ms);
+  for (const auto& [name, availability] : regions_) availability->clear_possible_outage(confirmed_ms);
 }
 
 void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last) {
-  const Result<wire::Verdict> verdict = wire::parse_verdict(json);
+  const Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(json);
   // Ignore a verdict that cannot be parsed: a later version of the control plane wrote it.
   if (!verdict) return;
   const bool is_changed = std::exchange(verdict_since_ms_[verdict->region], since_ms) != since_ms;
@@ -81,7 +81,7 @@ void RegionOutageTracker::on_snapshot(std::uint64_t seq, const SnapshotSections&
   }
 }
 
-void RegionOutageTracker::on_delta(const wire::Event& delta) {
+void RegionOutageTracker::on_delta(const wire::ControlStreamEvent& delta) {
   drains_.on_delta(delta);
   if (delta.kind != "verdict") return;
   if (const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits()))

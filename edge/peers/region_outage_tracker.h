@@ -34,7 +34,7 @@ class RegionAvailability {
   double traffic_share(std::int64_t now_ms) const { return ramp_up_share(kRampUpMs, now_ms); }
   // Returns the fraction of cache keys that this region fetches directly from the origin. It is below 1 after
   // an outage: the other keys then come from the regions that served its clients meanwhile.
-  double direct_origin_share(std::int64_t now_ms) const {
+  double direct_origin_fetch_fraction(std::int64_t now_ms) const {
     if (now_ms - doubted_ms_.load(std::memory_order_relaxed) < kUncertainMs) return 0;
     // While marked dead, fetch through other regions for at most kRefillMs, which is enough to fill the
     // caches. The limit is needed because, without a control plane leader, the region stays marked dead
@@ -51,10 +51,10 @@ class RegionAvailability {
     returned_ms_.store(since_ms, std::memory_order_relaxed);
     is_unavailable_.store(false, std::memory_order_relaxed);
   }
-  void mark_uncertain(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
-  // Undoes mark_uncertain() if it was called before `confirmed_ms`. At `confirmed_ms`, this edge had all of
-  // the control plane's health verdicts.
-  void clear_uncertainty(std::int64_t confirmed_ms) {
+  void mark_possible_outage(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
+  // Undoes mark_possible_outage() if it was called before `confirmed_ms`. At `confirmed_ms`, this edge had
+  // all of the control plane's health verdicts.
+  void clear_possible_outage(std::int64_t confirmed_ms) {
     std::int64_t doubted_ms = doubted_ms_.load(std::memory_order_relaxed);
     if (doubted_ms < confirmed_ms)
       doubted_ms_.compare_exchange_strong(doubted_ms, kNever, std::memory_order_relaxed);
@@ -82,7 +82,8 @@ class RegionAvailability {
 class RegionOutageTracker final : public ControlSubscriber {
  public:
   explicit RegionOutageTracker(const Clock& clock)
-      : clock_(clock), drains_([this](const std::set<std::string>& regions) { set_drained(regions); }) {}
+      : clock_(clock),
+        drains_([this](const std::set<std::string>& regions) { set_drained_regions(regions); }) {}
 
   // Returns the region's availability. The same object is returned for the lifetime of this tracker.
   // Thread-safe.
@@ -95,12 +96,12 @@ class RegionOutageTracker final : public ControlSubscriber {
   std::shared_ptr<const RegionAvailability> region_drain_state(const std::string& region) EXCLUDES(mutex_);
 
   // Records that this edge was offline, so its region may have been declared dead meanwhile. Thread-safe.
-  void mark_verdicts_uncertain() EXCLUDES(mutex_);
+  void mark_region_health_outdated() EXCLUDES(mutex_);
   // Records that this edge had all of the fleet's verdicts at `confirmed_ms`. Thread-safe.
-  void mark_verdicts_current(std::int64_t confirmed_ms) EXCLUDES(mutex_);
+  void mark_region_health_up_to_date(std::int64_t confirmed_ms) EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
-  void on_delta(const wire::Event& delta) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
 
  private:
   std::shared_ptr<RegionAvailability> find_or_create(const std::string& region) EXCLUDES(mutex_);
@@ -108,7 +109,7 @@ class RegionOutageTracker final : public ControlSubscriber {
   // verdict from a snapshot. A snapshot has only each region's last verdict, so earlier ones may have been
   // missed.
   void apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last);
-  void set_drained(const std::set<std::string>& regions) EXCLUDES(mutex_);
+  void set_drained_regions(const std::set<std::string>& regions) EXCLUDES(mutex_);
 
   const Clock& clock_;
   RegionDrainTracker drains_;

@@ -40,7 +40,7 @@ void ShieldHealthMonitor::record_cache_hit() {
   if (is_bypassed_) trial_ms_ = kNever;
 }
 
-bool ShieldHealthMonitor::record_alternate_path_result(bool has_succeeded, std::uint64_t key_hash) {
+bool ShieldHealthMonitor::record_retry_without_shield(bool has_succeeded, std::uint64_t key_hash) {
   const MutexLock lock(mutex_);
   if (!has_succeeded) {
     broken_key_ = key_hash;

@@ -34,7 +34,7 @@ class ShieldHealthMonitor {
 
   // Records the result of a request that failed at the shield and was repeated without it. Returns true if
   // this edge now starts to bypass the shield.
-  bool record_alternate_path_result(bool has_succeeded, std::uint64_t key_hash);
+  bool record_retry_without_shield(bool has_succeeded, std::uint64_t key_hash);
 
  private:
   static constexpr std::int64_t kNever = INT64_MIN / 2;

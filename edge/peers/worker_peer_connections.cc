@@ -22,7 +22,7 @@ WorkerPeerConnections::WorkerPeerConnections(EventLoop& loop, Resolver& resolver
 WorkerPeerConnections::~WorkerPeerConnections() = default;
 
 void WorkerPeerConnections::adopt_detached_attempt(std::unique_ptr<PeerRequestAttempt> attempt) {
-  attempt->detach();
+  attempt->detach_from_peer_fetch();
   detached_attempts_.push_back(std::move(attempt));
 }
 

@@ -23,8 +23,8 @@ class WorkerPeerConnections {
   WorkerPeerConnections& operator=(const WorkerPeerConnections&) = delete;
 
   EventLoop& loop() { return loop_; }
-  const PeerTable& table() const { return *table_; }
-  const std::shared_ptr<const PeerTable>& shared_table() const { return table_; }
+  const PeerTable& peer_table() const { return *table_; }
+  const std::shared_ptr<const PeerTable>& shared_peer_table() const { return table_; }
   upstream::UpstreamGroup& upstream_group(std::uint16_t edge) { return *groups_[edge]; }
   PeerEdgeStatus edge_status(std::uint16_t edge) const { return table_->edge_status(edge, loop_.now_ms()); }
 

@@ -13,12 +13,12 @@
 namespace meridian::edge {
 
 // Returns the bit that represents a prefix length in a 64-bit set of lengths: bit (length - 1) modulo 64.
-constexpr std::uint64_t prefix_length_bit(std::size_t length) {
+constexpr std::uint64_t bitmask_for_prefix_length(std::size_t length) {
   return std::uint64_t{1} << ((length - 1) % 64);
 }
 
-// `lengths` is a bit set of prefix lengths; see prefix_length_bit(). Returns the smallest length in it that
-// is greater than `length`. For an empty set, returns an arbitrary greater length.
+// `lengths` is a bit set of prefix lengths; see bitmask_for_prefix_length(). Returns the smallest length in
+// it that is greater than `length`. For an empty set, returns an arbitrary greater length.
 constexpr std::size_t next_prefix_length_in_set(std::uint64_t lengths, std::size_t length) {
   return length + 1 +
          static_cast<std::size_t>(std::countr_zero(std::rotr(lengths, static_cast<int>(length % 64))));
@@ -28,7 +28,7 @@ inline constexpr std::size_t kSlashBlock = 64;
 
 // Returns a bit mask of the "/" characters in up to kSlashBlock bytes starting at `at`. The lowest bit stands
 // for the first byte.
-inline std::uint64_t slash_mask_at(std::string_view key, std::size_t at) {
+inline std::uint64_t slash_position_bitmask(std::string_view key, std::size_t at) {
   std::uint64_t found = 0;
   const std::size_t end = std::min(at + kSlashBlock, key.size());
   std::size_t i = at;

@@ -174,7 +174,7 @@ void sort_unique(std::vector<Item>& items) {
 }
 
 // Splits `text` at commas, whitespace and the markers for "^" and "$", and adds the resulting tags.
-bool add_tags(std::string_view text, PurgeNameSelection& to) {
+bool add_tags(std::string_view text, PurgeTagOrHostSet& to) {
   bool has_any = false;
   bool has_name = false;
   while (!text.empty()) {
@@ -196,14 +196,14 @@ bool add_tags(std::string_view text, PurgeNameSelection& to) {
 
 }  // namespace
 
-std::optional<std::vector<PurgePathSelection>> parse_path_expression(std::string_view expression) {
+std::optional<std::vector<PurgePathOrPrefix>> parse_path_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
-  std::vector<PurgePathSelection> paths;
+  std::vector<PurgePathOrPrefix> paths;
   for (const std::string& text : *texts) {
     const std::string_view inner = without_ends(text);
     const std::string_view known = inner.substr(0, inner.find_last_not_of(kAny) + 1);
-    PurgePathSelection path{is_any(inner) ? "/" : to_literal_name(known), true};
+    PurgePathOrPrefix path{is_any(inner) ? "/" : to_literal_name(known), true};
     if (!path.text.starts_with('/')) return std::nullopt;
     path.is_prefix = known.size() < inner.size() || !text.ends_with(kEnd);
     paths.push_back(std::move(path));
@@ -212,10 +212,10 @@ std::optional<std::vector<PurgePathSelection>> parse_path_expression(std::string
   return paths;
 }
 
-std::optional<PurgeNameSelection> parse_tag_expression(std::string_view expression) {
+std::optional<PurgeTagOrHostSet> parse_tag_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
-  PurgeNameSelection tags;
+  PurgeTagOrHostSet tags;
   for (const std::string& text : *texts) {
     if (!add_tags(text, tags)) return std::nullopt;
   }
@@ -224,10 +224,10 @@ std::optional<PurgeNameSelection> parse_tag_expression(std::string_view expressi
   return tags;
 }
 
-std::optional<PurgeNameSelection> parse_host_expression(std::string_view expression) {
+std::optional<PurgeTagOrHostSet> parse_host_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
-  PurgeNameSelection hosts;
+  PurgeTagOrHostSet hosts;
   for (const std::string& text : *texts) {
     const std::string_view inner = without_ends(text);
     hosts.all = hosts.all || is_any(inner);

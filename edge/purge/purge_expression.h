@@ -17,27 +17,27 @@
 namespace meridian::edge {
 
 // A path with its query, or a prefix of one.
-struct PurgePathSelection {
+struct PurgePathOrPrefix {
   std::string text;
   bool is_prefix = false;
-  bool operator==(const PurgePathSelection&) const = default;
-  bool operator<(const PurgePathSelection& other) const {
+  bool operator==(const PurgePathOrPrefix&) const = default;
+  bool operator<(const PurgePathOrPrefix& other) const {
     return std::tie(text, is_prefix) < std::tie(other.text, other.is_prefix);
   }
 };
 // Expands a path expression such as "/blog/.*", "^/(a|b)$" or ".*". Without "$", the path is a prefix.
-std::optional<std::vector<PurgePathSelection>> parse_path_expression(std::string_view expression);
+std::optional<std::vector<PurgePathOrPrefix>> parse_path_expression(std::string_view expression);
 
 // The tags or host names that a purge selects, sorted. If `all` is true, the expression matches every tag or
 // host.
-struct PurgeNameSelection {
+struct PurgeTagOrHostSet {
   bool all = false;
   std::vector<std::string> names;
-  bool operator==(const PurgeNameSelection&) const = default;
+  bool operator==(const PurgeTagOrHostSet&) const = default;
 };
 // Expands a tag expression such as "((^|,)a(,|$))|((^|,)b(,|$))", "a|b", "a b" or ".*".
-std::optional<PurgeNameSelection> parse_tag_expression(std::string_view expression);
+std::optional<PurgeTagOrHostSet> parse_tag_expression(std::string_view expression);
 // Expands a host expression such as "^(www\.example\.test|example\.test)$" or ".*".
-std::optional<PurgeNameSelection> parse_host_expression(std::string_view expression);
+std::optional<PurgeTagOrHostSet> parse_host_expression(std::string_view expression);
 
 }  // namespace meridian::edge

@@ -31,15 +31,16 @@ class PrefixHasher {
   std::string_view text() const { return text_; }
   // Returns the hash of the first `length` bytes. `length` must not decrease between calls.
   std::uint64_t hash_of_prefix(std::size_t length) {
-    for (; at_ + 8 <= length; at_ += 8) state_ = multiply_mix(state_ ^ load_word(8), kFactor) + kStart;
-    return multiply_mix(state_ ^ load_word(length - at_), kFactor ^ (length + 1));
+    for (; at_ + 8 <= length; at_ += 8)
+      state_ = multiply_mix(state_ ^ load_next_bytes_as_u64(8), kFactor) + kStart;
+    return multiply_mix(state_ ^ load_next_bytes_as_u64(length - at_), kFactor ^ (length + 1));
   }
 
  private:
   static constexpr std::uint64_t kStart = 0xA0761D6478BD642FULL;
   static constexpr std::uint64_t kFactor = 0xE7037ED1A0B428DBULL;
 
-  std::uint64_t load_word(std::size_t bytes) const {
+  std::uint64_t load_next_bytes_as_u64(std::size_t bytes) const {
     std::uint64_t value = 0;
     if (at_ + 8 <= text_.size()) {
       std::memcpy(&value, text_.data() + at_, 8);

@@ -94,7 +94,7 @@ class PurgeIndex::MatchAccumulator {
 template <class Look>
 bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeableObjectInfo& subject,
                                         std::uint64_t fill_seq, const Look& visit) const {
-  const auto is_for = [&](Kind kind) { return newest_seq_of_kind(kind) > fill_seq; };
+  const auto is_for = [&](Kind kind) { return newest_seq_for_record_kind(kind) > fill_seq; };
   if (is_for(Kind::kAll) && visit(Kind::kAll, kNameless)) return true;
   if (is_for(Kind::kSiteCutoff) && visit(Kind::kSiteCutoff, subject.site)) return true;
   if (is_for(Kind::kSiteFloor) && visit(Kind::kSiteFloor, subject.site)) return true;
@@ -110,7 +110,7 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const Purgeabl
   const std::uint64_t in_use = folder_lengths_.in_use.load(std::memory_order_acquire);
   PrefixHasher hashes(subject.key, seed_);
   for (std::size_t at = 0; at < subject.key.size(); at += kSlashBlock) {
-    const std::uint64_t ends = slash_mask_at(subject.key, at) & in_use;
+    const std::uint64_t ends = slash_position_bitmask(subject.key, at) & in_use;
     if (ends != 0 && visit_prefix_hashes(records, at, ends, hashes, visit)) return true;
   }
   return false;
@@ -152,17 +152,18 @@ PurgeTable::Key PurgeIndex::make_record_key(Kind kind, std::uint64_t hash, std::
 // Checks the Bloom filter first, because usually no purge matches the object.
 PurgeCheckResult PurgeIndex::check_against_newer_purges(const PurgeableObjectInfo& subject,
                                                         PurgeLogPosition age) const {
-  const bool may_concern = records_.read_consistent([&](PurgeTable::View records) {
+  const bool may_concern = records_.with_consistent_view([&](PurgeTable::View records) {
     return visit_candidate_hashes(records, subject, age.fill_seq,
                                   [records](Kind, std::uint64_t hash) { return records.may_contain(hash); });
   });
-  const MatchAccumulator matches = may_concern ? collect_matches(subject, age) : MatchAccumulator(age);
-  return matches.to_result(has_missing_purges() ? UINT64_MAX : purge_floor_seq());
+  const MatchAccumulator matches =
+      may_concern ? collect_matching_purges(subject, age) : MatchAccumulator(age);
+  return matches.to_result(has_missing_purges() ? UINT64_MAX : newest_evicted_purge_seq());
 }
 
-PurgeIndex::MatchAccumulator PurgeIndex::collect_matches(const PurgeableObjectInfo& subject,
-                                                         PurgeLogPosition age) const {
-  return records_.read_consistent([&](PurgeTable::View records) {
+PurgeIndex::MatchAccumulator PurgeIndex::collect_matching_purges(const PurgeableObjectInfo& subject,
+                                                                 PurgeLogPosition age) const {
+  return records_.with_consistent_view([&](PurgeTable::View records) {
     MatchAccumulator matches(age);
     visit_candidate_hashes(records, subject, age.fill_seq, [&](Kind kind, std::uint64_t hash) {
       for (const std::uint32_t site : {kAnySite, subject.site}) {
@@ -184,12 +185,12 @@ PurgeIndex::MatchAccumulator PurgeIndex::collect_matches(const PurgeableObjectIn
 
 std::uint64_t PurgeIndex::find_newest_matching_purge(const PurgeableObjectInfo& subject,
                                                      std::uint64_t began_seq) const {
-  const MatchAccumulator matches = collect_matches(subject, {began_seq, began_seq});
-  const std::uint64_t newest = std::max(matches.newest(), purge_floor_seq());
+  const MatchAccumulator matches = collect_matching_purges(subject, {began_seq, began_seq});
+  const std::uint64_t newest = std::max(matches.newest(), newest_evicted_purge_seq());
   return newest > began_seq ? newest : 0;
 }
 
-void PurgeIndex::count_purge_hit(std::uint64_t seq) {
+void PurgeIndex::increment_purge_hit_count(std::uint64_t seq) {
   HitCount& hits = hits_[seq % kRecent];
   std::uint64_t held = hits.seq.load(std::memory_order_relaxed);
   if (held > seq) return;
@@ -201,7 +202,7 @@ void PurgeIndex::count_purge_hit(std::uint64_t seq) {
 void PurgeIndex::record_dropped_object(std::uint64_t seq, std::uint64_t bytes) {
   dropped_objects_.fetch_add(1, std::memory_order_relaxed);
   dropped_bytes_.fetch_add(bytes, std::memory_order_relaxed);
-  count_purge_hit(seq);
+  increment_purge_hit_count(seq);
 }
 
 std::vector<PurgeIndex::PurgeHitCount> PurgeIndex::recent_purge_hit_counts() const {
@@ -223,13 +224,13 @@ void PurgeIndex::apply(std::span<const SequencedPurge> purges) {
     const PurgeStamp mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
     for (const wire::PurgeTarget& target : each.purge.targets) {
       if (each.is_summary) {
-        put_record(Kind::kSiteFloor, site_id_from_name(target.value), kAnySite,
-                   PurgeStamp{each.seq, true, 0});
+        upsert_purge_record(Kind::kSiteFloor, site_id_from_name(target.value), kAnySite,
+                            PurgeStamp{each.seq, true, 0});
       } else {
         add_purge_target(target, mark);
       }
     }
-    raise_newest_seq(each.seq);
+    advance_newest_purge_seq(each.seq);
     raise(newest_purge_seq_, each.seq);
     applied_purges_.fetch_add(1, std::memory_order_relaxed);
     enforce_record_limit();
@@ -250,12 +251,12 @@ void PurgeIndex::add_purge_target(const wire::PurgeTarget& target, const PurgeSt
   const std::uint32_t site = target.site.empty() ? kAnySite : site_id_from_name(target.site);
   switch (target.scope) {
     case PurgeScope::kAll:
-      return put_record(Kind::kAll, kNameless, kAnySite, mark);
+      return upsert_purge_record(Kind::kAll, kNameless, kAnySite, mark);
     case PurgeScope::kSite:
-      return put_record(Kind::kSite, site_id_from_name(target.value), kAnySite, mark);
+      return upsert_purge_record(Kind::kSite, site_id_from_name(target.value), kAnySite, mark);
     case PurgeScope::kTag:
-      put_record(Kind::kAnyTag, kNameless, site, mark);
-      return put_record(Kind::kTag, tag_hash(target.value), site, mark);
+      upsert_purge_record(Kind::kAnyTag, kNameless, site, mark);
+      return upsert_purge_record(Kind::kTag, tag_hash(target.value), site, mark);
     case PurgeScope::kUrl:
     case PurgeScope::kPrefix:
       break;
@@ -273,12 +274,12 @@ void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheK
   std::string key;
   const bool renamed = rules != nullptr && rules->try_rewrite_query(url, key);
   if (target.scope == PurgeScope::kUrl)
-    return put_record(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
+    return upsert_purge_record(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
   if (!renamed) return add_prefix(url, site, mark);
   // The prefix ends inside a query whose parameters the site sorts or drops in cache keys. It cannot be
   // matched against those keys, so purge this path with every query.
   const std::size_t query = url.find('?');
-  put_record(Kind::kUrl, hash_bytes(url.substr(0, query)), site, mark);
+  upsert_purge_record(Kind::kUrl, hash_bytes(url.substr(0, query)), site, mark);
   add_prefix(url.substr(0, query + 1), site, mark);
 }
 
@@ -288,10 +289,10 @@ void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const P
   PrefixHasher hashes(prefix, seed_);
   const std::size_t folder = prefix.rfind('/') + 1;
   const std::uint64_t folder_hash = hashes.hash_of_prefix(folder);
-  put_record(Kind::kPrefix, hashes.hash_of_prefix(prefix.size()), site, mark);
+  upsert_purge_record(Kind::kPrefix, hashes.hash_of_prefix(prefix.size()), site, mark);
   if (folder < prefix.size()) {
     other_lengths_.add_length(prefix.size(), mark.seq);
-    put_record(Kind::kWithin, directory_marker_hash(folder_hash), site, mark);
+    upsert_purge_record(Kind::kWithin, directory_marker_hash(folder_hash), site, mark);
   }
   folder_lengths_.add_length(folder, mark.seq);
 }
@@ -299,18 +300,20 @@ void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const P
 void PurgeIndex::PrefixLengthSet::add_length(std::size_t length, std::uint64_t seq) {
   std::uint64_t& held = newest[length % 64];
   held = std::max(held, seq);
-  in_use.store(in_use.load(std::memory_order_relaxed) | prefix_length_bit(length), std::memory_order_release);
+  in_use.store(in_use.load(std::memory_order_relaxed) | bitmask_for_prefix_length(length),
+               std::memory_order_release);
 }
 
 void PurgeIndex::PrefixLengthSet::evict_up_to(std::uint64_t floor) {
   std::uint64_t left = 0;
   for (std::size_t length = 0; length < newest.size(); ++length)
-    left |= newest[length] > floor ? prefix_length_bit(length) : 0;
+    left |= newest[length] > floor ? bitmask_for_prefix_length(length) : 0;
   in_use.store(left, std::memory_order_release);
 }
 
-void PurgeIndex::put_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark) {
-  records_.update(make_record_key(kind, hash, site), [&](PurgeTable::RecordValue& words) {
+void PurgeIndex::upsert_purge_record(Kind kind, std::uint64_t hash, std::uint32_t site,
+                                     const PurgeStamp& mark) {
+  records_.upsert_record(make_record_key(kind, hash, site), [&](PurgeTable::RecordValue& words) {
     // If records of two sites hash to the same key, they share one entry. Assign it to no site, so that
     // evicting one site's records cannot lose the other's purge.
     const std::uint32_t owner = newest_in(words) == 0 || record_site(words) == site ? site : kAnySite;
@@ -347,16 +350,16 @@ void PurgeIndex::remove_watcher(Watcher& watcher) {
 
 void PurgeIndex::mark_purges_unknown_up_to(std::uint64_t seq) {
   MutexLock lock(writers_);
-  evict_up_to(seq);
+  evict_purges_up_to_seq(seq);
   changes_.fetch_add(1, std::memory_order_release);
 }
 
-void PurgeIndex::raise_newest_seq(std::uint64_t seq) {
+void PurgeIndex::advance_newest_purge_seq(std::uint64_t seq) {
   known_newest_ = std::max(known_newest_, seq);
   raise(newest_, seq);
 }
 
-void PurgeIndex::set_purges_missing(bool on) {
+void PurgeIndex::set_has_missing_purges(bool on) {
   MutexLock lock(writers_);
   has_missing_purges_.store(on, std::memory_order_release);
   newest_.store(on ? UINT64_MAX : known_newest_, std::memory_order_release);
@@ -365,9 +368,9 @@ void PurgeIndex::set_purges_missing(bool on) {
 
 // Evicts the purges up to sequence number `floor`. Sets `floor_` first, which makes concurrent readers
 // revalidate older objects, so that they cannot miss an evicted purge.
-void PurgeIndex::evict_up_to(std::uint64_t floor) {
+void PurgeIndex::evict_purges_up_to_seq(std::uint64_t floor) {
   if (!raise(floor_, floor)) return;
-  raise_newest_seq(floor);
+  advance_newest_purge_seq(floor);
   records_.retain_if([&](const PurgeTable::RecordValue& words) { return newest_in(words) > floor; });
   folder_lengths_.evict_up_to(floor);
   other_lengths_.evict_up_to(floor);
@@ -404,7 +407,7 @@ bool PurgeIndex::evict_from_largest_sites() {
   // Record each site's newest evicted purge before evicting, so that concurrent readers revalidate instead of
   // missing a purge.
   for (const auto& [site, seq] : floors)
-    put_record(Kind::kSiteFloor, site, kAnySite, PurgeStamp{seq, true, 0});
+    upsert_purge_record(Kind::kSiteFloor, site, kAnySite, PurgeStamp{seq, true, 0});
   records_.retain_if([&](const PurgeTable::RecordValue& words) {
     const auto site_floor = floors.find(record_site(words));
     return site_floor == floors.end() || newest_in(words) > site_floor->second;
@@ -425,7 +428,7 @@ void PurgeIndex::enforce_record_limit() {
   records_.for_each([&](const PurgeTable::RecordValue& words) { seqs.push_back(newest_in(words)); });
   const auto middle = seqs.begin() + static_cast<std::ptrdiff_t>(seqs.size() / 2);
   std::nth_element(seqs.begin(), middle, seqs.end());
-  evict_up_to(*middle);
+  evict_purges_up_to_seq(*middle);
 }
 
 void PurgeIndex::set_key_rules(std::shared_ptr<const CacheKeyRules> rules) {
@@ -437,7 +440,7 @@ void PurgeIndex::invalidate_sites(std::span<const SitePurgeCutoff> marks) {
   MutexLock lock(writers_);
   for (const SitePurgeCutoff& mark : marks) {
     if (mark.seq > floor_.load(std::memory_order_relaxed))
-      put_record(Kind::kSiteCutoff, mark.site, kAnySite, PurgeStamp{mark.seq, true, 0});
+      upsert_purge_record(Kind::kSiteCutoff, mark.site, kAnySite, PurgeStamp{mark.seq, true, 0});
   }
   changes_.fetch_add(1, std::memory_order_release);
 }

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "edge/purge/purge_challenges.h"
+#include "edge/purge/purge_challenge_store.h"
 #include "edge/purge/purge_hash.h"
 #include "edge/purge/purge_table.h"
 #include "edge/purge/tag_hashes.h"
@@ -87,8 +87,8 @@ class CacheKeyRules {
 // Applying a purge only adds records, so its cost is independent of the number of cached objects. Each cache
 // hit is then checked with a few hash lookups: for its URL, the URL's directories, its site and its tags.
 //
-// The result equals wire::matches(), except for two kinds of false match: a hash collision, and a purged
-// prefix that ends within a query that the site rewrites.
+// The result equals wire::purge_matches_object(), except for two kinds of false match: a hash collision, and
+// a purged prefix that ends within a query that the site rewrites.
 //
 // Reads are thread-safe, without locks, allocation or writes. Writers are serialized. Purges are visible to
 // all readers once apply() has returned. Purges may arrive in any order, and more than once.
@@ -116,7 +116,7 @@ class PurgeIndex {
   void mark_purges_unknown_up_to(std::uint64_t seq) EXCLUDES(writers_);
   // Sets whether this edge may have missed purges. While `on` is true, every cached object is revalidated
   // before use.
-  void set_purges_missing(bool on) EXCLUDES(writers_);
+  void set_has_missing_purges(bool on) EXCLUDES(writers_);
   bool has_missing_purges() const { return has_missing_purges_.load(std::memory_order_acquire); }
   // Sets the rules by which sites derive cache keys from URLs.
   void set_key_rules(std::shared_ptr<const CacheKeyRules> rules) EXCLUDES(writers_);
@@ -127,7 +127,8 @@ class PurgeIndex {
 
   // Returns the sequence number up to which all purges are in effect and durable.
   std::uint64_t applied_seq() const { return applied_.load(std::memory_order_acquire); }
-  PurgeCheckResult check_object(const PurgeableObjectInfo& subject, PurgeLogPosition age) const {
+  PurgeCheckResult check_object_against_purges(const PurgeableObjectInfo& subject,
+                                               PurgeLogPosition age) const {
     if (age.fill_seq >= newest_.load(std::memory_order_acquire)) return {};
     return check_against_newer_purges(subject, age);
   }
@@ -138,7 +139,7 @@ class PurgeIndex {
 
   // Returns a counter, starting at 1, that increases whenever earlier check results may have changed. A
   // caller that reads it and then finds an object unpurged need not check again until it changes.
-  std::uint64_t change_count() const { return changes_.load(std::memory_order_acquire); }
+  std::uint64_t index_version() const { return changes_.load(std::memory_order_acquire); }
 
   // For an object whose fetch began after purge `began_seq`, returns the sequence number of the newest later
   // purge that matches it, or 0 if none does. Purges that were evicted from the index are assumed to match.
@@ -146,7 +147,7 @@ class PurgeIndex {
     return is_newer_than_all_purges(began_seq) ? 0 : find_newest_matching_purge(subject, began_seq);
   }
 
-  const PurgeChallenges& challenges() const { return challenges_; }
+  const PurgeChallengeStore& challenge_store() const { return challenges_; }
 
   // Notified on the writer's thread, under a lock, whenever applied_seq() has increased.
   class Watcher {
@@ -162,7 +163,7 @@ class PurgeIndex {
   // record_dropped_object() counts an object removed because of purge `seq`; record_revalidation() counts an
   // object revalidated because of it.
   void record_dropped_object(std::uint64_t seq, std::uint64_t bytes);
-  void record_revalidation(std::uint64_t seq) { count_purge_hit(seq); }
+  void record_revalidation(std::uint64_t seq) { increment_purge_hit_count(seq); }
 
   // The number of cached objects that a purge has affected so far. recent_purge_hit_counts() returns these,
   // unordered, for the last kRecent purges that affected any.
@@ -172,16 +173,16 @@ class PurgeIndex {
   };
   static constexpr std::size_t kRecent = 1024;
   std::vector<PurgeHitCount> recent_purge_hit_counts() const;
-  std::uint64_t dropped_bytes() const { return dropped_bytes_.load(std::memory_order_relaxed); }
-  std::uint64_t dropped_objects() const { return dropped_objects_.load(std::memory_order_relaxed); }
-  std::uint64_t purge_floor_seq() const { return floor_.load(std::memory_order_acquire); }
+  std::uint64_t purged_object_bytes() const { return dropped_bytes_.load(std::memory_order_relaxed); }
+  std::uint64_t purged_object_count() const { return dropped_objects_.load(std::memory_order_relaxed); }
+  std::uint64_t newest_evicted_purge_seq() const { return floor_.load(std::memory_order_acquire); }
   std::uint64_t newest_purge_seq() const { return newest_purge_seq_.load(std::memory_order_acquire); }
   std::size_t record_count() const { return records_.size(); }
   std::size_t footprint_bytes() const EXCLUDES(writers_);
   std::uint64_t applied_purge_count() const { return applied_purges_.load(std::memory_order_relaxed); }
   // Returns how often the index exceeded Options::max_records and had to evict old purges, of all sites or of
   // some.
-  std::uint64_t overflow_count() const { return overflows_.load(std::memory_order_relaxed); }
+  std::uint64_t record_limit_overflow_count() const { return overflows_.load(std::memory_order_relaxed); }
 
  private:
   using Seq = std::atomic<std::uint64_t>;
@@ -219,12 +220,12 @@ class PurgeIndex {
   };
 
   PurgeTable::Key make_record_key(Kind kind, std::uint64_t hash, std::uint32_t site) const;
-  std::uint64_t newest_seq_of_kind(Kind kind) const {
+  std::uint64_t newest_seq_for_record_kind(Kind kind) const {
     return newest_of_[static_cast<std::size_t>(kind)].load(std::memory_order_acquire);
   }
   PurgeCheckResult check_against_newer_purges(const PurgeableObjectInfo& subject, PurgeLogPosition age) const;
   std::uint64_t find_newest_matching_purge(const PurgeableObjectInfo& subject, std::uint64_t began_seq) const;
-  MatchAccumulator collect_matches(const PurgeableObjectInfo& subject, PurgeLogPosition age) const;
+  MatchAccumulator collect_matching_purges(const PurgeableObjectInfo& subject, PurgeLogPosition age) const;
 
   template <class Look>
   bool visit_candidate_hashes(PurgeTable::View records, const PurgeableObjectInfo& subject,
@@ -236,11 +237,11 @@ class PurgeIndex {
   void add_url_or_prefix(const wire::PurgeTarget& target, const CacheKeyRules* rules, const PurgeStamp& mark)
       REQUIRES(writers_);
   void add_prefix(std::string_view prefix, std::uint32_t site, const PurgeStamp& mark) REQUIRES(writers_);
-  void put_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark)
+  void upsert_purge_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark)
       REQUIRES(writers_);
-  void count_purge_hit(std::uint64_t seq);
-  void evict_up_to(std::uint64_t floor) REQUIRES(writers_);
-  void raise_newest_seq(std::uint64_t seq) REQUIRES(writers_);
+  void increment_purge_hit_count(std::uint64_t seq);
+  void evict_purges_up_to_seq(std::uint64_t floor) REQUIRES(writers_);
+  void advance_newest_purge_seq(std::uint64_t seq) REQUIRES(writers_);
   void enforce_record_limit() REQUIRES(writers_);
   bool evict_from_largest_sites() REQUIRES(writers_);
 
@@ -260,7 +261,7 @@ class PurgeIndex {
       // "/img/logo" add the same length.
       folder_lengths_;
   PrefixLengthSet other_lengths_;  // lengths of purged URL prefixes that do not end with "/"
-  PurgeChallenges challenges_;
+  PurgeChallengeStore challenges_;
   Seq newest_purge_seq_{0};
   Seq applied_purges_{0};
   Seq overflows_{0};
@@ -280,8 +281,8 @@ class PurgeIndex {
   mutable Mutex writers_;
   std::shared_ptr<const CacheKeyRules> rules_ GUARDED_BY(writers_);
   std::shared_ptr<const CacheKeyRules> earlier_rules_ GUARDED_BY(writers_);
-  // Sequence number of the newest known purge. `newest_` equals it, except after set_purges_missing(true),
-  // which sets `newest_` to UINT64_MAX.
+  // Sequence number of the newest known purge. `newest_` equals it, except after
+  // set_has_missing_purges(true), which sets `newest_` to UINT64_MAX.
   std::uint64_t known_newest_ GUARDED_BY(writers_) = 0;
 };
 

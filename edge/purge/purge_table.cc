@@ -46,7 +46,7 @@ void PurgeTable::add_to_filter(Slots& slots, std::uint64_t hash) {
 
 // Stores the value, then the key, then the filter bits. A reader that sees the filter bits thus also sees the
 // key, and one that sees the key also sees the value.
-void PurgeTable::put(Slots& slots, std::size_t slot, Key key, const RecordValue& words) {
+void PurgeTable::store_record_in_slot(Slots& slots, std::size_t slot, Key key, const RecordValue& words) {
   Value& value = slots.values[slot];
   value.c.store(words.site_and_time, std::memory_order_release);
   value.b.store(words.soft_seq, std::memory_order_release);
@@ -55,7 +55,7 @@ void PurgeTable::put(Slots& slots, std::size_t slot, Key key, const RecordValue&
   add_to_filter(slots, key);
 }
 
-void PurgeTable::update(Key key, const std::function<void(RecordValue&)>& change) {
+void PurgeTable::upsert_record(Key key, const std::function<void(RecordValue&)>& change) {
   std::size_t slot = find_slot(*writer_slots_, key);
   const bool is_new = writer_slots_->keys[slot].load(std::memory_order_relaxed) == 0;
   if (is_new && 2 * (size() + 1) > writer_slots_->mask + 1) {
@@ -64,7 +64,7 @@ void PurgeTable::update(Key key, const std::function<void(RecordValue&)>& change
   }
   RecordValue words = is_new ? RecordValue() : load_value(writer_slots_->values[slot]);
   change(words);
-  put(*writer_slots_, slot, key, words);
+  store_record_in_slot(*writer_slots_, slot, key, words);
   if (is_new) size_.fetch_add(1, std::memory_order_relaxed);
 }
 
@@ -101,7 +101,7 @@ void PurgeTable::rebuild(std::size_t slots, const std::function<bool(const Recor
     if (key == 0) continue;
     const RecordValue words = load_value(writer_slots_->values[i]);
     if (!keep(words)) continue;
-    put(to, find_slot(to, key), key, words);
+    store_record_in_slot(to, find_slot(to, key), key, words);
     ++count;
   }
   writer_slots_ = &to;

@@ -79,7 +79,7 @@ class PurgeTable {
   // Calls `visit` with a view of the table and returns its result. Retries if the table was rebuilt
   // meanwhile.
   template <class Look>
-  auto read_consistent(const Look& visit) const {
+  auto with_consistent_view(const Look& visit) const {
     for (;;) {
       const std::uint64_t builds = builds_.load(std::memory_order_acquire);
       const auto seen = visit(View(*current_.load(std::memory_order_acquire)));
@@ -89,7 +89,7 @@ class PurgeTable {
 
   // Calls `change` to edit the key's value, which is all zero for a new key. `key` must not be 0. For the
   // writer thread only.
-  void update(Key key, const std::function<void(RecordValue&)>& change);
+  void upsert_record(Key key, const std::function<void(RecordValue&)>& change);
   // Drops the entries for which `keep` returns false.
   void retain_if(const std::function<bool(const RecordValue&)>& keep);
   void for_each(const std::function<void(const RecordValue&)>& visit) const;
@@ -106,7 +106,7 @@ class PurgeTable {
   static std::size_t find_slot(const Slots& slots, Key key);
   // Adds a hash to the Bloom filter that View::may_contain() reads.
   static void add_to_filter(Slots& slots, std::uint64_t hash);
-  static void put(Slots& slots, std::size_t slot, Key key, const RecordValue& words);
+  static void store_record_in_slot(Slots& slots, std::size_t slot, Key key, const RecordValue& words);
   void rebuild(std::size_t slots, const std::function<bool(const RecordValue&)>& keep);
 
   std::atomic<const Slots*> current_;

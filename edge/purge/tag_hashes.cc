@@ -5,7 +5,7 @@
 
 namespace meridian::edge {
 
-std::uint64_t tag_hash(std::string_view tag) { return mask_tag_source_bit(hash_bytes(tag)); }
+std::uint64_t tag_hash(std::string_view tag) { return normalize_tag_hash(hash_bytes(tag)); }
 
 void TagList::add(TagField field, std::string_view value) {
   const std::string_view between = field == TagField::kSurrogateKey ? " \t" : ",";

@@ -20,7 +20,7 @@ class TagHashes {
   TagHashes(std::string_view bytes, bool more) : bytes_(bytes), is_incomplete_(more) {}
   // Returns a placeholder that matches every tag purge. Used while a response has not arrived, so its tags
   // are unknown.
-  static TagHashes unknown() { return {{}, true}; }
+  static TagHashes matching_any_tag() { return {{}, true}; }
 
   std::size_t size() const { return bytes_.size() / sizeof(std::uint64_t); }
   bool is_incomplete() const { return is_incomplete_; }
@@ -41,7 +41,7 @@ enum class TagField : std::uint8_t { kSurrogateKey, kCacheTag };
 
 // Returns the hash of a tag, which is the same for Surrogate-Key and Cache-Tag.
 std::uint64_t tag_hash(std::string_view tag);
-inline std::uint64_t mask_tag_source_bit(std::uint64_t word) { return word | 1U; }
+inline std::uint64_t normalize_tag_hash(std::uint64_t word) { return word | 1U; }
 inline TagField tag_source_header(std::uint64_t word) { return static_cast<TagField>(word & 1U); }
 
 // Collects the tags of a response. Invalid tags (wire::is_valid_purge_tag) are left out, because no purge can

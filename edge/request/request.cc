@@ -9,7 +9,7 @@
 #include "config/values.h"
 #include "edge/certificates/managed_certificates.h"
 #include "edge/fill/connection_login.h"
-#include "edge/request/admission/connection_check.h"
+#include "edge/request/admission/tls_requirement_checker.h"
 #include "edge/request/client/client_geo.h"
 #include "edge/request/request_pool.h"
 #include "lib/base/check.h"
@@ -50,7 +50,7 @@ http::MissReason cache_bypass_reason(const RequestState& request_state) {
   if (!request_state.cache_config().enabled || !request_state.identity_lines.empty())
     return http::MissReason::kBypass;
   if (request_state.is_identified ||
-      uses_connection_auth(*request_state.exchange, request_state.site_state().group))
+      uses_connection_auth(*request_state.exchange, request_state.worker_site_state().group))
     return http::MissReason::kIdentity;
   if (request.fields.has(http::FieldId::kCookie) &&
       http::has_cookie(request.fields, request_state.cache_config().cookies.personal))
@@ -72,7 +72,7 @@ Step deny(config::DenyStatus status, Rejection& refusal) {
 
 // Responds to an ACME HTTP-01 challenge. Returns nullopt if the request should be handled by a site instead.
 std::optional<Step> answer_challenge(LoopContext& context, const RequestState& request_state,
-                                     RequestSender& caller, ResponseSender& response) {
+                                     RequesterInfo& caller, ResponseSender& response) {
   const http::RequestHead& request = request_state.head();
   if (!request.path.starts_with(ManagedCertificates::kChallengePath) ||
       request.method != http::Method::kGet || caller.peer_request_header() != nullptr ||
@@ -109,7 +109,7 @@ void Request::begin(http::Exchange& exchange) {
   resume(Step::kSite);
 }
 
-constexpr Request::StepFunction Request::step_function(Step step) {
+constexpr Request::StepFunction Request::handler_for_step(Step step) {
   switch (step) {
     case Step::kSite:
       return [](Request& self) { return self.choose_site(); };
@@ -118,9 +118,9 @@ constexpr Request::StepFunction Request::step_function(Step step) {
     case Step::kAccess:
       return [](Request& self) { return self.check_access(); };
     case Step::kRequire:
-      return [](Request& self) { return self.access_.begin(); };
+      return [](Request& self) { return self.access_.check_access_requirements(); };
     case Step::kAdmit:
-      return [](Request& self) { return self.run_admission_step(); };
+      return [](Request& self) { return self.admit_and_check_cache_bypass(); };
     case Step::kKey:
       return [](Request& self) { return self.make_cache_key(); };
     case Step::kLookup:
@@ -138,7 +138,7 @@ constexpr Request::StepFunction Request::step_function(Step step) {
     case Step::kRevalidated:
       return [](Request& self) { return self.cache_.adopt_revalidated_response(); };
     case Step::kSlices:
-      return [](Request& self) { return self.cache_.check_slices(); };
+      return [](Request& self) { return self.cache_.ensure_first_slice_available(); };
     case Step::kAwaitSlice:
       return [](Request& self) { return self.cache_.await_first_slice(); };
     case Step::kRestart:
@@ -175,7 +175,7 @@ void Request::resume(Step step) {
   static constexpr auto kRows = [] {
     std::array<Row, static_cast<std::size_t>(Step::kWait)> rows;
     for (std::size_t i = 0; i < rows.size(); ++i)
-      rows[i] = {step_function(static_cast<Step>(i)), step_info(static_cast<Step>(i)).successors};
+      rows[i] = {handler_for_step(static_cast<Step>(i)), step_info(static_cast<Step>(i)).successors};
     return rows;
   }();
   if (is_running_) {
@@ -232,7 +232,7 @@ Step Request::choose_site() {
     if (const std::optional<Step> answer = answer_challenge(context_, request_state_, caller_, response_))
       return *answer;
   }
-  request_state_.site_index = context_.sites().find(caller_.authority(), *request_state_.view);
+  request_state_.site_index = context_.sites().find_site_index(caller_.authority(), *request_state_.view);
   if (request_state_.site_index >= SiteTable::kRegionHost && !region_.resolve_regional_host()) {
     context_.counters().add(stats::kUnknownHost);
     if (request_state_.view->table->size() == 0) {
@@ -242,14 +242,14 @@ Step Request::choose_site() {
     return rejection_.reject(
         421, {ErrorCode::kNotFound, ErrorSource::kClient, false, "no site is configured for this host"});
   }
-  request_state_.site = request_state_.site_state().site.get();
+  request_state_.site = request_state_.worker_site_state().site.get();
   return request_state_.site->rules ? Step::kRules : Step::kAccess;
 }
 
 // Waits for a purge that the requesting edge has applied but that has not arrived here. If it does not arrive
 // soon, the request is refused and that edge tries another.
 Step Request::wait_for_missing_purges() {
-  const std::int64_t max_ms = request_state_.view->peers->table().config().behind_wait_ms;
+  const std::int64_t max_ms = request_state_.view->peers->peer_table().config().behind_wait_ms;
   if (std::exchange(has_waited_, true) || max_ms == 0)
     return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kBehind);
   context_.counters().add(stats::kHopsWaited);
@@ -267,7 +267,7 @@ Step Request::check_access() {
     return rejection_.reject(
         405, {ErrorCode::kRefused, ErrorSource::kClient, false, "this method is not supported"});
   }
-  if (request.method == http::Method::kPurge) return purge_.begin();
+  if (request.method == http::Method::kPurge) return purge_.handle_purge_request();
   if (!limits_.admit_request()) return Step::kRefuse;
   // Refuse if the requesting edge matched other site rules than this edge. It would cache our response and
   // reuse it for requests to which, by its rules, other settings apply.
@@ -281,7 +281,8 @@ Step Request::check_access() {
   if (config.deny != config::DenyStatus::kOff) return deny(config.deny, rejection_);
   if (request_state_.site->checks_connection) {
     if (const std::optional<Step> answer =
-            ConnectionCheck(context_, request_state_, outcome_, rejection_, caller_, rules_, response_).run())
+            TlsRequirementChecker(context_, request_state_, outcome_, rejection_, caller_, rules_, response_)
+                .check_https_and_client_cert())
       return *answer;
   }
   if (config.redirect) return response_.send_redirect();
@@ -295,7 +296,7 @@ Step Request::check_access() {
     return response_.send_options_response();
   }
   if (request.fields.has(http::FieldId::kCdnLoop) &&
-      http::cdn_loop_count(request.fields, context_.name()) > 1) {
+      http::cdn_loop_count(request.fields, context_.edge_name()) > 1) {
     context_.counters().add(stats::kLoops);
     return rejection_.reject(508, {ErrorCode::kRefused, ErrorSource::kEdge, false,
                                    "request loop: this request has been through this CDN already"});
@@ -309,9 +310,9 @@ Step Request::check_access() {
   return request_state_.site->access ? Step::kRequire : Step::kAdmit;
 }
 
-Step Request::run_admission_step() {
+Step Request::admit_and_check_cache_bypass() {
   const config::SiteConfig& config = request_state_.site->config;
-  if (!limits_.admit_by_token_claims()) return Step::kRefuse;
+  if (!limits_.admit_under_token_claim_limits()) return Step::kRefuse;
   if (request_state_.site->is_compression_enabled) prepare_for_compression(request_state_);
   request_state_.bypass = cache_bypass_reason(request_state_);
   if (request_state_.bypasses_cache()) outcome_.cache.record_miss(request_state_.bypass);
@@ -337,7 +338,7 @@ Step Request::make_cache_key() {
     request_state_.clear_cache_key();
     // There is no cache key, but hash the path so that hash-based load balancing sends one path to one
     // origin.
-    request_state_.hash = hash_of_key(request.path);
+    request_state_.hash = hash_cache_key(request.path);
     return Step::kFetch;
   }
   if (request.path.empty() || request.path[0] != '/') return Step::kFetch;
@@ -345,15 +346,15 @@ Step Request::make_cache_key() {
       request_state_.is_key_made
           ? http::UriError::kNone
           : http::make_cache_key(caller_.scheme(), caller_.authority(), request.path,
-                                 request_state_.site_state().uri_policy, request_state_.key);
+                                 request_state_.worker_site_state().uri_policy, request_state_.key);
   if (error == http::UriError::kNone) {
-    request_state_.hash = hash_of_key(request_state_.key.text);
+    request_state_.hash = hash_cache_key(request_state_.key.text);
     return bypass ? Step::kFetch : Step::kLookup;
   }
   if (!bypass) {
-    return rejection_.reject(
-        400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
-              "the request target is invalid: " + std::string(http::bad_message_name(error))});
+    return rejection_.reject(400,
+                             {ErrorCode::kInvalid, ErrorSource::kClient, false,
+                              "the request target is invalid: " + std::string(http::reason_token(error))});
   }
   request_state_.clear_cache_key();
   return Step::kFetch;
@@ -390,7 +391,7 @@ Step Request::open_tunnel() {
 void Request::on_closed(bool completed) {
   if (has_waited_) pool_.purge_wait_queue().remove_request(*this);
   cache_.forwarder().on_closed();
-  pool_.release(*this, completed && cache_.delivery().is_finished());
+  pool_.release(*this, completed && cache_.response_delivery().is_finished());
 }
 
 void Request::reset() {

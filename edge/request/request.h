@@ -6,11 +6,11 @@
 #include "edge/fill/loop_context.h"
 #include "edge/peers/body_digest_sender.h"
 #include "edge/request/admission/access_check.h"
-#include "edge/request/admission/limit_check.h"
+#include "edge/request/admission/rate_and_overload_limiter.h"
 #include "edge/request/admission/region_redirect.h"
 #include "edge/request/admission/rule_selector.h"
 #include "edge/request/cache/cache_transaction.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/peer/peer_query_handler.h"
 #include "edge/request/peer/peer_request_service.h"
 #include "edge/request/purge/purge_request_handler.h"
@@ -41,8 +41,8 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   // Accessors for the access log and metrics.
   const RequestState& request_state() const { return request_state_; }
   const RequestOutcome& outcome() const { return outcome_; }
-  const RequestSender& request_sender() const { return caller_; }
-  RequestSender& request_sender() { return caller_; }
+  const RequesterInfo& request_sender() const { return caller_; }
+  RequesterInfo& request_sender() { return caller_; }
   // Prepares for the next exchange, and keeps the allocated memory.
   void reset();
 
@@ -50,12 +50,12 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   void resume(Step step) override;
   [[gnu::cold]] void abort_invalid_transition(Step to);
   using StepFunction = Step (*)(Request&);
-  static constexpr StepFunction step_function(Step step);
+  static constexpr StepFunction handler_for_step(Step step);
 
   Step choose_site();
   Step wait_for_missing_purges();
   Step check_access();
-  Step run_admission_step();
+  Step admit_and_check_cache_bypass();
   Step make_cache_key();
   Step open_tunnel();
   Step send_error_response();
@@ -64,8 +64,8 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override {
     cache_.forwarder().send_request_body(bytes, last, trailers);
   }
-  void on_drained() override { cache_.delivery().on_drained(); }
-  void on_stalled(std::int64_t still_ms) override { cache_.delivery().on_stalled(still_ms); }
+  void on_drained() override { cache_.response_delivery().on_drained(); }
+  void on_stalled(std::int64_t still_ms) override { cache_.response_delivery().on_stalled(still_ms); }
   void on_closed(bool completed) override;
 
   LoopContext& context_;
@@ -78,10 +78,10 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   RequestOutcome outcome_;
   Rejection rejection_;
 
-  RequestSender caller_;
+  RequesterInfo caller_;
   RegionRedirect region_;
   RuleSelector rules_;
-  LimitCheck limits_;
+  RateAndOverloadLimiter limits_;
   PeerRequestService peer_service_;
   AccessCheck access_;
   ResponseSender response_;

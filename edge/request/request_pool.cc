@@ -43,7 +43,7 @@ void record_site_failure(const RequestState& request_state, int status, std::int
   if (request_state.site == nullptr || request_state.site->config.hosts.empty()) return;
   const bool is_abandoned = status == 0 && duration_ms >= kLongWaitMs;
   if (status < 500 && !is_abandoned) return;
-  SiteCounters& cells = *request_state.site_state().counters;
+  SiteCounters& cells = *request_state.worker_site_state().counters;
   if (is_abandoned) cells.abandoned.add(1);
   cells.last_failed.store(config::site_host_hash(request_state.site->config.hosts.front()),
                           std::memory_order_relaxed);
@@ -81,7 +81,7 @@ void RequestPool::begin_request(http::Exchange& exchange) {
 void RequestPool::release(Request& request, bool completed) {
   record_metrics(request, completed);
   if (context_.tracer() != nullptr) finish_trace(request, completed);
-  if (live_ != nullptr) feed_live_queries(request, completed);
+  if (live_ != nullptr) add_request_to_live_queries(request, completed);
   write_access_log(request, completed);
   request.reset();
   free_.push_back(&request);
@@ -101,14 +101,14 @@ void RequestPool::record_metrics(const Request& request, bool completed) {
       completed ? stats::status_class(std::min(outcome.status, 599)) : stats::StatusClass::kAborted;
   counters.add(stats::kRequests, outcome.cache.result(), status);
   if (request_state.site != nullptr)
-    count_for_site(outcome, status, exchange.bytes_sent(), *request_state.site_state().counters);
-  counters.add(stats::kServedBy, outcome.cache.tier());
+    count_for_site(outcome, status, exchange.bytes_sent(), *request_state.worker_site_state().counters);
+  counters.add(stats::kServedBy, outcome.cache.serving_tier());
   if (traffic_ != nullptr && traffic_->should_sample_request())
     traffic_->record_request_sample(request.request_sender().client_location());
   counters.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(exchange.request().version),
                exchange.tls() != nullptr ? stats::Transport::kTls : stats::Transport::kPlain);
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    counters.add(stats::kMisses, stats::label<stats::MissReason>(outcome.cache.miss_reason()));
+    counters.add(stats::kMisses, stats::to_label_value<stats::MissReason>(outcome.cache.miss_reason()));
   counters.add_n(stats::kBytesOut, exchange.bytes_sent());
   const std::int64_t duration_ms = context_.loop().now_ms() - exchange.started_ms();
   if (status >= stats::StatusClass::k5xx) [[unlikely]]
@@ -119,7 +119,7 @@ void RequestPool::record_metrics(const Request& request, bool completed) {
 
 void RequestPool::finish_trace(Request& request, bool completed) {
   Tracer& tracer = *context_.tracer();
-  RequestSender& caller = request.request_sender();
+  RequesterInfo& caller = request.request_sender();
   const http::Exchange& exchange = *request.request_state().exchange;
   const bool is_notable = tracer.is_failed_or_slow(exchange, request.outcome(), completed);
   if (caller.trace() == nullptr) {
@@ -130,7 +130,7 @@ void RequestPool::finish_trace(Request& request, bool completed) {
     caller.begin_trace(is_drawn);
   }
   Trace& trace = *caller.trace();
-  if (!trace.is_sampled() && !(is_notable && tracer.try_consume_trace_budget())) return trace.drop();
+  if (!trace.is_sampled() && !(is_notable && tracer.try_consume_trace_budget())) return trace.discard_spans();
   const RequestRecord record = make_log_record(request, completed);
   tracer.export_trace(trace, record);
   if (caller.peer_request_header() == nullptr) add_trace_exemplars(record, context_.counters());
@@ -156,18 +156,19 @@ RequestRecord RequestPool::make_log_record(const Request& request, bool complete
 }
 
 void RequestPool::write_access_log(const Request& request, bool completed) {
-  if (!log_.enabled()) return;
+  if (!log_.is_enabled()) return;
   const std::uint64_t sample = log_.sample_interval();
   const bool is_chosen = sample > 1 && request.outcome().status < 500;
   if (is_chosen && context_.random() % sample != 0) return;
   RequestRecord record = make_log_record(request, completed);
   if (is_chosen) record.weight = static_cast<std::int64_t>(sample);
-  log_line(record);
+  append_access_log_line(record);
 }
 
 void RequestPool::log_rejected_request(const http::BadRequest& bad, const SocketAddress& client) {
-  if (log_.enabled())
-    log_line(RejectedRequestRecord{client.ip(), bad.status, bad.reason, context_.loop().wall_ms()});
+  if (log_.is_enabled())
+    append_access_log_line(
+        RejectedRequestRecord{client.ip(), bad.status, bad.reason, context_.loop().wall_ms()});
 }
 
 void RequestPool::set_live_queries(const live::ActiveQueries& queries) {
@@ -180,7 +181,7 @@ std::vector<live::PartialQueryResult> RequestPool::take_live_query_results() {
   return live_ == nullptr ? std::vector<live::PartialQueryResult>() : live_->take_results();
 }
 
-void RequestPool::feed_live_queries(const Request& request, bool completed) {
+void RequestPool::add_request_to_live_queries(const Request& request, bool completed) {
   // Skip peer requests: the requesting edge reports its client's request.
   if (request.request_sender().peer_request_header() != nullptr) return;
   const RequestState& request_state = request.request_state();
@@ -203,17 +204,17 @@ void RequestPool::feed_live_queries(const Request& request, bool completed) {
 }
 
 template <class Record>
-void RequestPool::log_line(const Record& record) {
+void RequestPool::append_access_log_line(const Record& record) {
   context_.counters().add(stats::kLogLines);
-  context_.counters().add_n(stats::kLogDropped, log_.add(record));
+  context_.counters().add_n(stats::kLogDropped, log_.append_record(record));
   const std::int64_t since_ms = context_.loop().now_ms() - flushed_ms_;
   if (since_ms >= kLogFlushMs) return flush_log();
-  if (!log_timer_.armed()) log_timer_.arm(kLogFlushMs - since_ms);
+  if (!log_timer_.is_armed()) log_timer_.arm(kLogFlushMs - since_ms);
 }
 
 void RequestPool::flush_log() {
   flushed_ms_ = context_.loop().now_ms();
-  if (log_.enabled()) context_.counters().add_n(stats::kLogDropped, log_.flush());
+  if (log_.is_enabled()) context_.counters().add_n(stats::kLogDropped, log_.flush());
 }
 
 }  // namespace meridian::edge

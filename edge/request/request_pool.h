@@ -50,10 +50,10 @@ class RequestPool {
   void record_metrics(const Request& request, bool completed);
   void finish_trace(Request& request, bool completed);
   RequestRecord make_log_record(const Request& request, bool completed) const;
-  void feed_live_queries(const Request& request, bool completed);
+  void add_request_to_live_queries(const Request& request, bool completed);
   void write_access_log(const Request& request, bool completed);
   template <class Record>
-  void log_line(const Record& record);
+  void append_access_log_line(const Record& record);
 
   LoopContext& context_;
   OpenTunnels& tunnels_;

@@ -36,7 +36,7 @@ void ClientRequestState::reset() {
   is_identified = is_private = false;
 }
 
-void RequestRoute::clear_cache_key() {
+void RequestRoutingState::clear_cache_key() {
   key.text.clear();
   key.key_with_raw_target.clear();
   is_key_made = false;
@@ -44,7 +44,7 @@ void RequestRoute::clear_cache_key() {
   hash = 0;
 }
 
-void RequestRoute::reset() {
+void RequestRoutingState::reset() {
   view.reset();
   site = limiting_site = nullptr;
   clear_cache_key();
@@ -60,7 +60,7 @@ bool RequestState::has_no_store() const {
 
 void RequestState::reset() {
   ClientRequestState::reset();
-  RequestRoute::reset();
+  RequestRoutingState::reset();
 }
 
 }  // namespace meridian::edge

@@ -64,7 +64,7 @@ class ClientRequestState {
 };
 
 // The site, the rules and the cache key that apply to a request.
-class RequestRoute {
+class RequestRoutingState {
  public:
   std::shared_ptr<SiteView> view;
   std::size_t site_index = 0;
@@ -83,7 +83,7 @@ class RequestRoute {
   // True if the client is to be redirected to its region when the body is large enough.
   bool may_redirect_to_region = false;
 
-  const WorkerSite& site_state() const { return *view->sites[site_index]; }
+  const WorkerSite& worker_site_state() const { return *view->sites[site_index]; }
   const config::EdgeConfig& edge_config() const { return view->table->config(); }
   const config::CachePolicyConfig& cache_config() const { return site->config.cache; }
   const std::vector<limits::RateLimit>& rate_limits() const {
@@ -99,7 +99,7 @@ class RequestRoute {
 };
 
 // The properties of a request that the steps up to Step::kKey determine. Later steps have only const access.
-class RequestState : public ClientRequestState, public RequestRoute {
+class RequestState : public ClientRequestState, public RequestRoutingState {
  public:
   // Returns true if the request has a no-store that the site honours.
   bool has_no_store() const;

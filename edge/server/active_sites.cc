@@ -16,34 +16,34 @@ ActiveSites::ActiveSites(const Clock& clock, Logger logger)
       keys_(logger_),
       region_outages_(clock) {}
 
-Result<void> ActiveSites::open(const config::EdgeConfig& config) {
+Result<void> ActiveSites::load_initial_site_table(const config::EdgeConfig& config) {
   if (config::is_cluster_member(config)) {
     auto credentials = PeerCredentials::create();
     if (!credentials) return Failure(credentials.error());
     credentials_ = *std::move(credentials);
   }
-  auto table = build(config);
+  auto table = build_site_table(config);
   if (!table) return Failure(table.error());
-  activate(*std::move(table));
+  activate_site_table(*std::move(table));
   update_access_key_sources();
   keys_.await_initial_key_fetches();
   return {};
 }
 
-Result<std::shared_ptr<const SiteTable>> ActiveSites::build(const config::EdgeConfig& config) {
+Result<std::shared_ptr<const SiteTable>> ActiveSites::build_site_table(const config::EdgeConfig& config) {
   return SiteTable::make(
       config, table_.get(),
       {credentials_, origin_prober_.health_registry(), &region_outages_, &series_, &keys_.key_registry()});
 }
 
-void ActiveSites::activate(std::shared_ptr<const SiteTable> table) {
-  replace(std::move(table));
+void ActiveSites::activate_site_table(std::shared_ptr<const SiteTable> table) {
+  replace_site_table(std::move(table));
   loaded_s_ = clock_.wall_ms() / 1000;
   for (const std::string& warning : client_certificate_warnings(*table_, clock_.wall_ms()))
     logger_.warning(warning);
 }
 
-void ActiveSites::replace(std::shared_ptr<const SiteTable> table) {
+void ActiveSites::replace_site_table(std::shared_ptr<const SiteTable> table) {
   table_ = std::move(table);
   metrics_.set_site_table(table_);
 }
@@ -58,15 +58,15 @@ std::set<std::uint32_t> ActiveSites::region_restricted_site_ids() const {
 
 void ActiveSites::report_metrics(stats::MetricSink& to, std::int64_t now_ms) {
   using stats::SourcedMetric;
-  to.set(SourcedMetric::kAccessSourcesFailing, static_cast<double>(keys_.failing_source_count()));
-  metrics_.report(to);
+  to.report_value(SourcedMetric::kAccessSourcesFailing, static_cast<double>(keys_.failing_source_count()));
+  metrics_.report_metrics(to);
   for (const auto& [file, validity] : client_certificate_validities(*table_))
-    to.set(SourcedMetric::kCertificateLeft,
-           static_cast<double>(validity.not_after_ms - clock_.wall_ms()) / 1000, {file});
+    to.report_value(SourcedMetric::kCertificateLeft,
+                    static_cast<double>(validity.not_after_ms - clock_.wall_ms()) / 1000, {file});
   dns_failures_.report_metrics(to, now_ms);
   if (table_->peers()) table_->peers()->report_metrics(to, now_ms);
-  to.set(SourcedMetric::kConfigInfo, 1, {config().version, config().source});
-  to.set(SourcedMetric::kConfigLoaded, static_cast<double>(loaded_s_));
+  to.report_value(SourcedMetric::kConfigInfo, 1, {config().version, config().source});
+  to.report_value(SourcedMetric::kConfigLoaded, static_cast<double>(loaded_s_));
 }
 
 }  // namespace meridian::edge

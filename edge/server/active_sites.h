@@ -25,25 +25,25 @@ class ActiveSites {
   ActiveSites(const Clock& clock, Logger logger);
 
   // Builds and activates the first table. Blocks for a few seconds at most while key sets are fetched.
-  [[nodiscard]] Result<void> open(const config::EdgeConfig& config);
+  [[nodiscard]] Result<void> load_initial_site_table(const config::EdgeConfig& config);
   // Builds the SiteTable for `config` without activating it. Unchanged origins share their state with the
   // active table.
-  [[nodiscard]] Result<std::shared_ptr<const SiteTable>> build(const config::EdgeConfig& config);
+  [[nodiscard]] Result<std::shared_ptr<const SiteTable>> build_site_table(const config::EdgeConfig& config);
   // Activates the table of a newly loaded configuration, and warns of expiring client certificates.
-  void activate(std::shared_ptr<const SiteTable> table);
-  // Like activate(), but for a table rebuilt without a reload, for example after the peer certificate was
-  // renewed.
-  void replace(std::shared_ptr<const SiteTable> table);
+  void activate_site_table(std::shared_ptr<const SiteTable> table);
+  // Like activate_site_table(), but for a table rebuilt without a reload, for example after the peer
+  // certificate was renewed.
+  void replace_site_table(std::shared_ptr<const SiteTable> table);
 
   // update_origin_probes() and update_access_key_sources() apply the active configuration to their background
   // threads.
   void update_origin_probes() { origin_prober_.configure(config()); }
   void update_access_key_sources() { keys_.apply_config(config()); }
   void stop_origin_probes() { origin_prober_.stop(); }
-  // Sets whether build() succeeds although a file of keys or users is unreadable.
+  // Sets whether build_site_table() succeeds although a file of keys or users is unreadable.
   void tolerate_unreadable_key_files(bool accept) { keys_.key_registry().set_accepts_bad_files(accept); }
 
-  const std::shared_ptr<const SiteTable>& table() const { return table_; }
+  const std::shared_ptr<const SiteTable>& site_table() const { return table_; }
   const config::EdgeConfig& config() const { return table_->config(); }
   // Returns the IDs of the sites whose content must not leave their regions.
   std::set<std::uint32_t> region_restricted_site_ids() const;
@@ -67,7 +67,7 @@ class ActiveSites {
   // Declared last, because site tables point to the members above.
   SiteMetrics metrics_;
   std::shared_ptr<const SiteTable> table_;
-  std::int64_t loaded_s_ = 0;  // Unix time of the last activate()
+  std::int64_t loaded_s_ = 0;  // Unix time of the last activate_site_table()
 };
 
 }  // namespace meridian::edge

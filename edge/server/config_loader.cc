@@ -14,9 +14,9 @@ ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCoun
       logger_(std::move(logger)) {}
 
 Result<config::EdgeConfig> ConfigLoader::load() {
-  Result<config::EdgeConfig> config = fleet_.load();
+  Result<config::EdgeConfig> config = fleet_.load_effective_config();
   if (!config) return config;
-  sites_.tolerate_unreadable_key_files(fleet_.must_apply_config());
+  sites_.tolerate_unreadable_key_files(fleet_.must_accept_bad_key_files());
   if (const std::string notice =
           config::clamp_cache_to_memory(config->cache, config::available_memory_bytes());
       !notice.empty())
@@ -26,13 +26,13 @@ Result<config::EdgeConfig> ConfigLoader::load() {
   return config;
 }
 
-void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+void ConfigLoader::apply_fleet_config(const std::shared_ptr<const DesiredFleetConfig>& overlay,
                                       const Actions& actions) {
   const std::string subject =
       "version " + std::to_string(overlay->fleet_config.version) + " of the fleet's configuration ";
   std::string summary;
   bool has_reloaded = false;
-  const Result<void> applied = fleet_.apply(overlay, [&]() -> Result<void> {
+  const Result<void> applied = fleet_.validate_and_activate(overlay, [&]() -> Result<void> {
     has_reloaded = true;
     Result<std::string> reloaded = actions.reload();
     if (!reloaded) return Failure(reloaded.error());
@@ -44,13 +44,13 @@ void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOve
       applied ? subject + "is in force: " + summary : subject + "is refused:\n" + applied.error().context);
   // Count the failure here only if no reload ran, because a reload counts its own result.
   if (!has_reloaded) counters_.add(stats::kReloads, stats::ReloadResult::kFailed);
-  if (!applied) enforce_rejected_access_rules(subject, actions);
+  if (!applied) add_access_rules_of_rejected_config(subject, actions);
 }
 
 // Adds the access rules of a rejected fleet configuration to the active sites, so that the paths they protect
 // are not left open. Does not use a full reload: that would read the edge's own file again, which may be what
 // caused the rejection.
-void ConfigLoader::enforce_rejected_access_rules(const std::string& subject, const Actions& actions) {
+void ConfigLoader::add_access_rules_of_rejected_config(const std::string& subject, const Actions& actions) {
   config::EdgeConfig stricter = sites_.config();
   if (!fleet_.add_rejected_access_rules(stricter)) return;
   sites_.tolerate_unreadable_key_files(true);

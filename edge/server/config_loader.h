@@ -33,11 +33,11 @@ class ConfigLoader {
   // Tries to apply a version of the fleet configuration, and logs the result. If the version is rejected, the
   // previous one stays active. The rejected version's `require` rules are added to it, so that newly
   // protected paths are not left open.
-  void apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay, const Actions& actions);
+  void apply_fleet_config(const std::shared_ptr<const DesiredFleetConfig>& overlay, const Actions& actions);
   const FleetConfigLoader& fleet_config_loader() const { return fleet_; }
 
  private:
-  void enforce_rejected_access_rules(const std::string& subject, const Actions& actions);
+  void add_access_rules_of_rejected_config(const std::string& subject, const Actions& actions);
 
   FleetConfigLoader fleet_;
   ActiveSites& sites_;

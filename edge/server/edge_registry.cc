@@ -29,8 +29,9 @@ constexpr std::string_view kAccessTokens[] = {
 
 }  // namespace
 
-std::unique_ptr<stats::Registry> create_edge_metrics_registry() {
-  std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, build_version());
+std::unique_ptr<stats::MetricsRegistry> create_edge_metrics_registry() {
+  std::unique_ptr<stats::MetricsRegistry> registry =
+      stats::MetricsRegistry::create(stats::Program::kEdge, build_version());
   registry->register_labels(stats::LabelSet::kBadRequestReason, kBadMessageTokens);
   registry->register_labels(stats::LabelSet::kNotStoredReason, kNotStoredTokens);
   registry->register_labels(stats::LabelSet::kMissReason, kMissTokens);

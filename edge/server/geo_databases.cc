@@ -21,7 +21,8 @@ bool lacks_geo_source(const config::EdgeConfig& config) {
                      [](const config::SiteConfig& site) { return config::needs_client_location(site); });
 }
 
-std::vector<std::string> site_geo_warnings(const config::EdgeConfig& config, const geo::DataCoverage& files) {
+std::vector<std::string> site_geo_warnings(const config::EdgeConfig& config,
+                                           const geo::GeoFieldCoverage& files) {
   if (lacks_geo_source(config)) return {kNoGeoSource};
   return config::missing_geo_field_warnings(config.sites, config.places, files);
 }
@@ -34,20 +35,20 @@ GeoDatabases::GeoDatabases(EventLoop& main_loop, CurrentConfig config,
       logger_(std::move(logger)),
       reloader_(
           main_loop,
-          [this, on_change = std::move(on_change)](std::shared_ptr<const geo::Locator> locator) {
+          [this, on_change = std::move(on_change)](std::shared_ptr<const geo::GeoLocator> locator) {
             on_change(std::move(locator));
             log_new_warnings();
           },
           logger_) {
-  reloader_.load_at_startup(config::geo_sources(config_().geo, config_().places));
+  reloader_.load_at_startup(config::to_geo_database_sources(config_().geo, config_().places));
 }
 
 void GeoDatabases::reload() {
-  reloader_.update_sources(config::geo_sources(config_().geo, config_().places));
+  reloader_.update_sources(config::to_geo_database_sources(config_().geo, config_().places));
 }
 
 void GeoDatabases::log_new_warnings() {
-  const std::optional<geo::DataCoverage> coverage = reloader_.coverage();
+  const std::optional<geo::GeoFieldCoverage> coverage = reloader_.coverage();
   if (!coverage) return;
   std::vector<std::string> warnings = site_geo_warnings(config_(), *coverage);
   for (const std::string& warning : warnings) {
@@ -59,9 +60,9 @@ void GeoDatabases::log_new_warnings() {
 void GeoDatabases::report_metrics(stats::MetricSink& to) const {
   using stats::SourcedMetric;
   for (const geo::DatabaseReloader::WatchedFile& file : files()) {
-    to.set(SourcedMetric::kGeoCurrent, file.load_error.empty() ? 1 : 0, {file.path});
-    to.set(SourcedMetric::kGeoBuilt, static_cast<double>(file.database.built_s), {file.path});
-    to.set(SourcedMetric::kGeoRefused, static_cast<double>(file.failed_loads), {file.path});
+    to.report_value(SourcedMetric::kGeoCurrent, file.load_error.empty() ? 1 : 0, {file.path});
+    to.report_value(SourcedMetric::kGeoBuilt, static_cast<double>(file.database.built_s), {file.path});
+    to.report_value(SourcedMetric::kGeoRefused, static_cast<double>(file.failed_loads), {file.path});
   }
 }
 

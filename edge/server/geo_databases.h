@@ -23,7 +23,7 @@ class GeoDatabases {
 
   // Call after the configuration has changed. Changed files are read in the background.
   void reload();
-  const std::vector<geo::DatabaseReloader::WatchedFile>& files() const { return reloader_.files(); }
+  const std::vector<geo::DatabaseReloader::WatchedFile>& files() const { return reloader_.watched_files(); }
   void report_metrics(stats::MetricSink& to) const;
 
  private:

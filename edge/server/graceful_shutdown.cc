@@ -12,7 +12,7 @@ constexpr std::int64_t kUpgradeGraceMs = 5000;
 }  // namespace
 
 GracefulShutdown::GracefulShutdown(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer,
-                                   Listeners& listeners, WorkerPool& workers, CacheStack& cache)
+                                   Listeners& listeners, WorkerPool& workers, TieredCache& cache)
     : sites_(sites),
       announcer_(announcer),
       listeners_(listeners),
@@ -23,7 +23,7 @@ GracefulShutdown::GracefulShutdown(EventLoop& main_loop, const ActiveSites& site
 void GracefulShutdown::begin(std::function<void()> done) {
   if (has_begun_.exchange(true)) return;
   done_ = std::move(done);
-  if (!is_replaced_) workers_.set_stopping();
+  if (!is_replaced_) workers_.mark_shutting_down();
   announcer_.withdraw_gracefully([this] { close_listeners(); });
 }
 
@@ -39,8 +39,8 @@ void GracefulShutdown::close_listeners() {
   pending_tasks_ = 2;
   // The sockets close as soon as the last worker has released them, so that new clients are refused instead
   // of waiting in the backlog.
-  workers_.drain(listeners_.release(), grace_ms, [this] { on_task_done(); });
-  cache_.flush_to_ssd(ssd_copy_limit_ms(config), [this] { on_task_done(); });
+  workers_.drain(listeners_.take_all_listeners(), grace_ms, [this] { on_task_done(); });
+  cache_.flush_to_ssd(ram_to_ssd_flush_timeout_ms(config), [this] { on_task_done(); });
 }
 
 void GracefulShutdown::on_task_done() {

@@ -7,7 +7,7 @@
 #include "edge/announce/route_announcer.h"
 #include "edge/listen/listeners.h"
 #include "edge/server/active_sites.h"
-#include "edge/server/cache_stack.h"
+#include "edge/server/tiered_cache.h"
 #include "edge/worker/worker_pool.h"
 #include "lib/net/event_loop.h"
 
@@ -15,7 +15,7 @@ namespace meridian::edge {
 
 // Returns how long a drain or an upgrade may copy RAM to the SSD tier. The rest of the drain timeout is left
 // for the disk to complete its writes.
-inline std::int64_t ssd_copy_limit_ms(const config::EdgeConfig& config) {
+inline std::int64_t ram_to_ssd_flush_timeout_ms(const config::EdgeConfig& config) {
   return config.drain_timeout_ms / 4 * 3;
 }
 
@@ -27,7 +27,7 @@ inline std::int64_t ssd_copy_limit_ms(const config::EdgeConfig& config) {
 class GracefulShutdown {
  public:
   GracefulShutdown(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer,
-                   Listeners& listeners, WorkerPool& workers, CacheStack& cache);
+                   Listeners& listeners, WorkerPool& workers, TieredCache& cache);
 
   // Calls `done` once, when the drain is complete or has timed out. Does nothing if a drain has begun.
   void begin(std::function<void()> done);
@@ -46,7 +46,7 @@ class GracefulShutdown {
   RouteAnnouncer& announcer_;
   Listeners& listeners_;
   WorkerPool& workers_;
-  CacheStack& cache_;
+  TieredCache& cache_;
   std::atomic<bool> has_begun_{false};
   bool is_replaced_ = false;
   int pending_tasks_ = 0;

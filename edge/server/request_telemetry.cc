@@ -7,9 +7,9 @@
 
 namespace meridian::edge {
 
-Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::open(const config::EdgeConfig& config,
-                                                                 stats::ThreadCounters& counters,
-                                                                 Logger logger) {
+Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::create(const config::EdgeConfig& config,
+                                                                   stats::ThreadCounters& counters,
+                                                                   Logger logger) {
   auto telemetry = std::unique_ptr<RequestTelemetry>(new RequestTelemetry(counters));
   auto log = AccessLog::open(config.access_log, edge_name(config), config.region);
   if (!log) return Failure(log.error());
@@ -25,8 +25,10 @@ Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::open(const config::E
 void RequestTelemetry::report_metrics(stats::MetricSink& to) {
   counters_.add_n(stats::kLogDropped, log_->take_lost_line_count());
   if (!tracing_) return;
-  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->span_queue().sent_spans()), {"sent"});
-  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->span_queue().lost_spans()), {"lost"});
+  to.report_value(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->span_queue().sent_spans()),
+                  {"sent"});
+  to.report_value(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->span_queue().lost_spans()),
+                  {"lost"});
 }
 
 }  // namespace meridian::edge

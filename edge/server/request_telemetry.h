@@ -16,9 +16,9 @@ namespace meridian::edge {
 class RequestTelemetry {
  public:
   // `counters` holds the main thread's counters.
-  [[nodiscard]] static Result<std::unique_ptr<RequestTelemetry>> open(const config::EdgeConfig& config,
-                                                                      stats::ThreadCounters& counters,
-                                                                      Logger logger);
+  [[nodiscard]] static Result<std::unique_ptr<RequestTelemetry>> create(const config::EdgeConfig& config,
+                                                                        stats::ThreadCounters& counters,
+                                                                        Logger logger);
 
   AccessLog& access_log() { return *log_; }
   // Returns the trace exporter, or nullptr if tracing is off.

@@ -56,7 +56,8 @@ RestartRequiredCheck::RestartRequiredCheck(config::EdgeConfig at_start)
   at_start_.sites.clear();
 }
 
-void RestartRequiredCheck::update(const config::EdgeConfig& config, bool has_other_acme_folder) {
+void RestartRequiredCheck::compare_with_startup_config(const config::EdgeConfig& config,
+                                                       bool has_other_acme_folder) {
   pending_keys_.clear();
   const auto add_if = [this](bool differs, std::string_view key) {
     if (differs) pending_keys_.emplace_back(key);

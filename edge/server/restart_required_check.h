@@ -14,8 +14,8 @@ class RestartRequiredCheck {
 
   // Compares a reloaded configuration with the one at the start. `has_other_acme_folder` is true if it names
   // another certificate folder than the one in use.
-  void update(const config::EdgeConfig& config, bool has_other_acme_folder);
-  // Returns the configuration keys that need a restart, as of the last update().
+  void compare_with_startup_config(const config::EdgeConfig& config, bool has_other_acme_folder);
+  // Returns the configuration keys that need a restart, as of the last compare_with_startup_config().
   const std::vector<std::string>& config_keys_needing_restart() const { return pending_keys_; }
 
  private:

@@ -71,9 +71,9 @@ Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, I
 Result<void> Server::load_sites() {
   const auto loaded = loader_.load();
   if (!loaded) return Failure(loaded.error());
-  if (auto opened = sites_.open(*loaded); !opened) return opened;
+  if (auto opened = sites_.load_initial_site_table(*loaded); !opened) return opened;
   restart_check_ = std::make_unique<RestartRequiredCheck>(config());
-  auto telemetry = RequestTelemetry::open(config(), main_counters_, logger_);
+  auto telemetry = RequestTelemetry::create(config(), main_counters_, logger_);
   if (!telemetry) return Failure(telemetry.error());
   telemetry_ = *std::move(telemetry);
   return {};
@@ -88,25 +88,25 @@ Result<void> Server::join_fleet(bool is_upgrade) {
       .on_config = [this] { apply_fleet_config(); },
       .on_steering = [this] { steering_->update_region_redirects(config()); },
       .on_fleet_update = on_update,
-      .on_draining_regions = [this] { update_drain_prefetch(); },
+      .on_draining_regions = [this] { prefetch_from_draining_peers(); },
       .on_credentials = [this] { renew_peer_connections(); }};
   subscriptions_ = std::make_unique<FleetSubscriptions>(main_loop_, config(), std::move(callbacks));
   counters_ = std::make_unique<WorkerCounters>(worker_count(config()), *registry_,
                                                subscriptions_->has_steering_map());
-  purges_ = std::make_unique<PurgeState>(sites_.table(), is_upgrade, logger_);
+  purges_ = std::make_unique<PurgeIndexManager>(sites_.site_table(), is_upgrade, logger_);
   if (config().control) {
-    auto agent = FleetAgent::open(config(), is_upgrade,
-                                  {.purges = purges_->index(),
-                                   .subscriptions = *subscriptions_,
-                                   .lost_regions = sites_.region_outages(),
-                                   .live_queries = live_queries_,
-                                   .credentials = sites_.credentials(),
-                                   .counters = *counters_,
-                                   .site_series = sites_.metric_series(),
-                                   .fleet_config = loader_.fleet_config_loader(),
-                                   .is_draining = [this] { return is_draining(); },
-                                   .version = build_version(),
-                                   .logger = logger_});
+    auto agent = FleetAgent::create_and_replay_journal(config(), is_upgrade,
+                                                       {.purges = purges_->index(),
+                                                        .subscriptions = *subscriptions_,
+                                                        .lost_regions = sites_.region_outages(),
+                                                        .live_queries = live_queries_,
+                                                        .credentials = sites_.credentials(),
+                                                        .counters = *counters_,
+                                                        .site_series = sites_.metric_series(),
+                                                        .fleet_config = loader_.fleet_config_loader(),
+                                                        .is_draining = [this] { return is_draining(); },
+                                                        .version = build_version(),
+                                                        .logger = logger_});
     if (!agent) return Failure(agent.error());
     agent_ = *std::move(agent);
   }
@@ -115,7 +115,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
 }
 
 Result<void> Server::create_cache() {
-  const CacheStack::Callbacks callbacks{
+  const TieredCache::Callbacks callbacks{
       // Workers that do not exist yet pick up the SSD tier when they start.
       .on_ssd_open =
           [this] {
@@ -123,19 +123,19 @@ Result<void> Server::create_cache() {
           },
       .find_oldest_fetch =
           [this](std::function<void(std::uint64_t)> done) {
-            workers_->query_min_fetch_purge_seq(std::move(done));
+            workers_->query_oldest_fetch_purge_seq(std::move(done));
           },
       .region_bound_sites = [this] { return sites_.region_restricted_site_ids(); }};
-  auto cache = CacheStack::create(main_loop_, config().cache, *purges_, callbacks, logger_);
+  auto cache = TieredCache::create(main_loop_, config().cache, *purges_, callbacks, logger_);
   if (!cache) return Failure(cache.error());
   cache_ = *std::move(cache);
   return {};
 }
 
 Result<void> Server::create_workers() {
-  limits_ = std::make_unique<RequestLimits>(main_loop_, config(), *cache_, logger_);
-  SharedWorkerState shared = cache_->make_worker_state();
-  shared.control = agent_ ? &agent_->control() : nullptr;
+  limits_ = std::make_unique<AdmissionControlState>(main_loop_, config(), *cache_, logger_);
+  SharedWorkerState shared = cache_->make_shared_worker_state();
+  shared.control = agent_ ? &agent_->control_thread() : nullptr;
   shared.on_lookup = [&lookups = sites_.dns_failures()](const Resolver::LookupOutcome& lookup) {
     lookups.record_lookup(lookup);
   };
@@ -151,12 +151,12 @@ Result<void> Server::create_workers() {
                                      .counters = *counters_,
                                      .live_queries = live_queries_,
                                      .probe_status = probe_status_},
-                                    sites_.table(), logger_);
+                                    sites_.site_table(), logger_);
   if (!workers) return Failure(workers.error());
   workers_ = *std::move(workers);
   geo_ = std::make_unique<GeoDatabases>(
       main_loop_, [this]() -> const config::EdgeConfig& { return config(); },
-      [this](const std::shared_ptr<const geo::Locator>& locator) { workers_->set_geo_locator(locator); },
+      [this](const std::shared_ptr<const geo::GeoLocator>& locator) { workers_->set_geo_locator(locator); },
       logger_);
   steering_ = std::make_unique<SteeringUpdater>(*subscriptions_, *workers_);
   return {};
@@ -168,10 +168,10 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
   if (auto prepared = announcer_.add_local_addresses(config().announce); !prepared) return prepared;
   listeners_ = std::make_unique<Listeners>(counters_->worker_count(), sites_.credentials(),
                                            certificate_store_, logger_);
-  auto opened = listeners_->open(sites_.table(), inherited);
+  auto opened = listeners_->open_pending_listeners(sites_.site_table(), inherited);
   if (!opened) return Failure(opened.error());
-  listeners_->activate(*std::move(opened));
-  if (auto prepared = certificates_.start_if_needed(config(), control()); !prepared) return prepared;
+  listeners_->activate_pending_listeners(*std::move(opened));
+  if (auto prepared = certificates_.start_if_needed(config(), control_thread()); !prepared) return prepared;
   certificates_.apply_config(config());
   return {};
 }
@@ -179,15 +179,15 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
 void Server::start_threads() {
   drain_ =
       std::make_unique<GracefulShutdown>(main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_);
-  metrics_source_ = registry_->add_source([this](stats::MetricSink& to) { report_metrics(to); });
+  metrics_source_ = registry_->add_scrape_callback([this](stats::MetricSink& to) { report_metrics(to); });
   update_peers();
-  workers_->start(*listeners_->current());
-  announcer_.watch_workers(workers_for_address_lease(workers_->loops(), *counters_));
+  workers_->start(*listeners_->active_listeners());
+  announcer_.set_workers_to_monitor(workers_for_address_lease(workers_->loops(), *counters_));
   trimmer_ = std::make_unique<MemoryTrimmer>(main_loop_, *workers_, cache_->cold_tiers());
   steering_->update_region_redirects(config());
   if (agent_) {
     agent_->start();
-    agent_->configure_observer(config());
+    agent_->configure_region_probes(config());
   }
   sites_.update_origin_probes();
 }
@@ -230,30 +230,30 @@ Result<std::string> Server::reload_and_record_result() {
 Result<std::string> Server::try_reload() {
   const auto loaded = loader_.load();
   if (!loaded) return Failure(loaded.error());
-  auto table = sites_.build(*loaded);
+  auto table = sites_.build_site_table(*loaded);
   if (!table) return Failure(table.error());
   if (auto prepared = announcer_.add_local_addresses(loaded->announce); !prepared)
     return Failure(prepared.error());
   InheritedSockets none;
-  auto listeners = listeners_->open(*table, none);
+  auto listeners = listeners_->open_pending_listeners(*table, none);
   if (!listeners) return Failure(listeners.error());
-  if (auto prepared = certificates_.start_if_needed(*loaded, control()); !prepared)
+  if (auto prepared = certificates_.start_if_needed(*loaded, control_thread()); !prepared)
     return Failure(prepared.error());
   return commit_reload(*std::move(table), *std::move(listeners));
 }
 
 std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
                                   Listeners::PendingListeners listeners) {
-  const Listeners::Set retired = listeners_->activate(std::move(listeners));
+  const Listeners::Set retired = listeners_->activate_pending_listeners(std::move(listeners));
   // The purge index must know the new cache-key rules before a worker stores a response under them.
   purges_->set_sites(table);
-  sites_.activate(std::move(table));
-  restart_check_->update(config(), certificates_.has_directory_changed(config()));
+  sites_.activate_site_table(std::move(table));
+  restart_check_->compare_with_startup_config(config(), certificates_.has_directory_changed(config()));
   certificates_.apply_config(config());
   cache_->reload(config().cache);
-  workers_->reload(sites_.table(), listeners_->current(), retired);
+  workers_->reload(sites_.site_table(), listeners_->active_listeners(), retired);
   update_peers();
-  if (agent_) agent_->configure_observer(config());
+  if (agent_) agent_->configure_region_probes(config());
   sites_.update_origin_probes();
   sites_.update_access_key_sources();
   geo_->reload();
@@ -265,7 +265,7 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
   if (const auto announced = announce_addresses(); !announced)
     summary.append("; cannot announce all addresses: ").append(announced.error().context);
   if (agent_) {
-    if (auto token = agent_->control().reload_token(); !token)
+    if (auto token = agent_->control_thread().reload_token(); !token)
       summary.append("; the old token for the control plane stays in use: ").append(token.error().context);
   }
   return summary;
@@ -274,10 +274,10 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
 // Rebuilds and activates the site table without a full reload. Precondition: `config` differs from the active
 // configuration at most in its sites' access control (`require`).
 Result<void> Server::replace_sites(const config::EdgeConfig& config) {
-  auto table = sites_.build(config);
+  auto table = sites_.build_site_table(config);
   if (!table) return Failure(table.error());
-  sites_.replace(*std::move(table));
-  workers_->set_site_table(sites_.table());
+  sites_.replace_site_table(*std::move(table));
+  workers_->set_site_table(sites_.site_table());
   update_peers();
   return {};
 }
@@ -289,17 +289,17 @@ void Server::update_peers() {
 }
 
 void Server::apply_fleet_config() {
-  const std::shared_ptr<const FleetConfigOverlay>& overlay = subscriptions_->desired_config();
+  const std::shared_ptr<const DesiredFleetConfig>& overlay = subscriptions_->desired_config();
   if (overlay == nullptr || !overlay->has_fleet_config() || is_draining()) return;
   loader_.apply_fleet_config(
       overlay,
       {.reload = [this] { return reload_and_record_result(); },
        .replace_sites = [this](const config::EdgeConfig& stricter) { return replace_sites(stricter); }});
-  update_drain_prefetch();
-  agent_->control().schedule_status_report();
+  prefetch_from_draining_peers();
+  agent_->control_thread().schedule_status_report();
 }
 
-void Server::update_drain_prefetch() {
+void Server::prefetch_from_draining_peers() {
   if (!is_draining()) steering_->update_drain_prefetch(sites(), main_loop_.clock().wall_ms());
 }
 
@@ -324,17 +324,17 @@ void Server::take_over_from_predecessor() {
 }
 
 void Server::hand_over_to_successor() {
-  // Mark this process as replaced first. If a shutdown has begun, hand_over_devices() runs its next step at
-  // once, and that step checks the mark.
+  // Mark this process as replaced first. If a shutdown has begun, hand_devices_to_new_process() runs its next
+  // step at once, and that step checks the mark.
   drain_->mark_replaced_by_successor();
-  announcer_.hand_over_devices();
+  announcer_.hand_devices_to_new_process();
   certificates_.release_directory_lock();
-  if (agent_) agent_->control().release_journal();
+  if (agent_) agent_->control_thread().release_journal();
   purges_->hand_over_to_successor();
 }
 
 std::shared_ptr<TlsServerContext> Server::admin_tls() const {
-  return config().admin.has_tls ? sites_.credentials()->admin_tls() : nullptr;
+  return config().admin.has_tls ? sites_.credentials()->admin_listener_tls_context() : nullptr;
 }
 
 void Server::set_admin_port(std::uint16_t port) {
@@ -351,8 +351,8 @@ void Server::report_metrics(stats::MetricSink& to) {
   if (agent_) agent_->report_metrics(to);
   limits_->report_metrics(to);
   announcer_.report_metrics(to);
-  report_purges(purges_->index(), agent_ ? agent_->control().status().era : 0, to);
-  to.set(stats::SourcedMetric::kDraining, is_draining() ? 1 : 0);
+  report_purges(purges_->index(), agent_ ? agent_->control_thread().status().era : 0, to);
+  to.report_value(stats::SourcedMetric::kDraining, is_draining() ? 1 : 0);
   workers_->report_metrics(to);
 }
 

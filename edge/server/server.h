@@ -15,15 +15,15 @@
 #include "edge/listen/inherited_sockets.h"
 #include "edge/listen/listeners.h"
 #include "edge/server/active_sites.h"
-#include "edge/server/cache_stack.h"
+#include "edge/server/admission_control_state.h"
 #include "edge/server/config_loader.h"
 #include "edge/server/geo_databases.h"
 #include "edge/server/graceful_shutdown.h"
 #include "edge/server/memory_trimmer.h"
-#include "edge/server/purge_state.h"
-#include "edge/server/request_limits.h"
+#include "edge/server/purge_index_manager.h"
 #include "edge/server/request_telemetry.h"
 #include "edge/server/restart_required_check.h"
+#include "edge/server/tiered_cache.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/worker/worker_pool.h"
 #include "lib/base/logger.h"
@@ -72,7 +72,7 @@ class Server {
 
   // Sets whether a successor process is serving, or may start to at any moment. Called in the old process
   // during an upgrade.
-  void set_successor_may_serve(bool on) { purges_->set_upgrade_in_progress(on, sites()); }
+  void set_upgrade_in_progress(bool on) { purges_->set_upgrade_in_progress(on, sites()); }
   // Stops accepting connections, so that the successor process gets all new ones. Then calls `done`.
   void stop_listening(std::function<void()> done) { workers_->stop_listening(std::move(done)); }
   // Leaves the shared files and the network devices to the successor. Call drain() next.
@@ -84,21 +84,21 @@ class Server {
   void set_admin_port(std::uint16_t port);
 
   const config::EdgeConfig& config() const { return sites_.config(); }
-  const SiteTable& sites() const { return *sites_.table(); }
+  const SiteTable& sites() const { return *sites_.site_table(); }
   const FleetConfigLoader& fleet_config_loader() const { return loader_.fleet_config_loader(); }
   // Returns the control thread, or nullptr if the edge has no `control` section.
-  const ControlThread* control() const { return agent_ ? &agent_->control() : nullptr; }
+  const ControlThread* control_thread() const { return agent_ ? &agent_->control_thread() : nullptr; }
   // Returns the changed configuration keys that take effect only after a restart.
   const std::vector<std::string>& keys_needing_restart() const {
     return restart_check_->config_keys_needing_restart();
   }
-  stats::Registry& registry() { return *registry_; }
+  stats::MetricsRegistry& metrics_registry() { return *registry_; }
   PurgeIndex& purges() { return purges_->index(); }
-  const CacheStack& cache() const { return *cache_; }
+  const TieredCache& cache() const { return *cache_; }
   const Listeners& listeners() const { return *listeners_; }
   const WorkerPool& workers() const { return *workers_; }
-  const RouteAnnouncer& announcer() const { return announcer_; }
-  const GeoDatabases& geo() const { return *geo_; }
+  const RouteAnnouncer& route_announcer() const { return announcer_; }
+  const GeoDatabases& geo_databases() const { return *geo_; }
   const DnsFailureTracker& dns_failures() const { return sites_.dns_failures(); }
   ManagedCertificates& managed_certificates() { return certificates_.certificates(); }
 
@@ -120,7 +120,7 @@ class Server {
 
   // Handlers of the control plane's events.
   void apply_fleet_config();
-  void update_drain_prefetch();
+  void prefetch_from_draining_peers();
   void renew_peer_connections();
 
   void report_metrics(stats::MetricSink& to);
@@ -132,21 +132,21 @@ class Server {
   //   to the workers' event loops.
   EventLoop& main_loop_;
   const Logger logger_;
-  const std::unique_ptr<stats::Registry> registry_;
+  const std::unique_ptr<stats::MetricsRegistry> registry_;
   stats::ThreadCounters& main_counters_;  // the main thread's counters
   ActiveSites sites_;
-  ProbeStatus probe_status_{sites_.metric_series()};
+  HealthProbeStatus probe_status_{sites_.metric_series()};
   ConfigLoader loader_;
   std::unique_ptr<RestartRequiredCheck> restart_check_;
   RouteAnnouncer announcer_;
   std::unique_ptr<FleetSubscriptions> subscriptions_;
   std::unique_ptr<WorkerCounters> counters_;
   LiveQueryDispatcher live_queries_;
-  std::unique_ptr<PurgeState> purges_;
+  std::unique_ptr<PurgeIndexManager> purges_;
   std::unique_ptr<FleetAgent> agent_;  // nullptr if the edge has no `control`
-  std::unique_ptr<CacheStack> cache_;
+  std::unique_ptr<TieredCache> cache_;
   std::unique_ptr<RequestTelemetry> telemetry_;
-  std::unique_ptr<RequestLimits> limits_;
+  std::unique_ptr<AdmissionControlState> limits_;
   const std::shared_ptr<CertificateStore> certificate_store_ = std::make_shared<CertificateStore>();
   std::unique_ptr<Listeners> listeners_;
   std::unique_ptr<WorkerPool> workers_;
@@ -158,7 +158,7 @@ class Server {
   std::unique_ptr<SteeringUpdater> steering_;
   std::unique_ptr<GracefulShutdown> drain_;
   std::unique_ptr<MemoryTrimmer> trimmer_;
-  std::unique_ptr<stats::Registry::SourceHandle> metrics_source_;
+  std::unique_ptr<stats::MetricsRegistry::SourceHandle> metrics_source_;
 };
 
 }  // namespace meridian::edge

@@ -54,9 +54,9 @@ std::uint64_t key_scheme_digest(const Site& site, const std::vector<std::string>
 
 }  // namespace
 
-CacheKeySchemeHistory::CacheKeySchemeHistory(std::string file) : file_(std::move(file)) { read(); }
+CacheKeySchemeHistory::CacheKeySchemeHistory(std::string file) : file_(std::move(file)) { load_from_file(); }
 
-void CacheKeySchemeHistory::read() {
+void CacheKeySchemeHistory::load_from_file() {
   if (file_.empty()) return;
   const auto text = read_private_file(file_, kMaxNamesFileBytes);
   if (!text || !*text) return;

@@ -37,7 +37,7 @@ class CacheKeySchemeHistory {
     std::uint64_t until = 0;
     bool operator==(const KeyScheme&) const = default;
   };
-  void read();
+  void load_from_file();
 
   const std::string file_;
   std::map<std::uint32_t, KeyScheme> schemes_;  // keyed by site id

@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-void ClientLocationCache::set_locator(std::shared_ptr<const geo::Locator> locator) {
+void ClientLocationCache::set_locator(std::shared_ptr<const geo::GeoLocator> locator) {
   locator_ = std::move(locator);
   entries_.clear();
 }
@@ -21,7 +21,7 @@ ClientLocationCache::Entry& ClientLocationCache::entry_for(SocketAddress client)
   return entry;
 }
 
-geo::AreaId ClientLocationCache::area(SocketAddress client) {
+geo::AreaId ClientLocationCache::find_steering_area(SocketAddress client) {
   Entry& found = entry_for(client);
   if (!found.area) found.area = geo::nearest_area(found.place.country, found.place.coordinates);
   return *found.area;

@@ -23,16 +23,16 @@ bool ClientTrafficSampler::schedule_next_sample(std::uint64_t& left) {
   return is_wanted_.load(std::memory_order_relaxed);
 }
 
-ClientTrafficSampler::AreaCounters* ClientTrafficSampler::counters_for(const geo::Place& client) {
+ClientTrafficSampler::AreaCounters* ClientTrafficSampler::counters_for(const geo::GeoLocation& client) {
   if (client.country.is_unknown() && !client.coordinates) return nullptr;
   return &cells_[geo::nearest_area(client.country, client.coordinates)];
 }
 
-void ClientTrafficSampler::record_request_sample(const geo::Place& client) {
+void ClientTrafficSampler::record_request_sample(const geo::GeoLocation& client) {
   if (AreaCounters* const cell = counters_for(client)) add(cell->requests, kSampleInterval);
 }
 
-void ClientTrafficSampler::record_rtt_sample(const geo::Place& client, std::uint64_t us) {
+void ClientTrafficSampler::record_rtt_sample(const geo::GeoLocation& client, std::uint64_t us) {
   AreaCounters* const cell = us == 0 ? nullptr : counters_for(client);
   if (cell == nullptr) return;
   add(cell->round_trips, 1);

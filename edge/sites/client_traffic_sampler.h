@@ -31,8 +31,8 @@ class ClientTrafficSampler {
     return --connections_left_ == 0 && schedule_next_sample(connections_left_);
   }
   // Record a sampled request or RTT. Clients with an unknown location are not counted.
-  void record_request_sample(const geo::Place& client);
-  void record_rtt_sample(const geo::Place& client, std::uint64_t us);
+  void record_request_sample(const geo::GeoLocation& client);
+  void record_rtt_sample(const geo::GeoLocation& client, std::uint64_t us);
 
   // Adds this loop's totals to `areas`, which is indexed by area. Thread-safe.
   void add_totals_to(std::vector<AreaTotals>& areas) const;
@@ -42,7 +42,7 @@ class ClientTrafficSampler {
     std::atomic<std::uint64_t> requests{0}, round_trips{0}, round_trips_us{0};
   };
   bool schedule_next_sample(std::uint64_t& left);
-  AreaCounters* counters_for(const geo::Place& client);
+  AreaCounters* counters_for(const geo::GeoLocation& client);
 
   const std::atomic<bool>& is_wanted_;
   const std::unique_ptr<AreaCounters[]> cells_;  // counters, indexed by area

@@ -67,7 +67,7 @@ EffectiveSiteCache::EffectiveSiteCache(std::shared_ptr<const OutboundAddressRule
 Result<void> EffectiveSiteCache::preload_rules(const Site& site) {
   for (std::uint32_t i = 0; i < site.rules->size(); ++i) {
     const config::SiteOverrides& settings = *site.rules->at(i).settings;
-    if (!changes_origins(settings) && !settings.has("error_pages.directory")) continue;
+    if (!changes_origins(settings) && !settings.overrides_key("error_pages.directory")) continue;
     auto made =
         make_site(config::apply_rules_to_site(site.config, {&site.rules->at(i)}), address_rules_, files_);
     if (!made) return Failure(made.error());
@@ -89,8 +89,8 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(const 
   const config::RuleConfig* limiting = nullptr;
   for (const std::uint32_t rule : match.rules) {
     rules.push_back(&site.rules->at(rule));
-    if (rules.back()->settings->has("redirect")) redirect_paths = rules.back()->paths;
-    if (rules.back()->settings->has("limit")) limiting = rules.back();
+    if (rules.back()->settings->overrides_key("redirect")) redirect_paths = rules.back()->paths;
+    if (rules.back()->settings->overrides_key("limit")) limiting = rules.back();
   }
   auto made = make_site(config::apply_rules_to_site(site.config, rules), address_rules_, files_);
   if (!made) return Failure(made.error());
@@ -116,7 +116,7 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(const 
   return cached_sites_.emplace(name, std::move(outcome)).first->second;
 }
 
-Result<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::origin_group_for(
+Result<std::shared_ptr<upstream::SharedUpstreamGroup>> EffectiveSiteCache::origin_group_for(
     const Site& site, const upstream::UpstreamGroupOptions& options) {
   if (same_origin_options(site.origin_options, options)) return site.origins;
   const auto is_same = [&](const Origins& each) { return same_origin_options(each.options, options); };
@@ -126,7 +126,7 @@ Result<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::origin_group_
     if (known != origins_.end()) return known->group;
   }
   const auto before = std::find_if(previous_origins_.begin(), previous_origins_.end(), is_same);
-  std::shared_ptr<upstream::SharedGroup> group;
+  std::shared_ptr<upstream::SharedUpstreamGroup> group;
   if (before != previous_origins_.end()) {
     group = before->group;
   } else {
@@ -154,9 +154,9 @@ std::vector<upstream::TargetStateSnapshot> EffectiveSiteCache::origin_target_sta
   return states;
 }
 
-std::vector<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::rule_origin_groups() const {
+std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> EffectiveSiteCache::rule_origin_groups() const {
   const MutexLock lock(mutex_);
-  std::vector<std::shared_ptr<upstream::SharedGroup>> groups;
+  std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> groups;
   groups.reserve(origins_.size());
   for (const Origins& origins : origins_) groups.push_back(origins.group);
   return groups;

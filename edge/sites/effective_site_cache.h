@@ -25,7 +25,7 @@ class EffectiveSiteCache {
                      std::shared_ptr<upstream::ServerHealthRegistry> health);
 
   // Returns the cache of files loaded by the table's sites.
-  SiteFileCache& files() { return files_; }
+  SiteFileCache& file_cache() { return files_; }
   // Creates the origin groups of the site's rules and loads their files, so that configuration errors surface
   // at load time.
   [[nodiscard]] Result<void> preload_rules(const Site& site);
@@ -39,20 +39,20 @@ class EffectiveSiteCache {
     return site.rules ? merge_by_url(origin_target_states(site)) : origin_target_states(site);
   }
   // Returns the origin groups created so far for rules that override their site's origins.
-  std::vector<std::shared_ptr<upstream::SharedGroup>> rule_origin_groups() const EXCLUDES(mutex_);
+  std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> rule_origin_groups() const EXCLUDES(mutex_);
   static std::vector<upstream::TargetStateSnapshot> merge_by_url(
       std::vector<upstream::TargetStateSnapshot> targets);
 
  private:
   struct Origins {
     upstream::UpstreamGroupOptions options;
-    std::shared_ptr<upstream::SharedGroup> group;
+    std::shared_ptr<upstream::SharedUpstreamGroup> group;
   };
   // Maximum number of cached rule combinations; the cache is cleared at this size. So many combinations mean
   // that almost every request has its own, so little is lost.
   static constexpr std::size_t kMaxCachedSites = 20'000;
 
-  [[nodiscard]] Result<std::shared_ptr<upstream::SharedGroup>> origin_group_for(
+  [[nodiscard]] Result<std::shared_ptr<upstream::SharedUpstreamGroup>> origin_group_for(
       const Site& site, const upstream::UpstreamGroupOptions& options) EXCLUDES(mutex_);
 
   const std::shared_ptr<const OutboundAddressRules> address_rules_;

@@ -13,7 +13,7 @@ std::vector<std::uint64_t> FailingSiteDetector::failing_site_host_hashes(std::in
   std::vector<std::uint64_t> tokens;
   tokens.reserve(failed_ms_.size());
   for (const auto& [token, failed_ms] : failed_ms_) tokens.push_back(token);
-  constexpr std::size_t kMax = wire::EdgeCondition::kMaxSites;
+  constexpr std::size_t kMax = wire::EdgeHealthHeader::kMaxSites;
   if (tokens.size() <= kMax) return tokens;
   const std::size_t first = static_cast<std::size_t>(now_ms / 1000) * kMax % tokens.size();
   std::rotate(tokens.begin(), tokens.begin() + static_cast<std::ptrdiff_t>(first), tokens.end());
@@ -31,7 +31,8 @@ void FailingSiteDetector::refresh(std::int64_t now_ms) {
     if (now.errors <= before.errors) continue;
     // A site is failing if a quarter of its uncached requests failed. Sites that share a metric series have
     // no error rate of their own, so for them one error suffices.
-    if (!series->is_shared() && 4 * (now.errors - before.errors) < now.uncached - before.uncached) continue;
+    if (!series->is_shared_by_sites() && 4 * (now.errors - before.errors) < now.uncached - before.uncached)
+      continue;
     for (const std::uint64_t token : now.last_failed) {
       if (failed_ms_.size() < kMaxKept || failed_ms_.contains(token)) failed_ms_[token] = now_ms;
     }

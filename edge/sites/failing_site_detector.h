@@ -24,7 +24,7 @@ class FailingSiteDetector {
   // Returns the host hashes (config::site_host_hash()) of the failing sites. A site is failing if at least a
   // quarter of its uncached requests since the last refresh got a 5xx.
   //
-  // If more than wire::EdgeCondition::kMaxSites are failing, returns a subset that rotates every second.
+  // If more than wire::EdgeHealthHeader::kMaxSites are failing, returns a subset that rotates every second.
   std::vector<std::uint64_t> failing_site_host_hashes(std::int64_t now_ms) EXCLUDES(mutex_);
 
  private:

@@ -30,7 +30,7 @@ void find_each_once(const PathPatternMatcher& patterns, std::span<const std::str
 
 ProtectedPathMatcher::ProtectedPathMatcher(const std::vector<PathPatternMatcher::Pattern>& patterns)
     : spellings_(expand_patterns(patterns, normalize_path_pattern)),
-      with_path_info_(expand_patterns(patterns, patterns_with_subpaths)) {}
+      with_path_info_(expand_patterns(patterns, normalize_pattern_with_subpaths)) {}
 
 void ProtectedPathMatcher::find(std::span<const std::string_view> readings,
                                 std::vector<std::uint32_t>& to) const {

@@ -55,16 +55,16 @@ GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConf
   const config::SiteOverrides& settings = *rule.settings;
   const config::SiteConfig& values = settings.values;
   const bool is_when = &condition == &rule.when;
-  const bool sets_optional = settings.has("client_certificate.optional");
+  const bool sets_optional = settings.overrides_key("client_certificate.optional");
   const bool denies = values.deny != config::DenyStatus::kOff;
-  const bool lifts_deny = !denies && settings.has("deny");
+  const bool lifts_deny = !denies && settings.overrides_key("deny");
   const bool demands = values.require || !values.client_certificate.names.empty() ||
                        (sets_optional && !values.client_certificate.is_optional);
   // A rule that turns `deny` off but sets a rate limit weakens access control overall, so it does not count
   // as adding a protection.
   if (demands || denies || (!values.limit.empty() && !lifts_deny))
     return is_when ? GuardEffect::kApplies : GuardEffect::kLifts;
-  if (!sets_optional && !lifts_deny && !settings.has("limit")) return GuardEffect::kNone;
+  if (!sets_optional && !lifts_deny && !settings.overrides_key("limit")) return GuardEffect::kNone;
   return is_when ? GuardEffect::kLifts : GuardEffect::kApplies;
 }
 

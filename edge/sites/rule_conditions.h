@@ -16,7 +16,7 @@ class RuleMatchInput {
   virtual std::string_view scheme() const = 0;
   virtual std::string_view host() const = 0;  // lower-case host name, without the port
   virtual const SocketAddress& client() const = 0;
-  virtual const geo::Place& client_location() const = 0;  // geolocation of the client address
+  virtual const geo::GeoLocation& client_location() const = 0;  // geolocation of the client address
 
  protected:
   ~RuleMatchInput() = default;

@@ -57,17 +57,18 @@ std::vector<PathPatternMatcher::Pattern> collect_path_patterns(const std::vector
 }
 
 bool limits_rate(const config::RuleConfig& rule) {
-  return rule.settings->has("limit") && !rule.settings->values.limit.empty();
+  return rule.settings->overrides_key("limit") && !rule.settings->values.limit.empty();
 }
 
 bool demands_certificate(const config::RuleConfig& rule) {
   const config::ClientCertificateConfig& wanted = rule.settings->values.client_certificate;
-  return !rule.paths.empty() && ((rule.settings->has("client_certificate.optional") && !wanted.is_optional) ||
-                                 !wanted.names.empty());
+  return !rule.paths.empty() &&
+         ((rule.settings->overrides_key("client_certificate.optional") && !wanted.is_optional) ||
+          !wanted.names.empty());
 }
 
 bool sets_limit_by_path(const config::RuleConfig& rule) {
-  return !rule.paths.empty() && rule.settings->has("limit");
+  return !rule.paths.empty() && rule.settings->overrides_key("limit");
 }
 
 ProtectedPathMatcher paths_guarded_by(const std::vector<config::RuleConfig>& rules,
@@ -87,13 +88,13 @@ RuleSet::RuleTraits RuleSet::compute_rule_traits(const config::RuleConfig& rule)
   RuleTraits traits;
   traits.is_conditional = config::has_conditions(rule.when) || config::has_conditions(rule.unless);
   traits.is_selective = has_conditions_outside_cache_key(rule) && affects_cached_response(settings);
-  traits.changes_query = settings.has("cache.query") || settings.has("cache.query_drop");
-  traits.sets_limit = settings.has("limit");
+  traits.changes_query = settings.overrides_key("cache.query") || settings.overrides_key("cache.query_drop");
+  traits.sets_limit = settings.overrides_key("limit");
   traits.matches_suffix = std::any_of(rule.paths.begin(), rule.paths.end(), [](const std::string& path) {
     return path.find('*') != std::string::npos && !path.ends_with('*');
   });
-  traits.sets_optional = settings.has("client_certificate.optional");
-  traits.sets_names = settings.has("client_certificate.names");
+  traits.sets_optional = settings.overrides_key("client_certificate.optional");
+  traits.sets_names = settings.overrides_key("client_certificate.names");
   if (affects_cached_response(settings)) traits.digest = hash_bytes(serialize_settings(settings));
   return traits;
 }
@@ -111,10 +112,10 @@ RuleSet::RuleSet(std::vector<config::RuleConfig> rules)
     for (const std::string& path : rule.paths) cache_key_digest_.append(path) += '\n';
     cache_key_digest_ += serialize_settings(*rule.settings);
   }
-  version_ = compute_version();
+  version_ = compute_rules_hash();
 }
 
-std::string RuleSet::compute_version() const {
+std::string RuleSet::compute_rules_hash() const {
   if (std::none_of(traits_.begin(), traits_.end(),
                    [](const RuleTraits& traits) { return traits.is_selective; }))
     return {};
@@ -218,8 +219,9 @@ bool RuleSet::find_rate_limits(std::span<const std::string_view> readings, const
   return is_replaced || !to.added_limits.empty();
 }
 
-bool RuleSet::add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
-                              Match& to, std::vector<std::uint32_t>& scratch) const {
+bool RuleSet::append_matching_rate_limits(std::span<const std::string_view> readings,
+                                          const RuleMatchInput& subject, Match& to,
+                                          std::vector<std::uint32_t>& scratch) const {
   limited_paths_.find(readings, scratch);
   std::erase_if(scratch, [&](std::uint32_t rule) { return !matches_rule_conditions(rule, subject); });
   to.added_limits.insert(to.added_limits.end(), scratch.begin(), scratch.end());

@@ -53,8 +53,8 @@ class RuleSet {
                         const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const;
   // Call after find_rate_limits(), with more interpretations of the same path in `readings`. Adds the rate
   // limit rules that match them to `to.added_limits`. Returns false if there are none.
-  bool add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject, Match& to,
-                       std::vector<std::uint32_t>& scratch) const;
+  bool append_matching_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
+                                   Match& to, std::vector<std::uint32_t>& scratch) const;
 
   // The combined client certificate requirements of all rules that match a path. Includes rules for paths
   // that an origin may treat as the same, such as "/admin" for "/ADMIN".
@@ -89,7 +89,7 @@ class RuleSet {
     std::uint64_t digest = 0;  // hash of the rule's settings; 0 if they do not affect cached responses
   };
   static RuleTraits compute_rule_traits(const config::RuleConfig& rule);
-  std::string compute_version() const;
+  std::string compute_rules_hash() const;
   bool matches_rule_conditions(std::uint32_t rule, const RuleMatchInput& subject) const;
   // Like match(), but the predicate `applies` decides whether a conditional rule applies.
   template <class Applies>

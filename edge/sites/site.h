@@ -27,7 +27,7 @@ struct Site {
   http::UriPolicy uri_policy;
   // Id of the `forwarding.request_id` header, if it is a well-known header.
   http::FieldId request_id_field = http::FieldId::kOther;
-  std::shared_ptr<upstream::SharedGroup> origins;
+  std::shared_ptr<upstream::SharedUpstreamGroup> origins;
   std::shared_ptr<SiteMetricSeries> series;  // the metric series that counts this site's requests
   upstream::UpstreamGroupOptions origin_options;
   // This edge's fraction of the fleet-wide limits on origin load; see budget_share.h.

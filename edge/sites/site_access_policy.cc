@@ -77,7 +77,7 @@ bool SiteAccessPolicy::find_requirements(std::string_view target, UrlPathInterpr
   to.clear();
   const std::string_view path = target.substr(0, target.find('?'));
   if (!readings.compute_for_path(path)) return false;
-  paths_.find(readings.all(), to);
+  paths_.find(readings.interpreted_paths(), to);
   std::erase_if(
       to, [&](std::uint32_t entry) { return entries_[entry].requirement.is_path_exempt(path, readings); });
   return true;

@@ -36,7 +36,7 @@ class SiteAccessPolicy {
   // path is ambiguous.
   bool find_requirements(std::string_view target, UrlPathInterpretations& readings,
                          std::vector<std::uint32_t>& to) const;
-  const Entry& at(std::uint32_t entry) const { return entries_[entry]; }
+  const Entry& requirement_at(std::uint32_t entry) const { return entries_[entry]; }
 
   // Returns a hash of the requirements. It excludes key file paths, so edges with the same requirements have
   // the same hash.

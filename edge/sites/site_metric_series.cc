@@ -70,11 +70,12 @@ void SiteMetricSeries::report(stats::MetricSink& to) const {
   constexpr std::size_t kStatuses = stats::LabelTraits<stats::StatusClass>::kCount;
   for (std::size_t i = 0; i < sums.requests.size(); ++i) {
     if (sums.requests[i] == 0) continue;
-    to.set(stats::SourcedMetric::kSiteRequests, static_cast<double>(sums.requests[i]),
-           {name_, text_of<stats::CacheResult>(i / kStatuses), text_of<stats::StatusClass>(i % kStatuses)});
+    to.report_value(
+        stats::SourcedMetric::kSiteRequests, static_cast<double>(sums.requests[i]),
+        {name_, text_of<stats::CacheResult>(i / kStatuses), text_of<stats::StatusClass>(i % kStatuses)});
   }
   if (sums.sent_bytes != 0)
-    to.set(stats::SourcedMetric::kSiteBytesOut, static_cast<double>(sums.sent_bytes), {name_});
+    to.report_value(stats::SourcedMetric::kSiteBytesOut, static_cast<double>(sums.sent_bytes), {name_});
   edge::report<stats::AnsweredFrom>(stats::SourcedMetric::kSiteFirstByte, name_, sums.first_byte, to);
   edge::report<stats::OriginPhase>(stats::SourcedMetric::kOriginPhases, name_, sums.phases, to);
 }

@@ -78,7 +78,7 @@ class SiteMetricSeries {
   SiteMetricSeries(std::string name, bool is_shared) : name_(std::move(name)), is_shared_(is_shared) {}
 
   const std::string& name() const { return name_; }
-  bool is_shared() const { return is_shared_; }
+  bool is_shared_by_sites() const { return is_shared_; }
   // Returns the event loop's counters, creating them on first use. They live as long as the series.
   SiteCounters& counters_for_loop(const EventLoop& loop) EXCLUDES(mutex_);
   // Returns the counters summed over all event loops. Thread-safe.

@@ -46,20 +46,21 @@ class OriginStates {
               stats::MetricSink& to) const {
     if (count_ == 0) return;
     for (const auto& [metric, count] : kCounters)
-      to.set(metric, static_cast<double>(totals.counts.*count), {site, target});
-    to.set(SourcedMetric::kOriginRunning, running_, {site, target});
-    to.set(SourcedMetric::kOriginWaiting, waiting_, {site, target});
-    to.set(SourcedMetric::kOriginEjected, ejected_ / count_, {site, target});
+      to.report_value(metric, static_cast<double>(totals.counts.*count), {site, target});
+    to.report_value(SourcedMetric::kOriginRunning, running_, {site, target});
+    to.report_value(SourcedMetric::kOriginWaiting, waiting_, {site, target});
+    to.report_value(SourcedMetric::kOriginEjected, ejected_ / count_, {site, target});
     for (const auto& [state, name] : kBreakers)
-      to.set(SourcedMetric::kOriginBreaker, breakers_[static_cast<std::size_t>(state)] / count_,
-             {site, target, name});
+      to.report_value(SourcedMetric::kOriginBreaker, breakers_[static_cast<std::size_t>(state)] / count_,
+                      {site, target, name});
     if (checked_ == 0) return;
     for (const Health state : {Health::kUnknown, Health::kUp, Health::kDown})
-      to.set(SourcedMetric::kOriginHealth, healths_[static_cast<std::size_t>(state)] / checked_,
-             {site, target, upstream::name_of(state)});
-    to.set(SourcedMetric::kOriginProbes, static_cast<double>(totals.probes - totals.failed_probes),
-           {site, target, "good"});
-    to.set(SourcedMetric::kOriginProbes, static_cast<double>(totals.failed_probes), {site, target, "failed"});
+      to.report_value(SourcedMetric::kOriginHealth, healths_[static_cast<std::size_t>(state)] / checked_,
+                      {site, target, upstream::name_of(state)});
+    to.report_value(SourcedMetric::kOriginProbes, static_cast<double>(totals.probes - totals.failed_probes),
+                    {site, target, "good"});
+    to.report_value(SourcedMetric::kOriginProbes, static_cast<double>(totals.failed_probes),
+                    {site, target, "failed"});
   }
 
  private:
@@ -94,7 +95,7 @@ void SiteMetrics::accumulate_origin_counters(const Then& then) {
     TargetSnapshot& seen = at->second;
     const bool is_gone = seen.round != round_;
     const bool is_finished = is_gone && seen.counters.use_count() == 1;
-    if (is_gone) add_delta(seen.counters->read(), seen.counts, seen.totals->counts);
+    if (is_gone) add_delta(seen.counters->snapshot(), seen.counts, seen.totals->counts);
     at = is_finished ? snapshots_.erase(at) : std::next(at);
   }
   ++round_;
@@ -119,24 +120,24 @@ void SiteMetrics::accumulate_origin_server(const TargetStateSnapshot& target,
   }
   if (seen.series != series) {
     seen.series = series;
-    seen.totals =
-        series->origin_totals(series->is_shared() ? std::string(SiteSeriesRegistry::kOther) : target.url);
+    seen.totals = series->origin_totals(series->is_shared_by_sites() ? std::string(SiteSeriesRegistry::kOther)
+                                                                     : target.url);
   }
   seen.round = round_;
   OriginTotals& totals = *seen.totals;
   add_delta(target, seen.counts, totals.counts);
   // Several rules of a site may name the same server; count its probes only once.
-  const bool is_known = !series->is_shared() && std::exchange(totals.probed_round, round_) == round_;
+  const bool is_known = !series->is_shared_by_sites() && std::exchange(totals.probed_round, round_) == round_;
   std::uint64_t counted = 0;  // dummy total that discards probes already counted in this pass
   add_delta(target.probes, seen.probes, is_known ? counted : totals.probes);
   add_delta(target.failed_probes, seen.failed_probes, is_known ? counted : totals.failed_probes);
 }
 
-void SiteMetrics::report(stats::MetricSink& to) {
+void SiteMetrics::report_metrics(stats::MetricSink& to) {
   OriginStates others;
   std::shared_ptr<SiteMetricSeries> shared;
   accumulate_origin_counters([&](const Site& site, std::vector<TargetStateSnapshot>&& targets) {
-    if (site.series->is_shared()) {
+    if (site.series->is_shared_by_sites()) {
       shared = site.series;
       for (const TargetStateSnapshot& target : targets) others.add(target);
       return;

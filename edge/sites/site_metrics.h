@@ -18,7 +18,7 @@ class SiteMetrics {
  public:
   // Switches to a new site table.
   void set_site_table(std::shared_ptr<const SiteTable> table);
-  void report(stats::MetricSink& to);
+  void report_metrics(stats::MetricSink& to);
 
  private:
   // An origin server's counter values at the last collection. The next collection adds only the increase

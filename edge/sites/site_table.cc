@@ -30,8 +30,8 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfi
   regions.reserve(config.fleet_regions.size());
   for (const auto& [region, country] : config.fleet_regions) regions.push_back(region);
   table->region_hosts_ = config::RegionalHostNames(config.sites, regions);
-  auto peers = PeerTable::make(config, previous == nullptr ? nullptr : previous->peers().get(),
-                               parts.credentials, parts.region_outages);
+  auto peers = PeerTable::create(config, previous == nullptr ? nullptr : previous->peers().get(),
+                                 parts.credentials, parts.region_outages);
   if (!peers) return Failure(std::move(peers.error()));
   table->peers_ = *std::move(peers);
   std::shared_ptr<const OutboundAddressRules> reach;
@@ -42,7 +42,7 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfi
   sites.reserve(config.sites.size());
   KeySourceRegistry own_keys;
   for (const config::SiteConfig& site_config : config.sites) {
-    auto made = make_site(site_config, reach, table->effective_sites_->files());
+    auto made = make_site(site_config, reach, table->effective_sites_->file_cache());
     if (!made) return Failure(made.error());
     std::unique_ptr<Site> site = *std::move(made);
     for (std::size_t i = 0; previous != nullptr && i < previous->size() && !site->origins; ++i) {
@@ -102,7 +102,7 @@ std::size_t SiteTable::find(std::string_view host) const {
   std::array<char, 256> buffer;
   const std::string_view name = lower(host, buffer);
   if (const auto found = exact_.find(name); found != exact_.end()) return found->second;
-  if (!region_hosts_.empty() && region_hosts_.find(name)) return kRegionHost;
+  if (!region_hosts_.empty() && region_hosts_.split_regional_name(name)) return kRegionHost;
   if (!wildcard_.empty()) {
     for (std::size_t dot = name.find('.'); dot != std::string_view::npos; dot = name.find('.', dot + 1)) {
       if (const auto found = wildcard_.find(name.substr(dot + 1)); found != wildcard_.end())

@@ -52,7 +52,7 @@ http::FieldNameSet hidden_fields(const config::SiteConfig& site) {
 
 }  // namespace
 
-void CurrentSites::set_site_table(std::shared_ptr<const SiteTable> table) {
+void WorkerSiteRegistry::set_site_table(std::shared_ptr<const SiteTable> table) {
   auto view = std::make_shared<SiteView>();
   view->table = std::move(table);
   view->limits = config::to_http_server_limits(view->table->config().limits);
@@ -68,8 +68,8 @@ void CurrentSites::set_site_table(std::shared_ptr<const SiteTable> table) {
   last_site_ = SiteTable::kNone;
 }
 
-std::unique_ptr<const WorkerSite> CurrentSites::make_worker_site(std::shared_ptr<const Site> site,
-                                                                 SiteView& view) const {
+std::unique_ptr<const WorkerSite> WorkerSiteRegistry::make_worker_site(std::shared_ptr<const Site> site,
+                                                                       SiteView& view) const {
   std::shared_ptr<upstream::UpstreamGroup>& group = view.groups[site->origins.get()];
   // Reuse the connection pools of unchanged origins.
   if (const auto before = view_ ? view_->groups.find(site->origins.get()) : view.groups.end();
@@ -89,8 +89,8 @@ std::unique_ptr<const WorkerSite> CurrentSites::make_worker_site(std::shared_ptr
   return worker_site;
 }
 
-Result<std::size_t> CurrentSites::find_effective_site(SiteView& view, std::size_t site,
-                                                      const RuleSet::Match& match) {
+Result<std::size_t> WorkerSiteRegistry::find_effective_site(SiteView& view, std::size_t site,
+                                                            const RuleSet::Match& match) {
   const bool is_plain = !match.is_selective && match.added_limits.empty();
   if (match.rules.empty() && is_plain) return site;
   const bool is_one = match.rules.size() == 1 && is_plain;
@@ -121,7 +121,7 @@ Result<std::size_t> CurrentSites::find_effective_site(SiteView& view, std::size_
 
 // Normalizes the host exactly as the cache key does; otherwise one site's responses could be stored under
 // another site's keys.
-std::size_t CurrentSites::find(std::string_view authority, const SiteView& view) {
+std::size_t WorkerSiteRegistry::find_site_index(std::string_view authority, const SiteView& view) {
   const bool is_in_force = &view == view_.get();
   if (is_in_force && http::fast_equals(authority, last_authority_) && last_site_ != SiteTable::kNone)
     return last_site_;

@@ -47,23 +47,23 @@ struct SiteView {
     std::unordered_map<std::string, std::size_t> by_rule_combination;
   };
   std::vector<RuleVariantIndex> rule_variants;
-  std::unordered_map<const upstream::SharedGroup*, std::shared_ptr<upstream::UpstreamGroup>> groups;
+  std::unordered_map<const upstream::SharedUpstreamGroup*, std::shared_ptr<upstream::UpstreamGroup>> groups;
   http::ServerLimits limits;
   std::shared_ptr<WorkerPeerConnections> peers;  // nullptr if there are no peer edges
 };
 
 // Holds one event loop's current SiteView. Use only on that loop.
-class CurrentSites {
+class WorkerSiteRegistry {
  public:
-  CurrentSites(EventLoop& loop, Resolver& resolver) : loop_(loop), resolver_(resolver) {}
-  CurrentSites(const CurrentSites&) = delete;
-  CurrentSites& operator=(const CurrentSites&) = delete;
+  WorkerSiteRegistry(EventLoop& loop, Resolver& resolver) : loop_(loop), resolver_(resolver) {}
+  WorkerSiteRegistry(const WorkerSiteRegistry&) = delete;
+  WorkerSiteRegistry& operator=(const WorkerSiteRegistry&) = delete;
 
   // Builds a view of `table` and swaps it in. Retains connections to unchanged origins.
   void set_site_table(std::shared_ptr<const SiteTable> table);
-  const std::shared_ptr<SiteView>& view() const { return view_; }
+  const std::shared_ptr<SiteView>& current_site_view() const { return view_; }
   // Returns the index in `view` of the site that serves this URI authority, or SiteTable::kNone.
-  std::size_t find(std::string_view authority, const SiteView& view);
+  std::size_t find_site_index(std::string_view authority, const SiteView& view);
   // Fast path of find_effective_site(). If exactly one rule matched, and the site with that rule applied is
   // already built, returns its index in `view.sites`. Otherwise returns 0.
   static std::size_t cached_effective_site(const SiteView& view, std::size_t site,

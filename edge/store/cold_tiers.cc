@@ -20,7 +20,7 @@ std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Objec
   }
   // A slice is found through the head of the response that it is part of. Skip it if that head is not on SSD,
   // for example after an invalidation.
-  const std::uint64_t hash = hash_of_key(key.object);
+  const std::uint64_t hash = hash_cache_key(key.object);
   if (!ssd.may_contain(hash)) return std::nullopt;
   SliceForSsd found{
       {std::string(key.object), hash, key.fill_id, slice.meta(), std::string(), length, ssd.chunk_bytes()},
@@ -82,7 +82,7 @@ void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evic
   const Object& object = *evicted.object;
   // Hit-for-miss markers live only for seconds, so they are not written to SSD.
   if (ssd == nullptr || is_hit_for_miss(object.meta())) return;
-  if (object.is_hot_copy() || is_hard_purged(object)) return;
+  if (object.is_peer_replica() || is_hard_purged(object)) return;
   if (is_slice(object.meta())) {
     const auto slice = prepare_slice_for_ssd(*ssd, object);
     if (slice)
@@ -92,7 +92,7 @@ void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evic
   // The body is already on SSD; RAM held only the response head.
   if (object.detached_body() != nullptr) return;
   // The object was loaded from SSD and is still there.
-  if (object.has_cold_copy() && ssd->may_contain(object.key_hash())) return;
+  if (object.is_stored_in_cold_tier() && ssd->may_contain(object.key_hash())) return;
   SsdTier::PutOptions offer;
   offer.reused = evicted.reused;
   const std::uint64_t primary = primary_key_hash(object.key());

@@ -9,7 +9,7 @@
 
 #include "edge/purge/purge_index.h"
 #include "edge/store/recent_removals.h"
-#include "edge/store/removal_feed.h"
+#include "edge/store/removed_key_queue.h"
 #include "edge/tiers/memcached/hot_object_tracker.h"
 #include "edge/tiers/memcached/server_pool.h"
 #include "edge/tiers/ram_tier.h"
@@ -40,7 +40,7 @@ class ColdTiers {
   }
   // Sets the purge index that stored objects are checked against. Call before anything is stored.
   void set_purge_index(PurgeIndex& purges) { purges_ = &purges; }
-  PurgeIndex* purges() const { return purges_; }
+  PurgeIndex* purge_index() const { return purges_; }
   // Records that an SSD tier is configured but not open yet. Call before the workers start.
   void mark_ssd_as_configured() { expects_ssd_ = true; }
   // Installs the SSD tier, after replaying the removals that it missed while closed. Call once; workers pick
@@ -53,12 +53,13 @@ class ColdTiers {
   // Returns the hot-object tracker. Valid only if memcached is configured.
   memcached::HotObjectTracker& hot_object_tracker() { return *hot_; }
   RecentRemovals& recent_removals() { return removals_; }
-  RemovalFeed& removal_feed() { return removal_feed_; }
+  RemovedKeyQueue& removal_feed() { return removal_feed_; }
 
   // Removes the SSD copy of the key with this hash. If the tier is not open yet, the removal is queued.
   void remove_from_ssd(std::uint64_t hash) EXCLUDES(missed_mutex_);
   // Like remove_from_ssd(), but also reports the key to the other edge process that shares the SSD tier
-  // during an upgrade. Use it when this process has removed or replaced the key. `hash` is hash_of_key(key).
+  // during an upgrade. Use it when this process has removed or replaced the key. `hash` is
+  // hash_cache_key(key).
   void invalidate_on_ssd(std::uint64_t hash, std::string_view key) EXCLUDES(missed_mutex_) {
     removal_feed_.add(key);
     remove_from_ssd(hash);
@@ -79,7 +80,7 @@ class ColdTiers {
   std::unique_ptr<memcached::ServerPool> memcached_;
   std::optional<memcached::HotObjectTracker> hot_;
   RecentRemovals removals_;
-  RemovalFeed removal_feed_;
+  RemovedKeyQueue removal_feed_;
   PurgeIndex* purges_ = nullptr;
   bool expects_ssd_ = false;
   // Guards the removals queued while the SSD tier is closed. Held while one key is added.

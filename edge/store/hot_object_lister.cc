@@ -43,7 +43,7 @@ bool add_fields(std::string_view lines, wire::HotObject& to) {
 
 std::optional<wire::HotObject> to_hot_object(const Object& object) {
   const ObjectMeta& meta = object.meta();
-  if (is_slice(meta) || is_marker(meta) || (meta.flags & http::kStoredPartial) != 0 ||
+  if (is_slice(meta) || is_vary_index_or_hit_for_miss(meta) || (meta.flags & http::kStoredPartial) != 0 ||
       object.detached_body() != nullptr)
     return std::nullopt;
   const std::string_view key = object.key();
@@ -101,16 +101,16 @@ void HotObjectLister::on_timer() {
 void HotObjectLister::collect_hot_objects() {
   for (int i = 0; i < kStepsPerIteration; ++i) {
     batch_.clear();
-    if (!ram_.scan_step(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
+    if (!ram_.scan_next_batch(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
     for (const Ref<const Object>& object : batch_) add_if_eligible(*object);
-    if (frequency_ < 0 || count_ == kMaxObjects) return finish();
+    if (frequency_ < 0 || count_ == kMaxObjects) return deliver_hot_list();
   }
   timer_.arm(0);
 }
 
 void HotObjectLister::add_if_eligible(const Object& object) {
   // Skip local copies of objects that a peer edge owns, because that peer lists them.
-  if (count_ == kMaxObjects || object.is_hot_copy() || secret_sites_.contains(object.meta().site)) return;
+  if (count_ == kMaxObjects || object.is_peer_replica() || secret_sites_.contains(object.meta().site)) return;
   const PurgeCheckResult purge_check = check_purges(purges_, object);
   if (!purge_check.is_unpurged() ||
       !is_worth_copying_to_ssd(object.meta(), purge_check, loop_.wall_ms() / 1000, CopyPhase::kBackground,
@@ -128,7 +128,7 @@ void HotObjectLister::add_if_eligible(const Object& object) {
   }
 }
 
-void HotObjectLister::finish() {
+void HotObjectLister::deliver_hot_list() {
   phase_ = Phase::kIdle;
   scan_cursor_ = {};
   batch_.clear();

@@ -56,7 +56,7 @@ class HotObjectLister {
   void on_timer();
   void collect_hot_objects();
   void add_if_eligible(const Object& object);
-  void finish();
+  void deliver_hot_list();
 
   EventLoop& loop_;
   RamTier& ram_;

@@ -10,8 +10,8 @@ PurgeCheckResult check_purges(const PurgeIndex& purges, const ObjectMeta& meta, 
                               std::string_view primary, std::uint64_t primary_hash) {
   if (purges.is_newer_than_all_purges(meta.fill_seq)) return {};
   const EdgeOnlyFieldsView own = parse_edge_only_fields(head);
-  return purges.check_object({primary, primary_hash, meta.site, own.tags},
-                             {meta.fill_seq, own.purge_checked_seq});
+  return purges.check_object_against_purges({primary, primary_hash, meta.site, own.tags},
+                                            {meta.fill_seq, own.purge_checked_seq});
 }
 
 PurgeCheckResult check_purges(const PurgeIndex& purges, std::string_view key, const ObjectMeta& meta,
@@ -19,7 +19,7 @@ PurgeCheckResult check_purges(const PurgeIndex& purges, std::string_view key, co
   if (purges.is_newer_than_all_purges(meta.fill_seq)) return {};
   // Every derived key is the primary key followed by a line feed and a suffix.
   const std::string_view primary = key.substr(0, key.find('\n'));
-  return check_purges(purges, meta, head, primary, hash_of_key(primary));
+  return check_purges(purges, meta, head, primary, hash_cache_key(primary));
 }
 
 void remove_purged(RamTier& ram, ColdTiers* cold, PurgeIndex& purges, const Object& object,

@@ -17,11 +17,11 @@ PurgeCheckResult check_purges(const PurgeIndex& purges, const ObjectMeta& meta, 
 // purge index changes.
 inline PurgeCheckResult check_purges(const PurgeIndex& purges, const Object& object, std::string_view primary,
                                      std::uint64_t primary_hash) {
-  const std::uint64_t changes = purges.change_count();
-  if (object.purge_check_stamp() == changes) return {};
+  const std::uint64_t changes = purges.index_version();
+  if (object.purge_index_version_checked() == changes) return {};
   const PurgeCheckResult purge_result =
       check_purges(purges, object.meta(), object.head(), primary, primary_hash);
-  if (purge_result.is_unpurged()) object.set_purge_check_stamp(changes);
+  if (purge_result.is_unpurged()) object.set_purge_index_version_checked(changes);
   return purge_result;
 }
 // Checks any stored object (response, variant, partial response, marker or slice) against later purges,

@@ -28,14 +28,14 @@ PurgeSweeper::PurgeSweeper(EventLoop& loop, RamTier& ram, ColdTiers& cold, Purge
       purges_(purges),
       options_(options),
       query_oldest_fetch_(std::move(query_oldest_fetch)),
-      timer_(loop, [this] { tick(); }) {
+      timer_(loop, [this] { on_sweep_timer(); }) {
   timer_.arm(kIdleMs);
 }
 
 PurgeSweeper::~PurgeSweeper() { cancellation_.cancel(); }
 
-void PurgeSweeper::tick() {
-  const bool has_new = purges_.newest_purge_seq() > std::max(walked_seq_, purges_.purge_floor_seq());
+void PurgeSweeper::on_sweep_timer() {
+  const bool has_new = purges_.newest_purge_seq() > std::max(walked_seq_, purges_.newest_evicted_purge_seq());
   const bool has_old = purges_.record_count() > 0 && loop_.now_ms() - walked_ms_ >= kSweepAgainMs;
   if (!is_scanning_ && !query_pending_ && (has_new || has_old)) begin_scan();
   if (is_scanning_) scan_batch();
@@ -46,7 +46,7 @@ void PurgeSweeper::tick() {
 // the index. Fetches that start later are newer than all current purges, so they do not matter.
 void PurgeSweeper::begin_scan() {
   walked_seq_ = purges_.newest_purge_seq();
-  min_fill_seq_ = std::min(purges_.applied_seq(), min_ssd_fill_seq());
+  min_fill_seq_ = std::min(purges_.applied_seq(), min_purge_seq_on_ssd());
   query_pending_ = true;
   query_oldest_fetch_([this, token = cancellation_.token()](std::uint64_t running) {
     if (token.is_cancelled()) return;
@@ -61,7 +61,7 @@ void PurgeSweeper::scan_batch() {
   const std::uint64_t most = std::max<std::uint64_t>(options_.objects_per_s / kTicksPerS, 1);
   for (std::uint64_t looked = 0; looked < most && is_scanning_;) {
     batch_.clear();
-    is_scanning_ = ram_.scan_step(scan_cursor_, batch_);
+    is_scanning_ = ram_.scan_next_batch(scan_cursor_, batch_);
     looked += batch_.size() + 1;
     for (const Ref<const Object>& object : batch_) remove_if_purged(*object);
   }
@@ -75,7 +75,7 @@ void PurgeSweeper::remove_if_purged(const Object& object) {
     return remove_purged(ram_, &cold_, purges_, object, purge_check);
   // These objects need not keep purges in the index, so leave them out of `min_fill_seq_`. Slices and encoded
   // variants are purged through their response. Vary variant lists are never served.
-  if (is_slice(object.meta()) || is_marker(object.meta())) return;
+  if (is_slice(object.meta()) || is_vary_index_or_hit_for_miss(object.meta())) return;
   std::uint64_t seq = object.meta().fill_seq;
   if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).purge_checked_seq);
   min_fill_seq_ = std::min(min_fill_seq_, seq);
@@ -87,13 +87,13 @@ void PurgeSweeper::remove_if_purged(const Object& object) {
 void PurgeSweeper::end_scan() {
   ++completed_scans_;
   walked_ms_ = loop_.now_ms();
-  min_fill_seq_ = std::min(min_fill_seq_, min_ssd_fill_seq());
-  if (min_fill_seq_ > purges_.purge_floor_seq()) purges_.mark_purges_unknown_up_to(min_fill_seq_);
+  min_fill_seq_ = std::min(min_fill_seq_, min_purge_seq_on_ssd());
+  if (min_fill_seq_ > purges_.newest_evicted_purge_seq()) purges_.mark_purges_unknown_up_to(min_fill_seq_);
 }
 
-std::uint64_t PurgeSweeper::min_ssd_fill_seq() const {
+std::uint64_t PurgeSweeper::min_purge_seq_on_ssd() const {
   if (!options_.has_ssd) return UINT64_MAX;
-  return cold_.ssd() == nullptr ? 0 : cold_.ssd()->min_fill_seq();
+  return cold_.ssd() == nullptr ? 0 : cold_.ssd()->min_object_purge_seq();
 }
 
 }  // namespace meridian::edge

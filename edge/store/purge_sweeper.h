@@ -35,12 +35,12 @@ class PurgeSweeper {
   std::uint64_t completed_scans() const { return completed_scans_; }
 
  private:
-  void tick();
+  void on_sweep_timer();
   void begin_scan();
   void scan_batch();
   void remove_if_purged(const Object& object);
   void end_scan();
-  std::uint64_t min_ssd_fill_seq() const;
+  std::uint64_t min_purge_seq_on_ssd() const;
 
   EventLoop& loop_;
   RamTier& ram_;

@@ -36,6 +36,6 @@ std::optional<std::int64_t> RecentRemovals::removal_time_s(std::uint64_t hash) c
   return found == times_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::uint64_t primary_key_hash(std::string_view key) { return hash_of_key(key.substr(0, key.find('\n'))); }
+std::uint64_t primary_key_hash(std::string_view key) { return hash_cache_key(key.substr(0, key.find('\n'))); }
 
 }  // namespace meridian::edge

@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-SliceCacheWriter::SliceCacheWriter(Store& store, Ref<const Object> object, const SliceGrid& grid,
+SliceCacheWriter::SliceCacheWriter(TieredStore& store, Ref<const Object> object, const SliceGrid& grid,
                                    const ByteSpan& part, const ObjectMeta& meta,
                                    std::function<bool()> still_valid)
     : store_(store),

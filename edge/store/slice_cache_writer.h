@@ -15,7 +15,7 @@ class SliceCacheWriter {
  public:
   // `part` is the byte range of the body of `object` that will be appended. `meta` belongs to the response
   // that delivers that range.
-  SliceCacheWriter(Store& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
+  SliceCacheWriter(TieredStore& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
                    const ObjectMeta& meta, std::function<bool()> still_valid);
   // Returns true if `bytes` more bytes still fit within the expected range.
   bool can_accept(std::uint64_t bytes) const { return bytes <= part_.end - at_; }
@@ -27,7 +27,7 @@ class SliceCacheWriter {
  private:
   void store_slice();
 
-  Store& store_;
+  TieredStore& store_;
   const Ref<const Object> object_;
   const SliceGrid grid_;
   const ByteSpan part_;

@@ -41,10 +41,10 @@ bool is_worth_copying_to_ssd(const ObjectMeta& meta, const PurgeCheckResult& pur
   const bool is_unsure = purge_check.status == PurgeStatus::kUnknown;
   const http::StoredFreshness times =
       stored_freshness(meta, is_unsure ? PurgeCheckResult() : purge_check, now_s);
-  if (times.has(http::kStoredNoCache)) return false;
+  if (times.has_flag(http::kStoredNoCache)) return false;
   const std::int64_t fresh_s = times.remaining_ttl_s(now_s);
   if (when == CopyPhase::kBackground) return fresh_s >= kMinFreshS;
-  const bool may_be_stale = !times.has(http::kStoredMustRevalidate);
+  const bool may_be_stale = !times.has_flag(http::kStoredMustRevalidate);
   const std::int64_t stale_s = std::max(times.stale_revalidate_s, times.stale_error_s);
   return fresh_s + (may_be_stale ? stale_s : 0) >= kMinServedS;
 }
@@ -56,17 +56,17 @@ SsdCopier::SsdCopier(EventLoop& loop, RamTier& ram, ColdTiers& cold, Options opt
 
 SsdCopier::~SsdCopier() { cancellation_.cancel(); }
 
-void SsdCopier::resume() {
-  renew_callback_guard();
+void SsdCopier::resume_background_copying() {
+  renew_cancellation_token();
   is_scanning_ = false;
   if (options_.bytes_per_s > 0) timer_.arm(options_.pause_ms);
 }
 
 // end_drain() cancels the callbacks of outstanding flushes. This creates a new cancellation token for later
 // flushes, while the old callbacks stay cancelled.
-void SsdCopier::renew_callback_guard() {
+void SsdCopier::renew_cancellation_token() {
   if (!cancellation_.is_cancelled()) return;
-  cancellation_.renew();
+  cancellation_.cancel_and_reset();
   flushes_ = 0;
 }
 
@@ -78,7 +78,7 @@ void SsdCopier::copy_all_remaining(std::int64_t max_ms, std::function<void()> do
     };
     return;
   }
-  renew_callback_guard();
+  renew_cancellation_token();
   done_ = std::move(done);
   until_ms_ = loop_.now_ms() + max_ms;
   begin_scan();
@@ -93,11 +93,11 @@ void SsdCopier::on_timer() {
   const auto share_bytes = static_cast<std::int64_t>(options_.bytes_per_s) * kCopyTickMs / 1000 + 1;
   credit_bytes_ = std::min(credit_bytes_ + share_bytes, share_bytes);
   continue_scan(*ssd);
-  is_scanning_ ? timer_.arm(kCopyTickMs) : flush(*ssd);
+  is_scanning_ ? timer_.arm(kCopyTickMs) : flush_ssd_tier(*ssd);
 }
 
 // Flushes the SSD tier: copies count as written only once they are on disk.
-void SsdCopier::flush(SsdTier& ssd) {
+void SsdCopier::flush_ssd_tier(SsdTier& ssd) {
   ++flushes_;
   ssd.flush([this, &loop = loop_, token = cancellation_.token()](bool is_written) {
     loop.post([this, token, is_written] {
@@ -117,10 +117,10 @@ void SsdCopier::on_flushed(bool is_written) {
 
 void SsdCopier::continue_drain(SsdTier* ssd) {
   if (ssd == nullptr || ssd->are_writes_failing() || loop_.now_ms() >= until_ms_)
-    return end_drain(ssd != nullptr && ssd->state() == ssd::DiskHealth::State::kOk);
+    return end_drain(ssd != nullptr && ssd->health_state() == ssd::DiskHealth::State::kOk);
   if (is_scanning_) {
     continue_scan(*ssd);
-    if (!is_scanning_) flush(*ssd);
+    if (!is_scanning_) flush_ssd_tier(*ssd);
   }
   timer_.arm(is_scanning_ ? 0 : kCopyTickMs);
 }
@@ -139,10 +139,11 @@ void SsdCopier::begin_scan() {
 }
 
 void SsdCopier::end_drain(bool is_written) {
-  // Stop copying and ignore outstanding flushes. Only resume() or another drain restarts it.
+  // Stop copying and ignore outstanding flushes. Only resume_background_copying() or another drain restarts
+  // it.
   timer_.cancel();
   cancellation_.cancel();
-  Counts& counts = this->counts();
+  Counts& counts = this->copy_counts();
   const std::uint64_t objects = is_scanning_ ? ram_.stats().objects : 0;
   counts.left += objects - std::min(objects, seen_) + (copy_ ? 1 : 0);
   if (!is_written) counts.left += std::exchange(counts.written, 0);
@@ -171,12 +172,12 @@ bool SsdCopier::load_next_batch(const SsdTier& ssd) {
   next_ = 0;
   // Stop at half the SSD capacity: more would overwrite the hotter objects written first.
   if (frequency_ < min_frequency_ || kept_bytes_ > ssd.capacity_bytes() / 2) return false;
-  if (!ram_.scan_step(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
+  if (!ram_.scan_next_batch(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
   return true;
 }
 
 bool SsdCopier::may_write_to_ssd(SsdTier& ssd) const {
-  if (ssd.state() != ssd::DiskHealth::State::kOk) return false;
+  if (ssd.health_state() != ssd::DiskHealth::State::kOk) return false;
   if (is_draining()) return ssd.pending_write_bytes() < kMaxDrainBacklogBytes;
   return credit_bytes_ > 0 && ssd.pending_write_bytes() < kMaxBackgroundBacklogBytes &&
          ssd.is_cleaner_idle() && ssd.used_budget_fraction() < kBudgetShare;
@@ -184,12 +185,12 @@ bool SsdCopier::may_write_to_ssd(SsdTier& ssd) const {
 
 void SsdCopier::copy_if_eligible(SsdTier& ssd, const Ref<const Object>& object) {
   // Skip objects that another edge owns, or whose body is already on SSD.
-  if (object->is_hot_copy() || object->detached_body() != nullptr) return;
+  if (object->is_peer_replica() || object->detached_body() != nullptr) return;
   const ObjectMeta& meta = object->meta();
   const bool is_there = !is_slice(meta) && ssd.may_contain(object->key_hash());
-  const bool is_copied = is_there && object->has_cold_copy();
+  const bool is_copied = is_there && object->is_stored_in_cold_tier();
   const PurgeCheckResult purge_check =
-      cold_.purges() != nullptr ? check_purges(*cold_.purges(), *object) : PurgeCheckResult();
+      cold_.purge_index() != nullptr ? check_purges(*cold_.purge_index(), *object) : PurgeCheckResult();
   const CopyPhase when = is_draining() ? CopyPhase::kDrain : CopyPhase::kBackground;
   if (!is_worth_copying_to_ssd(meta, purge_check, loop_.wall_ms() / 1000, when, is_there && !is_copied))
     return;
@@ -198,7 +199,7 @@ void SsdCopier::copy_if_eligible(SsdTier& ssd, const Ref<const Object>& object) 
   if (is_copied || !is_still_cached(*object)) return;
   if (is_slice(meta)) return copy_slice(ssd, *object, bytes);
   if (!ssd.can_store(object->key(), object->head(), object->body_size())) {
-    ++counts().left;
+    ++copy_counts().left;
   } else if (charge_write_budget(ssd, bytes)) {
     copy_.emplace(ssd, object);
   }
@@ -209,7 +210,7 @@ void SsdCopier::copy_slice(SsdTier& ssd, const Object& object, std::uint64_t byt
   if (!slice || !charge_write_budget(ssd, bytes)) return;
   credit_bytes_ -= static_cast<std::int64_t>(bytes);
   const bool written = ssd.put_chunks(slice->large, slice->begin, slice->body);
-  ++(written ? counts().written : counts().left);
+  ++(written ? copy_counts().written : copy_counts().left);
 }
 
 bool SsdCopier::charge_write_budget(SsdTier& ssd, std::uint64_t bytes) {
@@ -217,7 +218,7 @@ bool SsdCopier::charge_write_budget(SsdTier& ssd, std::uint64_t bytes) {
   if (has_budget) {
     ssd.charge_write_budget(bytes);
   } else {
-    ++counts().left;
+    ++copy_counts().left;
   }
   return has_budget;
 }
@@ -241,10 +242,10 @@ bool SsdCopier::continue_copy() {
     if (written == Write::kFull) return false;
   }
   if (written == Write::kDone) {
-    object.mark_cold_copy();
-    ++counts().written;
+    object.mark_stored_in_cold_tier();
+    ++copy_counts().written;
   } else if (!copy.fill.was_superseded()) {
-    ++counts().left;
+    ++copy_counts().left;
   }
   copy_.reset();
   return true;
@@ -254,19 +255,19 @@ bool SsdCopier::continue_copy() {
 // before and after it makes a copy visible. A concurrent removal changes RAM first and SSD afterwards. So
 // either the second call fails, or the removal finds the copy.
 bool SsdCopier::is_still_cached(const Object& object) const {
-  return ram_.holds_instance(object) && !cold_.is_hard_purged(object) &&
+  return ram_.contains_same_object(object) && !cold_.is_hard_purged(object) &&
          !cold_.recent_removals().was_removed_since(primary_key_hash(object.key()),
                                                     object.meta().response_time_s, false);
 }
 
-void SsdCopier::report(stats::MetricSink& to) const {
+void SsdCopier::report_metrics(stats::MetricSink& to) const {
   const auto set = [&to](std::uint64_t count, std::string_view event) {
-    to.set(stats::SourcedMetric::kSsdEvents, static_cast<double>(count), {event});
+    to.report_value(stats::SourcedMetric::kSsdEvents, static_cast<double>(count), {event});
   };
-  set(counts(CopyPhase::kBackground).written, "copied");
+  set(copy_counts(CopyPhase::kBackground).written, "copied");
   set(completed_scans_, "copied-all");
-  set(counts(CopyPhase::kDrain).written, "copied-at-drain");
-  set(counts(CopyPhase::kDrain).left, "left-at-drain");
+  set(copy_counts(CopyPhase::kDrain).written, "copied-at-drain");
+  set(copy_counts(CopyPhase::kDrain).left, "left-at-drain");
 }
 
 }  // namespace meridian::edge

@@ -51,17 +51,17 @@ class SsdCopier {
   SsdCopier& operator=(const SsdCopier&) = delete;
 
   // Copies the remaining objects at full speed, for at most `max_ms`. Calls `done` once, never synchronously.
-  // Afterwards nothing is copied until resume() or this function is called.
+  // Afterwards nothing is copied until resume_background_copying() or this function is called.
   //
   // If an earlier call is still running, both complete together.
   void copy_all_remaining(std::int64_t max_ms, std::function<void()> done);
   // Resumes background copying after a cancelled shutdown.
-  void resume();
+  void resume_background_copying();
 
-  const Counts& counts(CopyPhase when) const { return counts_[static_cast<std::size_t>(when)]; }
+  const Counts& copy_counts(CopyPhase when) const { return counts_[static_cast<std::size_t>(when)]; }
   // Returns the number of background scans completed and flushed to disk.
   std::uint64_t completed_scans() const { return completed_scans_; }
-  void report(stats::MetricSink& to) const;
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
   // An object being copied. A large object needs several event loop iterations.
@@ -75,11 +75,11 @@ class SsdCopier {
     std::size_t offset = 0;  // byte offset in the current piece
   };
 
-  void renew_callback_guard();
+  void renew_cancellation_token();
   void on_timer();
   void begin_scan();
   void continue_drain(SsdTier* ssd);
-  void flush(SsdTier& ssd);
+  void flush_ssd_tier(SsdTier& ssd);
   void on_flushed(bool is_written);
   // Ends the drain. `is_written` means that all submitted writes reached the disk.
   void end_drain(bool is_written);
@@ -95,7 +95,7 @@ class SsdCopier {
   bool continue_copy();
   bool is_still_cached(const Object& object) const;
   bool is_draining() const { return done_ != nullptr; }
-  Counts& counts() { return counts_[is_draining() ? 1 : 0]; }
+  Counts& copy_counts() { return counts_[is_draining() ? 1 : 0]; }
 
   EventLoop& loop_;
   RamTier& ram_;

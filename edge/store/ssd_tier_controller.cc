@@ -46,7 +46,7 @@ SsdOptions make_ssd_options(const config::SsdConfig& ssd) {
 SsdTierController::SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
                                      std::function<void()> on_opened)
     : loop_(loop), cold_(cold), config_(config), on_opened_(std::move(on_opened)), retry_(loop, [this] {
-        open();
+        start_opening_tier();
       }) {
   cold_.mark_ssd_as_configured();
 }
@@ -64,9 +64,9 @@ void SsdTierController::stop() {
   if (last_error_.empty()) last_error_ = "the edge is draining";
 }
 
-SsdOptions SsdTierController::options() const {
+SsdOptions SsdTierController::build_tier_options() const {
   SsdOptions options = make_ssd_options(config_);
-  if (const PurgeIndex* const purges = cold_.purges()) {
+  if (const PurgeIndex* const purges = cold_.purge_index()) {
     options.is_purged = [purges](std::string_view key, const ObjectMeta& meta, std::string_view head) {
       return check_purges(*purges, key, meta, head).status == PurgeStatus::kHardPurged;
     };
@@ -75,15 +75,15 @@ SsdOptions SsdTierController::options() const {
   return options;
 }
 
-void SsdTierController::open() {
+void SsdTierController::start_opening_tier() {
   opening_ = std::make_unique<SsdOpenOperation>(
-      loop_, options(),
+      loop_, build_tier_options(),
       [this](Result<std::unique_ptr<SsdTier>> opened) { on_open_result(std::move(opened)); });
 }
 
 bool SsdTierController::open_after_handover(std::int64_t max_ms) {
   SsdOpenProgress progress;
-  SsdOptions options = this->options();
+  SsdOptions options = this->build_tier_options();
   options.defer_writes = true;
   options.progress = &progress;
   auto opening = std::async(std::launch::async, [&options] { return SsdTier::open(std::move(options)); });
@@ -103,12 +103,12 @@ void SsdTierController::on_open_result(Result<std::unique_ptr<SsdTier>> opened) 
   if (!cold_.set_ssd(*std::move(opened))) {
     logger_.warning("cache.ssd starts empty: too many keys were removed while it was not open");
     start_empty_ = true;
-    return open();
+    return start_opening_tier();
   }
   // The write budget may have changed while the tier was opening.
   cold_.ssd()->set_write_budget(config_.write_budget_bytes);
   last_error_.clear();
-  if (!logged_error_.empty()) logger_.info("cache.ssd is " + state());
+  if (!logged_error_.empty()) logger_.info("cache.ssd is " + status_text());
   on_opened_();
 }
 
@@ -118,7 +118,7 @@ void SsdTierController::on_open_error(const Error& error) {
   last_error_ = error.context;
   if (last_error_ == logged_error_) return;
   logged_error_ = last_error_;
-  logger_.error("cache.ssd is " + state() + "; the edge serves without it and tries again");
+  logger_.error("cache.ssd is " + status_text() + "; the edge serves without it and tries again");
 }
 
 bool SsdTierController::is_recovering() const {
@@ -126,10 +126,10 @@ bool SsdTierController::is_recovering() const {
   return last_error_.empty() || (opening_ != nullptr && opening_->is_recovering());
 }
 
-std::string SsdTierController::state() const {
+std::string SsdTierController::status_text() const {
   if (const SsdTier* ssd = cold_.ssd()) {
     const std::string reason = ssd->failure_reason();
-    return std::string(name_of(ssd->state())) + (reason.empty() ? "" : ": " + reason);
+    return std::string(name_of(ssd->health_state())) + (reason.empty() ? "" : ": " + reason);
   }
   return is_recovering() ? "recovering" : "off: " + last_error_;
 }

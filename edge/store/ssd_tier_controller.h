@@ -18,10 +18,10 @@ namespace meridian::edge {
 class SsdTierController {
  public:
   // `on_opened` is called once the workers may use the tier. Only the write budget in `config` can change
-  // after startup. Call open() or open_after_handover() next.
+  // after startup. Call start_opening_tier() or open_after_handover() next.
   SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
                     std::function<void()> on_opened);
-  void open();
+  void start_opening_tier();
   // Opens a tier that another process has released, blocking for at most `max_ms`. Call before the workers
   // start. The tier is read-only until begin_writing(). Returns false on failure.
   [[nodiscard]] bool open_after_handover(std::int64_t max_ms);
@@ -33,11 +33,11 @@ class SsdTierController {
   void stop();
 
   // Returns a short status for operators (ok, read-only, recovering or off) with the reason.
-  std::string state() const;
+  std::string status_text() const;
   bool is_recovering() const;
 
  private:
-  SsdOptions options() const;
+  SsdOptions build_tier_options() const;
   void on_open_result(Result<std::unique_ptr<SsdTier>> opened);
   void on_open_error(const Error& error);
 

@@ -33,7 +33,7 @@ Ref<const Object> deep_copy(const Object& object, const std::shared_ptr<PageFile
       continue;
     }
     while (writer && piece.size > 0) {
-      const SharedBytes copy = writer->consume_prefix(piece);
+      const SharedBytes copy = writer->move_prefix_to_file(piece);
       body.push_back(copy.owner && copy.owner->file_location(copy.data).fd < 0
                          ? SharedBytes::copy_of(copy.view())
                          : copy);
@@ -42,7 +42,7 @@ Ref<const Object> deep_copy(const Object& object, const std::shared_ptr<PageFile
   }
   writer.reset();
   Ref<Object> copy = Object::from_fetched_body(object.key(), object.meta(), object.head(), body);
-  if (copy && object.has_cold_copy()) copy->mark_cold_copy();
+  if (copy && object.is_stored_in_cold_tier()) copy->mark_stored_in_cold_tier();
   return copy;
 }
 
@@ -73,29 +73,31 @@ bool apply_to_any_encoding(RamTier& ram, const Object& response, const Change& c
 }  // namespace
 
 std::size_t DetachedBody::footprint_bytes() const noexcept {
-  return allocated_bytes(this) + sizeof(SsdChunkedObject) + large_->key.capacity() + large_->head.capacity();
+  return malloc_footprint_bytes(this) + sizeof(SsdChunkedObject) + large_->key.capacity() +
+         large_->head.capacity();
 }
 
-Store::Store(RamTier& ram, std::shared_ptr<PageFile> pages, ColdTiers& cold, EventLoop& loop,
-             Resolver& resolver)
-    : ram_(ram), purges_(cold.purges()), pages_(std::move(pages)), cold_(&cold), loop_(&loop) {
+TieredStore::TieredStore(RamTier& ram, std::shared_ptr<PageFile> pages, ColdTiers& cold, EventLoop& loop,
+                         Resolver& resolver)
+    : ram_(ram), purges_(cold.purge_index()), pages_(std::move(pages)), cold_(&cold), loop_(&loop) {
   if (cold.memcached() != nullptr)
     memcached_ = std::make_unique<MemcachedTier>(loop, resolver, *cold.memcached());
 }
 
-void Store::attach_ssd_tier() {
+void TieredStore::attach_ssd_tier() {
   SsdTier* const ssd = cold_->ssd();
   if (ssd != nullptr && !ssd_) ssd_ = std::make_unique<SsdReader>(*ssd, *loop_);
 }
 
-bool Store::put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
+bool TieredStore::put_if_still_valid(const Ref<const Object>& object,
+                                     const std::function<bool()>& still_valid) {
   const bool stored = ram_.put_if(object, still_valid);
   if (!stored || !object) return stored;
   const std::uint64_t hash = object->key_hash();
   if (cold_ != nullptr) cold_->invalidate_on_ssd(hash, object->key());
   if (!memcached_) return stored;
   const bool was_shared = cold_->hot_object_tracker().is_in_memcached(hash, 0);
-  if (cold_->hot_object_tracker().on_store(hash, memcached::object_content_bytes(*object))) {
+  if (cold_->hot_object_tracker().reset_hits_and_check_hot(hash, memcached::object_content_bytes(*object))) {
     put_in_memcached(object);
   } else if (was_shared) {
     memcached_->remove(object->key());
@@ -103,8 +105,8 @@ bool Store::put_if(const Ref<const Object>& object, const std::function<bool()>&
   return stored;
 }
 
-Ref<Object> Store::with_updated_head(const Object& stale, const ObjectMeta& meta,
-                                     std::string_view head) const {
+Ref<Object> TieredStore::with_updated_head(const Object& stale, const ObjectMeta& meta,
+                                           std::string_view head) const {
   // The body is unchanged, so keep its BodyEncodingInfo.
   ObjectMeta noted_meta = meta;
   std::string noted_head(head);
@@ -116,15 +118,15 @@ Ref<Object> Store::with_updated_head(const Object& stale, const ObjectMeta& meta
   const bool writes_through =
       ssd_ && fresh->detached_body() == nullptr && meta.lifetime_s >= kMinRewriteLifetimeS &&
       fresh->body_size() <= cold_->ssd()->chunk_bytes() && cold_->ssd()->may_contain(stale.key_hash());
-  if (writes_through) fresh->mark_cold_copy();
+  if (writes_through) fresh->mark_stored_in_cold_tier();
   return fresh;
 }
 
-void Store::replace(const Object& stale, const Ref<const Object>& fresh,
-                    const std::function<bool()>& still_valid) {
+void TieredStore::replace_revalidated(const Object& stale, const Ref<const Object>& fresh,
+                                      const std::function<bool()>& still_valid) {
   Ref<const Object> kept = fresh;
   if (!apply_to_any_encoding(ram_, stale, [&](const Object& held) { return ram_.replace(held, fresh); })) {
-    if (!stale.has_cold_copy()) return;
+    if (!stale.is_stored_in_cold_tier()) return;
     // The stale object came from a cold tier and is not in RAM. Insert the fresh one, copying its body out of
     // the tier's read buffer.
     const bool borrows = fresh->detached_body() == nullptr && fresh->body_size() <= ram_.max_object_bytes();
@@ -136,17 +138,18 @@ void Store::replace(const Object& stale, const Ref<const Object>& fresh,
   const Object* const expected = kept->footprint_bytes() <= ram_.max_object_bytes() ? kept.get() : nullptr;
   update_cold_tier_heads(
       fresh, [&] { return still_valid() && ram_.find(fresh->key_hash(), fresh->key()).get() == expected; });
-  if (!fresh->has_cold_copy()) kept->clear_cold_copy();
+  if (!fresh->is_stored_in_cold_tier()) kept->clear_stored_in_cold_tier();
 }
 
 // Updates the response head in the cold tiers, whose stale copies would otherwise be revalidated again after
 // eviction from RAM.
-void Store::update_cold_tier_heads(const Ref<const Object>& fresh, const std::function<bool()>& still_valid) {
+void TieredStore::update_cold_tier_heads(const Ref<const Object>& fresh,
+                                         const std::function<bool()>& still_valid) {
   const std::uint64_t hash = fresh->key_hash();
-  if (ssd_ && fresh->has_cold_copy() && cold_->ssd()->may_contain(hash)) {
+  if (ssd_ && fresh->is_stored_in_cold_tier() && cold_->ssd()->may_contain(hash)) {
     if (fresh->detached_body() == nullptr) {
-      if (!cold_->ssd()->update_head(*fresh, still_valid)) fresh->clear_cold_copy();
-    } else if (get_detached_body(*fresh).on_ssd()) {
+      if (!cold_->ssd()->update_head(*fresh, still_valid)) fresh->clear_stored_in_cold_tier();
+    } else if (get_detached_body(*fresh).is_on_ssd()) {
       cold_->ssd()->update_head(get_ssd_object(*fresh), fresh->meta(), fresh->head(), still_valid);
     }
   }
@@ -157,45 +160,47 @@ void Store::update_cold_tier_heads(const Ref<const Object>& fresh, const std::fu
   }
 }
 
-void Store::remove(std::string_view key) {
+void TieredStore::remove(std::string_view key) {
   ram_.remove(key);
   remove_from_cold_tiers(key);
 }
 
-void Store::remove_if_current(const Object& object) {
+void TieredStore::remove_if_current(const Object& object) {
   if (apply_to_any_encoding(ram_, object,
                             [this](const Object& held) { return ram_.remove_if_current(held); }))
     remove_from_cold_tiers(object.key());
 }
 
-void Store::remove_purged(const Object& object, const PurgeCheckResult& purge_result) {
+void TieredStore::remove_purged(const Object& object, const PurgeCheckResult& purge_result) {
   if (purges_ != nullptr) edge::remove_purged(ram_, cold_, *purges_, object, purge_result);
 }
 
-void Store::remove_from_cold_tiers(std::string_view key) {
-  if (cold_ != nullptr) cold_->invalidate_on_ssd(hash_of_key(key), key);
+void TieredStore::remove_from_cold_tiers(std::string_view key) {
+  if (cold_ != nullptr) cold_->invalidate_on_ssd(hash_cache_key(key), key);
   if (memcached_) memcached_->remove(key);
 }
 
-void Store::put_in_memcached_if_hot(const Ref<const Object>& object) {
-  if (cold_->hot_object_tracker().on_hit(object->key_hash(), memcached::object_content_bytes(*object)))
+void TieredStore::put_in_memcached_if_hot(const Ref<const Object>& object) {
+  if (cold_->hot_object_tracker().count_hit_and_check_hot(object->key_hash(),
+                                                          memcached::object_content_bytes(*object)))
     put_in_memcached(object);
 }
 
-void Store::put_in_memcached(const Ref<const Object>& object) {
-  if (is_marker(object->meta()) || object->is_hot_copy() || was_invalidated(*object)) return;
+void TieredStore::put_in_memcached(const Ref<const Object>& object) {
+  if (is_vary_index_or_hit_for_miss(object->meta()) || object->is_peer_replica() || was_invalidated(*object))
+    return;
   if (check_purges(*object).status == PurgeStatus::kHardPurged) return;
   memcached_->put(object);
 }
 
-bool Store::was_invalidated(const Object& object) const {
+bool TieredStore::was_invalidated(const Object& object) const {
   return cold_ != nullptr && cold_->recent_removals().was_removed_since(primary_key_hash(object.key()),
                                                                         object.meta().response_time_s, true);
 }
 
 // Tries SSD before memcached: the local disk is faster than the network, and its in-memory index makes a miss
 // free.
-void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done) {
+void TieredStore::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done) {
   if (!ssd_ || !cold_->ssd()->may_contain(hash)) return lookup_memcached(std::string(key), std::move(done));
   std::string wanted(memcached_ ? key : std::string_view());
   auto on_ssd_result = [this, wanted = std::move(wanted),
@@ -206,35 +211,37 @@ void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLook
     // Read a body that the edge compressed in one go. If a chunk turned out to be lost mid-response, it could
     // not be refetched, because the origin has only the uncompressed bytes.
     if (is_stored_compressed(large.meta)) return read_whole_from_ssd(found.large, std::move(done));
-    done(Object::make_detached(large.key, large.meta, large.head, large.length,
-                               DetachedBody::create(found.large)));
+    done(Object::make_with_detached_body(large.key, large.meta, large.head, large.length,
+                                         DetachedBody::create(found.large)));
   };
   ssd_->find(hash, key, std::move(on_ssd_result)).detach();
 }
 
-void Store::read_whole_from_ssd(std::shared_ptr<const SsdChunkedObject> large, ColdLookupCallback done) {
+void TieredStore::read_whole_from_ssd(std::shared_ptr<const SsdChunkedObject> large,
+                                      ColdLookupCallback done) {
   ssd_->read_whole_object(std::move(large), [this, done = std::move(done)](const Ref<const Object>& whole) {
     done(whole ? deep_copy(*whole, pages_) : Ref<const Object>());
   });
 }
 
-std::uint64_t Store::max_body_bytes() const {
+std::uint64_t TieredStore::max_body_bytes() const {
   return ssd_ ? std::max(ram_.max_object_bytes(), cold_->ssd()->max_object_bytes()) : ram_.max_object_bytes();
 }
 
-std::unique_ptr<SsdFill> Store::begin_ssd_fill(std::string_view key, const ObjectMeta& meta,
-                                               std::string_view head, std::optional<std::uint64_t> length) {
+std::unique_ptr<SsdFill> TieredStore::begin_ssd_fill(std::string_view key, const ObjectMeta& meta,
+                                                     std::string_view head,
+                                                     std::optional<std::uint64_t> length) {
   return ssd_ ? cold_->ssd()->begin_fill(key, meta, head, length) : nullptr;
 }
 
-void Store::on_ssd_fill_committed(std::string_view key) {
+void TieredStore::on_ssd_fill_committed(std::string_view key) {
   cold_->removal_feed().add(key);
   ram_.remove(key);
   if (memcached_) memcached_->remove(key);
 }
 
-bool Store::has_whole_body_on_ssd(const Object& object) const {
-  if (!ssd_ || !get_detached_body(object).on_ssd()) return false;
+bool TieredStore::has_whole_body_on_ssd(const Object& object) const {
+  if (!ssd_ || !get_detached_body(object).is_on_ssd()) return false;
   const SsdChunkedObject& large = get_ssd_object(object);
   // The SSD log evicts adjacent chunks together, so checking a sample of the chunks suffices for a very large
   // body. The accepted risk is that the sample overlooks a missing chunk; the client then gets a truncated
@@ -247,21 +254,22 @@ bool Store::has_whole_body_on_ssd(const Object& object) const {
   return cold_->ssd()->may_contain_chunk(large, last);
 }
 
-SsdReadHandle Store::read_body_chunk(const SsdChunkedObject& large, std::uint64_t chunk,
-                                     SsdReader::OnChunk done) {
+SsdReadHandle TieredStore::read_body_chunk(const SsdChunkedObject& large, std::uint64_t chunk,
+                                           SsdReader::OnChunk done) {
   if (ssd_) return ssd_->read_chunk(large, chunk, std::move(done), BusyReadPolicy::kWait);
   done({});
   return {};
 }
 
-bool Store::is_reused_soon(const Object& object) {
+bool TieredStore::record_ssd_hit_for_promotion(const Object& object) {
   return ssd_reuse_filter_.record_hit(object.key_hash(), object.body_size(),
                                       ram_.capacity_bytes() / kWindowShare);
 }
 
-void Store::record_detached_hit(const Ref<const Object>& object) {
-  if (!ssd_ || !get_detached_body(*object).on_ssd() || object->body_size() > ram_.max_object_bytes()) return;
-  if (!is_reused_soon(*object)) return;
+void TieredStore::record_hit_on_ssd_body(const Ref<const Object>& object) {
+  if (!ssd_ || !get_detached_body(*object).is_on_ssd() || object->body_size() > ram_.max_object_bytes())
+    return;
+  if (!record_ssd_hit_for_promotion(*object)) return;
   const std::uint64_t hash = object->key_hash();
   if (!promoting_.insert(hash).second) return;
   ssd_->read_whole_object(get_detached_body(*object).shared_ssd_object(),
@@ -277,7 +285,7 @@ void Store::record_detached_hit(const Ref<const Object>& object) {
                           });
 }
 
-void Store::lookup_memcached(std::string key, ColdLookupCallback done) {
+void TieredStore::lookup_memcached(std::string key, ColdLookupCallback done) {
   if (!memcached_) return done({});
   memcached_->get(key, [this, done = std::move(done)](Ref<const Object> found) {
     if (found && was_invalidated(*found)) found.reset();
@@ -286,16 +294,17 @@ void Store::lookup_memcached(std::string key, ColdLookupCallback done) {
   });
 }
 
-Ref<const Object> Store::promote_to_ram(Ref<const Object> object, const std::function<bool()>& still_valid) {
+Ref<const Object> TieredStore::promote_to_ram(Ref<const Object> object,
+                                              const std::function<bool()>& still_valid) {
   if (object->detached_body() != nullptr) {
     // Cache the response head in RAM, so that the next freshness check needs no disk read.
     ram_.put_if_absent(object, still_valid);
     return object;
   }
-  const bool from_ssd = object->has_cold_copy();
+  const bool from_ssd = object->is_stored_in_cold_tier();
   // Always promote a Vary variant list to RAM, because every lookup of a variant needs it.
   const bool is_list = (object->meta().flags & kObjectVaryIndex) != 0;
-  if (from_ssd && !is_list && !is_reused_soon(*object)) return object;
+  if (from_ssd && !is_list && !record_ssd_hit_for_promotion(*object)) return object;
   if (object->body_size() > ram_.max_object_bytes()) return object;
   Ref<const Object> copy = deep_copy(*object, pages_);
   if (!copy) return object;

@@ -22,7 +22,7 @@
 
 namespace meridian::edge {
 
-// The location of a stored body that is read piece by piece; see Object::make_detached().
+// The location of a stored body that is read piece by piece; see Object::make_with_detached_body().
 class DetachedBody final : public RefCounted {
  public:
   static Ref<const DetachedBody> create(std::shared_ptr<const SsdChunkedObject> large, bool on_ssd = true) {
@@ -30,7 +30,7 @@ class DetachedBody final : public RefCounted {
   }
   const SsdChunkedObject& ssd_object() const { return *large_; }
   // Returns false if the body exists only as slices in RAM.
-  bool on_ssd() const { return on_ssd_; }
+  bool is_on_ssd() const { return on_ssd_; }
   const std::shared_ptr<const SsdChunkedObject>& shared_ssd_object() const { return large_; }
   std::size_t footprint_bytes() const noexcept override;
 
@@ -46,11 +46,12 @@ class DetachedBody final : public RefCounted {
 // One worker's interface to all cache tiers. RAM lookups are synchronous; the other tiers are queried through
 // lookup_cold_tiers(). A new object goes to RAM, then to SSD on eviction, and to memcached if it is hot and
 // small. Use only on the worker's event loop.
-class Store {
+class TieredStore {
  public:
   // Creates a RAM-only store.
-  explicit Store(RamTier& ram, PurgeIndex* purges = nullptr) : ram_(ram), purges_(purges) {}
-  Store(RamTier& ram, std::shared_ptr<PageFile> pages, ColdTiers& cold, EventLoop& loop, Resolver& resolver);
+  explicit TieredStore(RamTier& ram, PurgeIndex* purges = nullptr) : ram_(ram), purges_(purges) {}
+  TieredStore(RamTier& ram, std::shared_ptr<PageFile> pages, ColdTiers& cold, EventLoop& loop,
+              Resolver& resolver);
   // Attaches the SSD tier if it is open. Call when the loop starts and when the tier opens. Must run on the
   // loop's thread, because an io_uring belongs to the thread that created it.
   void attach_ssd_tier();
@@ -67,26 +68,27 @@ class Store {
   // Removes a hard-purged object that was found in RAM.
   void remove_purged(const Object& object, const PurgeCheckResult& purge_result);
 
-  VariantListCache& variant_lists() { return variant_lists_; }
+  VariantListCache& variant_list_cache() { return variant_lists_; }
 
   // Looks up a key in RAM only.
   Ref<const Object> find(std::uint64_t hash, std::string_view key) const { return ram_.find(hash, key); }
   // Returns true if RAM has any object under this object's key.
   bool has_key_in_ram(const Object& object) const { return ram_.has_key(object.key_hash(), object.key()); }
   // Returns true if RAM holds this exact object instance.
-  bool holds_instance(const Object& object) const { return ram_.holds_instance(object); }
+  bool has_same_object_in_ram(const Object& object) const { return ram_.contains_same_object(object); }
   // Stores a marker or a variant list in RAM.
   void put(Ref<const Object> object) { ram_.put(std::move(object)); }
   // Stores a response in RAM if `still_valid` returns true, and invalidates the key's copies in other tiers.
   // Returns true if it was stored.
-  bool put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid);
-  // Returns a copy of `stale` with an updated response head, for replace(). Returns an empty Ref if the head
-  // is too large.
+  bool put_if_still_valid(const Ref<const Object>& object, const std::function<bool()>& still_valid);
+  // Returns a copy of `stale` with an updated response head, for replace_revalidated(). Returns an empty Ref
+  // if the head is too large.
   Ref<Object> with_updated_head(const Object& stale, const ObjectMeta& meta, std::string_view head) const;
   // Replaces the `stale` object, found in any tier, with its revalidated version `fresh`. SSD and memcached
   // copies get the new headers too: immediately if that is cheap or worthwhile, otherwise on eviction from
   // RAM.
-  void replace(const Object& stale, const Ref<const Object>& fresh, const std::function<bool()>& still_valid);
+  void replace_revalidated(const Object& stale, const Ref<const Object>& fresh,
+                           const std::function<bool()>& still_valid);
   std::uint64_t max_object_bytes() const { return ram_.max_object_bytes(); }
   // Records a RAM hit, which may copy a hot object to memcached.
   void record_hit(const Ref<const Object>& object) {
@@ -118,7 +120,7 @@ class Store {
   SsdReadHandle read_body_chunk(const SsdChunkedObject& large, std::uint64_t chunk, SsdReader::OnChunk done);
   // Counts a request for an object whose head is in RAM but whose body is stored separately. If the body is
   // on SSD and fits in RAM, a second request soon after the first copies the whole object to RAM.
-  void record_detached_hit(const Ref<const Object>& object);
+  void record_hit_on_ssd_body(const Ref<const Object>& object);
 
   // The following functions handle large bodies that are cached slice by slice, in any order
   // (edge/store/slice_plan.h).
@@ -133,7 +135,7 @@ class Store {
   // it.
   bool should_move_to_ssd(const Object& object) const;
   // Stores only the response head in RAM. The body stays on SSD, where some of its slices may be missing.
-  void put_detached_head(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
+  void put_head_without_body(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
     if (object) ram_.put_if(object, still_valid);
   }
   // Returns the slice that starts at offset `begin`, as an object of its own, if it is in RAM.
@@ -181,8 +183,8 @@ class Store {
   bool may_be_in_cold_tier(std::uint64_t hash) const {
     return memcached_ != nullptr || (ssd_ != nullptr && cold_->ssd()->may_contain(hash));
   }
-  // Callback with the result of a cold-tier lookup; an object with has_cold_copy() came from SSD. Called
-  // once, possibly from within lookup_cold_tiers(), and never after the store is destroyed.
+  // Callback with the result of a cold-tier lookup; an object with is_stored_in_cold_tier() came from SSD.
+  // Called once, possibly from within lookup_cold_tiers(), and never after the store is destroyed.
   using ColdLookupCallback = std::function<void(Ref<const Object>)>;
   void lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done);
   // Copies a cold-tier object into RAM if it is likely to be requested again soon: any object from memcached,
@@ -196,7 +198,7 @@ class Store {
   void put_in_memcached(const Ref<const Object>& object);
   void lookup_memcached(std::string key, ColdLookupCallback done);
   void read_whole_from_ssd(std::shared_ptr<const SsdChunkedObject> large, ColdLookupCallback done);
-  bool is_reused_soon(const Object& object);
+  bool record_ssd_hit_for_promotion(const Object& object);
 
   RamTier& ram_;
   PurgeIndex* purges_ = nullptr;

@@ -19,10 +19,10 @@ constexpr std::uint64_t kRamSliceAlignment = 64 << 10;
 
 }  // namespace
 
-Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectMeta& meta,
-                                             std::string_view head, std::uint64_t length,
-                                             std::uint64_t slice_bytes, const Object* replaces,
-                                             const std::function<bool()>& still_valid) {
+Ref<const Object> TieredStore::begin_sliced_object(std::string_view key, const ObjectMeta& meta,
+                                                   std::string_view head, std::uint64_t length,
+                                                   std::uint64_t slice_bytes, const Object* replaces,
+                                                   const std::function<bool()>& still_valid) {
   std::shared_ptr<const SsdChunkedObject> large;
   if (ssd_) large = cold_->ssd()->prepare_chunked_object(key, meta, head, length);
   const bool on_ssd = large != nullptr;
@@ -31,10 +31,10 @@ Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectM
     std::random_device random;
     const std::uint64_t id = (std::uint64_t{random()} << 32U) | random();
     large = std::make_shared<const SsdChunkedObject>(SsdChunkedObject{
-        std::string(key), hash_of_key(key), id, meta, std::string(head), length, kRamSliceAlignment});
+        std::string(key), hash_cache_key(key), id, meta, std::string(head), length, kRamSliceAlignment});
   }
   Ref<const Object> made =
-      Object::make_detached(key, meta, head, length, DetachedBody::create(large, on_ssd));
+      Object::make_with_detached_body(key, meta, head, length, DetachedBody::create(large, on_ssd));
   const std::uint64_t hash = large->hash;
   // Concurrent requests may each create an object for this key. Only the first is stored in RAM, and all of
   // them add their slices to that one.
@@ -51,17 +51,18 @@ Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectM
   return made;
 }
 
-bool Store::should_move_to_ssd(const Object& object) const {
+bool TieredStore::should_move_to_ssd(const Object& object) const {
   const DetachedBody& body = get_detached_body(object);
-  return ssd_ && !body.on_ssd() && cold_->ssd()->can_store(object.key(), object.head(), object.body_size());
+  return ssd_ && !body.is_on_ssd() &&
+         cold_->ssd()->can_store(object.key(), object.head(), object.body_size());
 }
 
-Ref<const Object> Store::find_slice(const Object& object, std::uint64_t begin) {
+Ref<const Object> TieredStore::find_slice(const Object& object, std::uint64_t begin) {
   make_slice_key(object.key(), get_ssd_object(object).fill_id, begin, slice_key_);
-  return ram_.find(hash_of_key(slice_key_), slice_key_);
+  return ram_.find(hash_cache_key(slice_key_), slice_key_);
 }
 
-bool Store::has_slice_range(const Object& object, std::uint64_t begin, const ByteSpan& wanted) {
+bool TieredStore::has_slice_range(const Object& object, std::uint64_t begin, const ByteSpan& wanted) {
   const Ref<const Object> in_ram = find_slice(object, begin);
   if (in_ram && wanted.end <= begin + in_ram->body_size()) return true;
   const std::uint64_t chunk_bytes = get_ssd_object(object).chunk_bytes;
@@ -73,18 +74,18 @@ bool Store::has_slice_range(const Object& object, std::uint64_t begin, const Byt
 
 // Treats the chunk as missing while the disk is stalled, so that it is fetched upstream. Otherwise each
 // chunk's read would first have to time out.
-bool Store::can_read_chunk_at(const Object& object, std::uint64_t at) const {
+bool TieredStore::can_read_chunk_at(const Object& object, std::uint64_t at) const {
   return has_chunk_at(object, at) && !is_disk_stalled();
 }
 
-bool Store::has_chunk_at(const Object& object, std::uint64_t at) const {
+bool TieredStore::has_chunk_at(const Object& object, std::uint64_t at) const {
   const DetachedBody& body = get_detached_body(object);
-  return ssd_ && body.on_ssd() &&
+  return ssd_ && body.is_on_ssd() &&
          cold_->ssd()->may_contain_chunk(body.ssd_object(), at / body.ssd_object().chunk_bytes);
 }
 
-bool Store::put_slice(const Object& object, std::uint64_t begin, const ObjectMeta& meta,
-                      std::span<const SharedBytes> body, const std::function<bool()>& still_valid) {
+bool TieredStore::put_slice(const Object& object, std::uint64_t begin, const ObjectMeta& meta,
+                            std::span<const SharedBytes> body, const std::function<bool()>& still_valid) {
   const DetachedBody& detached = get_detached_body(object);
   std::uint64_t bytes = 0;
   for (const SharedBytes& piece : body) bytes += piece.size;
@@ -98,12 +99,12 @@ bool Store::put_slice(const Object& object, std::uint64_t begin, const ObjectMet
     const Ref<const Object> slice = Object::from_fetched_body(slice_key_, own, length, body);
     return slice && ram_.put_if(slice, still_valid);
   }
-  if (!ssd_ || !detached.on_ssd() || !still_valid()) return false;
-  return cold_->ssd()->put_chunks_if_admitted(detached.ssd_object(), begin, body, hash_of_key(slice_key_),
+  if (!ssd_ || !detached.is_on_ssd() || !still_valid()) return false;
+  return cold_->ssd()->put_chunks_if_admitted(detached.ssd_object(), begin, body, hash_cache_key(slice_key_),
                                               false);
 }
 
-void Store::remove_sliced_object(const Object& object) {
+void TieredStore::remove_sliced_object(const Object& object) {
   const Ref<const Object> now = ram_.find(object.key_hash(), object.key());
   // Keep the entry if RAM now holds another version of the body. Compare fill ids, which identify the
   // version, because a 304 creates a new Object for the same body.

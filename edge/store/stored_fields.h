@@ -17,7 +17,7 @@ class StoredFields {
   StoredFields(const StoredFields&) = delete;
   StoredFields& operator=(const StoredFields&) = delete;
 
-  const http::FieldList& get() const { return fields_; }
+  const http::FieldList& field_list() const { return fields_; }
 
  private:
   std::string text_;

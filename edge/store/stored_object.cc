@@ -42,7 +42,7 @@ namespace {
 
 // The context of a lookup for one primary key.
 struct LookupContext {
-  Store& tier;
+  TieredStore& tier;
   std::span<const Ref<const Object>> cold_objects;
   std::string_view primary;
   std::uint64_t primary_hash;
@@ -80,8 +80,8 @@ std::string copy_body(const Object& object) {
 
 // Returns true if the Vary variant index lists the variant. An unlisted variant is left over from an older
 // index and may have missed invalidations (RFC 9111 section 4.4), so it must not be used.
-bool lists_variant(Store& tier, const Ref<const Object>& index, std::string_view variant) {
-  return tier.variant_lists().contains_variant(index, hash_of_key(variant), variant);
+bool lists_variant(TieredStore& tier, const Ref<const Object>& index, std::string_view variant) {
+  return tier.variant_list_cache().contains_variant(index, hash_cache_key(variant), variant);
 }
 
 // Looks up the variant for each recorded Vary list, newest first.
@@ -98,7 +98,7 @@ CacheLookupResult look_up_variant(const LookupContext& place, const Ref<const Ob
     if (!http::is_vary_list_usable(names, policy)) continue;
     variant.assign(index->key());
     http::append_variant_key(names, request, policy, variant);
-    CheckedObject one = find_unpurged(place, hash_of_key(variant), variant, found.purged);
+    CheckedObject one = find_unpurged(place, hash_cache_key(variant), variant, found.purged);
     found.object = std::move(one.object);
     found.purge_result = one.purge_check;
     if (found.object && !is_hit_for_miss(found.object->meta()) && !lists_variant(place.tier, index, variant))
@@ -118,28 +118,29 @@ bool marker_alive(const Object& marker, std::int64_t now_s) {
 
 // Renews a hit-for-miss marker once half its lifetime has passed. If it expired, requests would be collapsed
 // and wait for one fetch again. A cacheable response replaces the marker.
-void renew_marker(Store& tier, const Object& marker, std::int64_t now_s) {
+void renew_marker(TieredStore& tier, const Object& marker, std::int64_t now_s) {
   ObjectMeta meta = marker.meta();
   if (2 * stored_freshness(meta).remaining_ttl_s(now_s) >= std::int64_t{meta.lifetime_s}) return;
   meta.response_time_s = now_s;
-  tier.replace(marker, Object::make(marker.key(), meta, marker.head(), {}), [] { return true; });
+  tier.replace_revalidated(marker, Object::make(marker.key(), meta, marker.head(), {}), [] { return true; });
 }
 
 }  // namespace
 
-CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>> cold_results,
-                                  std::string_view key, std::uint64_t hash, const http::FieldList& request,
-                                  const http::VaryPolicy& policy, std::int64_t now_s, std::string& variant) {
+CacheLookupResult lookup_cached_response(TieredStore& tier, std::span<const Ref<const Object>> cold_results,
+                                         std::string_view key, std::uint64_t hash,
+                                         const http::FieldList& request, const http::VaryPolicy& policy,
+                                         std::int64_t now_s, std::string& variant) {
   const LookupContext place{tier, cold_results, key, hash};
   CacheLookupResult found;
   const bool is_primary = variant.empty();
-  CheckedObject one = find_unpurged(place, is_primary ? hash : hash_of_key(variant),
+  CheckedObject one = find_unpurged(place, is_primary ? hash : hash_cache_key(variant),
                                     is_primary ? key : variant, found.purged);
   found.object = std::move(one.object);
   found.purge_result = one.purge_check;
   found.absent = !found.object;
   if (!found.object) return found;
-  if (!is_marker(found.object->meta())) {
+  if (!is_vary_index_or_hit_for_miss(found.object->meta())) {
     // The site's rules now make this URL vary by request, but this response is not stored as a variant. So it
     // was cached before those rules existed; ignore it.
     if (policy.selector) found.object.reset(), found.may_use_partial = false;
@@ -160,7 +161,7 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
 
 bool is_allowed_by_store_policy(const Object& object, const http::StorePolicy& policy) {
   using enum http::SetCookiePolicy;
-  if (is_marker(object.meta())) return true;
+  if (is_vary_index_or_hit_for_miss(object.meta())) return true;
   const bool guesses =
       policy.freshness.heuristics || http::has_default_lifetime(policy.freshness, object.meta().status);
   if ((object.meta().flags & http::kStoredAssumedPublic) != 0 && !guesses) return false;
@@ -172,7 +173,7 @@ bool is_allowed_by_store_policy(const Object& object, const http::StorePolicy& p
 
 namespace {
 
-void remove_with_partial(Store& tier, std::string_view key) {
+void remove_with_partial(TieredStore& tier, std::string_view key) {
   tier.remove(key);
   std::string part;
   partial_response_key(key, part);
@@ -203,10 +204,10 @@ std::string move_to_front(std::string_view first, std::string_view list, char en
 
 }  // namespace
 
-std::size_t add_variant(Store& tier, std::string_view key, std::string_view names, std::string_view variant,
-                        const AddVariantOptions& with) {
+std::size_t add_variant(TieredStore& tier, std::string_view key, std::string_view names,
+                        std::string_view variant, const AddVariantOptions& with) {
   std::string_view lists, variants;
-  const std::uint64_t hash = hash_of_key(key);
+  const std::uint64_t hash = hash_cache_key(key);
   Ref<const Object> old = tier.find(hash, key);
   // If the URL's existing list of variants was purged, start a new list: the variants in it are purged too.
   if (old && tier.check_purges(*old).status == PurgeStatus::kHardPurged) old.reset();
@@ -237,8 +238,8 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
   return dropped;
 }
 
-void remove_with_variants(Store& tier, std::string_view key) {
-  const Ref<const Object> index = tier.find(hash_of_key(key), key);
+void remove_with_variants(TieredStore& tier, std::string_view key) {
+  const Ref<const Object> index = tier.find(hash_cache_key(key), key);
   remove_with_partial(tier, key);
   if (!index || (index->meta().flags & kObjectVaryIndex) == 0) return;
   const std::string variants = copy_body(*index);
@@ -249,7 +250,7 @@ void remove_with_variants(Store& tier, std::string_view key) {
   }
 }
 
-void mark_hit_for_miss(Store& tier, std::string_view key, std::int64_t lifetime_s, std::int64_t now_s,
+void mark_hit_for_miss(TieredStore& tier, std::string_view key, std::int64_t lifetime_s, std::int64_t now_s,
                        const ObjectMeta& like, const EdgeOnlyFields& own) {
   ObjectMeta meta;
   meta.fill_seq = like.fill_seq;

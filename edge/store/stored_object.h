@@ -18,7 +18,7 @@
 // and hit-for-miss markers.
 namespace meridian::edge {
 
-class Store;
+class TieredStore;
 
 // The bits of ObjectMeta::flags that the store defines. The values are persisted on disk and must not change.
 enum ObjectFlag : std::uint16_t {
@@ -44,7 +44,7 @@ inline bool is_hit_for_miss(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status == 0;
 }
 // Returns true if the object is a variant index or a hit-for-miss marker rather than a response.
-inline bool is_marker(const ObjectMeta& meta) {
+inline bool is_vary_index_or_hit_for_miss(const ObjectMeta& meta) {
   return (meta.flags & kObjectVaryIndex) != 0 || is_hit_for_miss(meta);
 }
 // Returns true if the object is a response whose body the edge stored compressed (body_encoding_info.h). This
@@ -85,9 +85,10 @@ struct CacheLookupResult {
 // - On input: empty, or for a non-canonical request target, the key to look up
 //   (http::UrlCacheKey::key_with_raw_target).
 // - On output, if the URL has Vary variants: the key of the variant that the newest Vary selects.
-CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>> cold_results,
-                                  std::string_view key, std::uint64_t hash, const http::FieldList& request,
-                                  const http::VaryPolicy& policy, std::int64_t now_s, std::string& variant);
+CacheLookupResult lookup_cached_response(TieredStore& tier, std::span<const Ref<const Object>> cold_results,
+                                         std::string_view key, std::uint64_t hash,
+                                         const http::FieldList& request, const http::VaryPolicy& policy,
+                                         std::int64_t now_s, std::string& variant);
 
 // Returns true if the site's current policy allows serving an object from SSD or memcached. The object may
 // have been stored before an upgrade, under another policy. Rejects a heuristic lifetime if heuristics are
@@ -103,15 +104,15 @@ struct AddVariantOptions {
   std::int64_t now_s = 0;
   std::uint64_t fill_seq = 0;  // last purge applied when the variant's response was requested
 };
-std::size_t add_variant(Store& tier, std::string_view key, std::string_view names, std::string_view variant,
-                        const AddVariantOptions& with);
+std::size_t add_variant(TieredStore& tier, std::string_view key, std::string_view names,
+                        std::string_view variant, const AddVariantOptions& with);
 
 // Removes everything stored for a primary key: the response, its variants, and their partial responses.
-void remove_with_variants(Store& tier, std::string_view key);
+void remove_with_variants(TieredStore& tier, std::string_view key);
 
 // Stores a hit-for-miss marker. `like` is the metadata of the unshareable response; only its site and
 // fill_seq are used.
-void mark_hit_for_miss(Store& tier, std::string_view key, std::int64_t lifetime_s, std::int64_t now_s,
+void mark_hit_for_miss(TieredStore& tier, std::string_view key, std::int64_t lifetime_s, std::int64_t now_s,
                        const ObjectMeta& like, const EdgeOnlyFields& own);
 
 }  // namespace meridian::edge

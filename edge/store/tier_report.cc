@@ -25,14 +25,14 @@ std::string_view name_of(ssd::DiskHealth::State state) {
 }
 
 void report_tier_stats(std::string_view tier, const TierStats& stats, stats::MetricSink& to) {
-  to.set(SourcedMetric::kCacheObjects, static_cast<double>(stats.objects), {tier});
-  to.set(SourcedMetric::kCacheBytes, static_cast<double>(stats.bytes), {tier});
-  to.set(SourcedMetric::kCacheCapacity, static_cast<double>(stats.capacity_bytes), {tier});
-  to.set(SourcedMetric::kCacheLookups, static_cast<double>(stats.hits), {tier, "hit"});
-  to.set(SourcedMetric::kCacheLookups, static_cast<double>(stats.misses), {tier, "miss"});
-  to.set(SourcedMetric::kCacheInserts, static_cast<double>(stats.inserts), {tier});
-  to.set(SourcedMetric::kCacheEvictions, static_cast<double>(stats.evictions), {tier});
-  to.set(SourcedMetric::kCacheRejections, static_cast<double>(stats.rejections), {tier});
+  to.report_value(SourcedMetric::kCacheObjects, static_cast<double>(stats.objects), {tier});
+  to.report_value(SourcedMetric::kCacheBytes, static_cast<double>(stats.bytes), {tier});
+  to.report_value(SourcedMetric::kCacheCapacity, static_cast<double>(stats.capacity_bytes), {tier});
+  to.report_value(SourcedMetric::kCacheLookups, static_cast<double>(stats.hits), {tier, "hit"});
+  to.report_value(SourcedMetric::kCacheLookups, static_cast<double>(stats.misses), {tier, "miss"});
+  to.report_value(SourcedMetric::kCacheInserts, static_cast<double>(stats.inserts), {tier});
+  to.report_value(SourcedMetric::kCacheEvictions, static_cast<double>(stats.evictions), {tier});
+  to.report_value(SourcedMetric::kCacheRejections, static_cast<double>(stats.rejections), {tier});
 }
 
 void report_miss_ratio(std::string_view tier, const MissRatioCurve& curve, std::uint64_t capacity_bytes,
@@ -44,58 +44,60 @@ void report_miss_ratio(std::string_view tier, const MissRatioCurve& curve, std::
   for (const auto& [text, times] : kTimes) {
     sizes.push_back(static_cast<std::uint64_t>(times * static_cast<double>(capacity_bytes)));
   }
-  const MissRatioCurve::Curve now = curve.evaluate_at(sizes);
+  const MissRatioCurve::Curve now = curve.estimate_miss_ratios(sizes);
   for (std::size_t i = 0; i < now.points.size(); ++i) {
-    to.set(SourcedMetric::kMissRatioAt, now.points[i].miss_ratio, {tier, kTimes[i].first});
+    to.report_value(SourcedMetric::kMissRatioAt, now.points[i].miss_ratio, {tier, kTimes[i].first});
   }
 }
 
 void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to) {
   using State = ssd::DiskHealth::State;
-  const std::string_view now = ssd != nullptr  ? name_of(ssd->state())
+  const std::string_view now = ssd != nullptr  ? name_of(ssd->health_state())
                                : is_recovering ? kRecovering
                                                : name_of(State::kOff);
   for (const std::string_view state :
        {name_of(State::kOk), name_of(State::kReadOnly), kRecovering, name_of(State::kOff)})
-    to.set(SourcedMetric::kSsdState, state == now ? 1 : 0, {state});
+    to.report_value(SourcedMetric::kSsdState, state == now ? 1 : 0, {state});
   if (ssd == nullptr) return;
   report_tier_stats("ssd", ssd->stats(), to);
-  const ssd::Counters& counters = ssd->counters();
-  const auto value = [](const ssd::Counters::Count& count) {
+  const ssd::SsdCounters& counters = ssd->counters();
+  const auto value = [](const ssd::SsdCounters::Count& count) {
     return static_cast<double>(count.load(std::memory_order_relaxed));
   };
-  const std::pair<std::string_view, const ssd::Counters::Count&> events[] = {
+  const std::pair<std::string_view, const ssd::SsdCounters::Count&> events[] = {
       {"bad-record", counters.bad_records},   {"dead-record", counters.dead_records},
       {"read-error", counters.read_errors},   {"write-error", counters.write_errors},
       {"sync-error", counters.sync_errors},   {"slow-read", counters.slow_reads},
       {"shed-read", counters.shed_reads},     {"shed-write", counters.shed_writes},
       {"queued-read", counters.queued_reads}, {"stalled-read", counters.stalled_reads}};
-  for (const auto& [event, count] : events) to.set(SourcedMetric::kSsdEvents, value(count), {event});
+  for (const auto& [event, count] : events) to.report_value(SourcedMetric::kSsdEvents, value(count), {event});
   const WriteAdmission::Counts admission = ssd->admission_counts();
-  to.set(SourcedMetric::kSsdEvents, static_cast<double>(admission.refused_by_policy), {"refused-by-policy"});
-  to.set(SourcedMetric::kSsdEvents, static_cast<double>(admission.refused_by_budget), {"refused-by-budget"});
-  to.set(SourcedMetric::kSsdBytes, value(counters.put_bytes), {"put"});
-  to.set(SourcedMetric::kSsdBytes, value(counters.written_bytes), {"written"});
-  to.set(SourcedMetric::kSsdBytes, value(counters.reinserted_bytes), {"reinserted"});
-  to.set(SourcedMetric::kSsdBytes, value(counters.read_bytes), {"read"});
-  to.set(SourcedMetric::kSsdChunks, value(counters.chunk_hits), {"hit"});
-  to.set(SourcedMetric::kSsdChunks, value(counters.chunk_misses), {"miss"});
-  to.set(SourcedMetric::kSsdIndexBytes, static_cast<double>(ssd->index_memory_bytes()));
-  to.set(SourcedMetric::kSsdMemory, static_cast<double>(ssd->used_read_buffer_bytes()), {"read"});
-  to.set(SourcedMetric::kSsdMemory, static_cast<double>(ssd->pending_write_bytes()), {"write"});
+  to.report_value(SourcedMetric::kSsdEvents, static_cast<double>(admission.refused_by_policy),
+                  {"refused-by-policy"});
+  to.report_value(SourcedMetric::kSsdEvents, static_cast<double>(admission.refused_by_budget),
+                  {"refused-by-budget"});
+  to.report_value(SourcedMetric::kSsdBytes, value(counters.put_bytes), {"put"});
+  to.report_value(SourcedMetric::kSsdBytes, value(counters.written_bytes), {"written"});
+  to.report_value(SourcedMetric::kSsdBytes, value(counters.reinserted_bytes), {"reinserted"});
+  to.report_value(SourcedMetric::kSsdBytes, value(counters.read_bytes), {"read"});
+  to.report_value(SourcedMetric::kSsdChunks, value(counters.chunk_hits), {"hit"});
+  to.report_value(SourcedMetric::kSsdChunks, value(counters.chunk_misses), {"miss"});
+  to.report_value(SourcedMetric::kSsdIndexBytes, static_cast<double>(ssd->index_memory_bytes()));
+  to.report_value(SourcedMetric::kSsdMemory, static_cast<double>(ssd->used_read_buffer_bytes()), {"read"});
+  to.report_value(SourcedMetric::kSsdMemory, static_cast<double>(ssd->pending_write_bytes()), {"write"});
 }
 
 void report_purges(const PurgeIndex& purges, std::uint64_t era, stats::MetricSink& to) {
   const auto value = [](std::uint64_t number) { return static_cast<double>(number); };
   const auto entry = [&](std::uint64_t number) { return value(number - std::min(number, era)); };
-  to.set(SourcedMetric::kPurgeApplied, value(purges.applied_purge_count()));
-  to.set(SourcedMetric::kPurgeSeq, entry(purges.applied_seq()), {"applied"});
-  to.set(SourcedMetric::kPurgeSeq, entry(purges.purge_floor_seq()), {"floor"});
-  to.set(SourcedMetric::kPurgeRecords, value(purges.record_count()));
-  to.set(SourcedMetric::kPurgeBytes, value(purges.footprint_bytes()));
-  to.set(SourcedMetric::kPurgeOverflows, value(purges.overflow_count()));
-  to.set(SourcedMetric::kPurgeDropped, value(purges.dropped_objects()));
-  to.set(SourcedMetric::kPurgeDroppedBytes, value(purges.dropped_bytes()));
+  to.report_value(SourcedMetric::kPurgeApplied, value(purges.applied_purge_count()));
+  to.report_value(SourcedMetric::kPurgeSeq, entry(purges.applied_seq()), {"applied"});
+  to.report_value(SourcedMetric::kPurgeSeq, entry(purges.newest_evicted_purge_seq()), {"floor"});
+  to.report_value(SourcedMetric::kPurgeRecords, value(purges.record_count()));
+  to.report_value(SourcedMetric::kPurgeBytes, value(purges.footprint_bytes()));
+  to.report_value(SourcedMetric::kPurgeOverflows, value(purges.record_limit_overflow_count()));
+  to.report_value(SourcedMetric::kPurgeDropped, value(purges.purged_object_count()));
+  to.report_value(SourcedMetric::kPurgeDroppedBytes, value(purges.purged_object_bytes()));
 }
 
 }  // namespace meridian::edge

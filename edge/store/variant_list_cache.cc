@@ -55,7 +55,7 @@ void VariantListCache::build_hash_index(IndexedList& indexed) {
   const std::string_view items = indexed.items();
   for (std::size_t at = 0; at < items.size();) {
     const std::size_t end = std::min(items.find('\0', at), items.size());
-    indexed.places.emplace_back(hash_of_key(items.substr(at, end - at)), static_cast<std::uint32_t>(at));
+    indexed.places.emplace_back(hash_cache_key(items.substr(at, end - at)), static_cast<std::uint32_t>(at));
     at = end + 1;
   }
   std::sort(indexed.places.begin(), indexed.places.end());

@@ -21,7 +21,7 @@ class AccessLog {
   [[nodiscard]] static Result<std::unique_ptr<AccessLog>> open(const config::AccessLogConfig& config,
                                                                std::string edge = {},
                                                                std::string region = {});
-  bool enabled() const { return writer_ != nullptr; }
+  bool is_enabled() const { return writer_ != nullptr; }
   config::LogFormat format() const { return format_; }
   // Returns the sampling interval: one in this many requests is logged.
   std::uint64_t sample_interval() const { return sample_interval_; }
@@ -29,10 +29,10 @@ class AccessLog {
   const RequestLogFormatter& record_formatter() const { return records_; }
   // Opens the file again by its name, after it has been moved away (log rotation).
   void reopen() {
-    if (enabled()) writer_->reopen();
+    if (is_enabled()) writer_->reopen();
   }
   // Returns the number of lines lost to write errors since the last call.
-  std::uint64_t take_lost_line_count() { return enabled() ? writer_->reset_lost_line_count() : 0; }
+  std::uint64_t take_lost_line_count() { return is_enabled() ? writer_->get_and_reset_lost_line_count() : 0; }
   // Queues a worker's log lines for writing; the log must be enabled. Returns false if the buffer is full and
   // the lines were dropped.
   bool submit_lines(std::string_view lines) { return writer_->write(lines); }
@@ -58,7 +58,7 @@ class AccessLogBuffer {
   explicit AccessLogBuffer(AccessLog& log) : log_(log) {}
   // Adds the log line of a finished request. Returns the number of lines dropped.
   template <class Record>
-  std::uint64_t add(const Record& record) {
+  std::uint64_t append_record(const Record& record) {
     if (log_.format() == config::LogFormat::kJson)
       log_.record_formatter().append_json(record, lines_);
     else
@@ -69,7 +69,7 @@ class AccessLogBuffer {
   }
   // Submits the buffered lines to the log. Returns the number of lines dropped.
   std::uint64_t flush();
-  bool enabled() const { return log_.enabled(); }
+  bool is_enabled() const { return log_.is_enabled(); }
   std::uint64_t sample_interval() const { return log_.sample_interval(); }
   const RequestLogFormatter& record_formatter() const { return log_.record_formatter(); }
 

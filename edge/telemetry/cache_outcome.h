@@ -61,12 +61,12 @@ class CacheOutcome {
   bool has_result() const { return result_ != stats::CacheResult::kLocal; }
   stats::CacheResult result() const { return result_; }
   // Returns the tier that supplied the body.
-  stats::Tier tier() const { return tier_; }
+  stats::Tier serving_tier() const { return tier_; }
   http::MissReason miss_reason() const { return miss_; }
   bool is_forwarded() const { return is_forwarded_; }
   int origin_status() const { return fetch_.status; }
   bool is_collapsed() const { return fetch_.is_collapsed; }
-  std::string_view detail() const { return detail_; }
+  std::string_view cache_status_detail() const { return detail_; }
   // Returns the parameters of Cache-Status (RFC 9211), without the key.
   http::CacheStatus cache_status() const {
     http::CacheStatus status;

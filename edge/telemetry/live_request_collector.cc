@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "lib/base/random.h"
-#include "lib/live/query_result.h"
+#include "lib/live/live_query_result.h"
 
 namespace meridian::edge {
 namespace {
@@ -38,7 +38,7 @@ std::string top_list_key(live::TopBy by, const live::FinishedRequest& request, c
   }
   std::string key;
   if (by == live::TopBy::kError) key = std::to_string(request.status) + " ";
-  return key.append(record.exchange.request().authority).append(live::without_query(request.path));
+  return key.append(record.exchange.request().authority).append(live::strip_query_string(request.path));
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ void LiveRequestCollector::set_queries(const live::ActiveQueries& queries) {
   open.reserve(queries.size());
   statuses_.reset();
   for (const std::shared_ptr<const live::ActiveQuery>& active_query : queries) {
-    statuses_ |= active_query->filter.statuses();
+    statuses_ |= active_query->filter.matching_status_codes();
     const auto known = std::find_if(open_.begin(), open_.end(), [&](const QueryState& each) {
       return each.active_query == active_query;
     });

@@ -71,7 +71,9 @@ std::string RequestLogFormatter::anonymized_ip(const std::string& ip) const {
   if (addresses_ == config::LogAddressMode::kNone) return {};
   const Result<SocketAddress> address = SocketAddress::from_ip(ip, 0);
   if (!address) return {};
-  return Cidr::containing(*address, address->family() == AF_INET ? kIpv4Bits : kIpv6Bits).base_address().ip();
+  return Cidr::from_address_and_prefix(*address, address->family() == AF_INET ? kIpv4Bits : kIpv6Bits)
+      .base_address()
+      .ip();
 }
 
 void RequestLogFormatter::append_json_client(const std::string& ip, std::string& to) const {
@@ -102,19 +104,20 @@ void RequestLogFormatter::append_json(const RequestRecord& record, std::string& 
   append_json_member(to, "bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
   append_json_member(to, "duration_ms", record.duration_ms);
   append_json_member(to, "first_byte_ms", outcome.first_byte_ms);
-  append_json_member(to, "cache", label_text(outcome.cache.result()));
-  append_json_member(to, "tier", label_text(outcome.cache.tier()));
+  append_json_member(to, "cache", metric_label_text(outcome.cache.result()));
+  append_json_member(to, "tier", metric_label_text(outcome.cache.serving_tier()));
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    append_json_member(to, "miss", http::bad_message_name(outcome.cache.miss_reason()));
+    append_json_member(to, "miss", http::reason_token(outcome.cache.miss_reason()));
   if (outcome.cache.origin_status() != 0)
     append_json_member(to, "origin_status", outcome.cache.origin_status());
-  if (outcome.grpc) append_json_member(to, "grpc", label_text(*outcome.grpc));
-  if (!outcome.cache.detail().empty()) append_json_member(to, "detail", outcome.cache.detail());
+  if (outcome.grpc) append_json_member(to, "grpc", metric_label_text(*outcome.grpc));
+  if (!outcome.cache.cache_status_detail().empty())
+    append_json_member(to, "detail", outcome.cache.cache_status_detail());
   if (!outcome.limit.empty()) append_json_member(to, "limit", outcome.limit);
   if (outcome.compression_limit)
-    append_json_member(to, "compression_skipped", label_text(*outcome.compression_limit));
+    append_json_member(to, "compression_skipped", metric_label_text(*outcome.compression_limit));
   else if (outcome.compression_skipped)
-    append_json_member(to, "compression_skipped", label_text(*outcome.compression_skipped));
+    append_json_member(to, "compression_skipped", metric_label_text(*outcome.compression_skipped));
   if (!outcome.error.empty()) append_json_member(to, "error", outcome.error);
   if (!record.completed) to.append(",\"aborted\":true");
   if (!record.request_id.empty()) append_json_member(to, "request_id", record.request_id);
@@ -136,7 +139,7 @@ void RequestLogFormatter::append_json(const RejectedRequestRecord& record, std::
   append_json_time(to, record.wall_ms);
   append_json_client(record.client, to);
   append_json_member(to, "status", record.status);
-  append_json_member(to, "cache", label_text(stats::CacheResult::kLocal));
+  append_json_member(to, "cache", metric_label_text(stats::CacheResult::kLocal));
   append_json_member(to, "detail", record.reason);
   append_json_member(to, "error", "the request was refused before it was read whole");
   append_json_edge_and_region(to);
@@ -144,9 +147,9 @@ void RequestLogFormatter::append_json(const RejectedRequestRecord& record, std::
 }
 
 SocketAddress RequestLogFormatter::anonymized_client(const SocketAddress& client) const {
-  if (addresses_ == config::LogAddressMode::kWhole || !client.valid()) return client;
+  if (addresses_ == config::LogAddressMode::kWhole || !client.is_valid()) return client;
   if (addresses_ == config::LogAddressMode::kNone) return {};
-  return Cidr::containing(client, client.family() == AF_INET ? 24 : 48).base_address();
+  return Cidr::from_address_and_prefix(client, client.family() == AF_INET ? 24 : 48).base_address();
 }
 
 void RequestLogFormatter::append_combined_log_prefix(const std::string& ip, std::int64_t wall_ms,

@@ -28,7 +28,7 @@ class RequestLogFormatter {
   void append_combined_log_line(const RequestRecord& record, std::string& to) const;
   void append_combined_log_line(const RejectedRequestRecord& record, std::string& to) const;
 
-  const std::string& edge() const { return edge_; }
+  const std::string& edge_name() const { return edge_; }
   const std::string& region() const { return region_; }
   // Returns the client address, anonymized as configured; empty if addresses are not logged.
   std::string anonymized_ip(const std::string& ip) const;

@@ -34,14 +34,14 @@ SpanSender::SpanSender(EventLoop& loop, Resolver& resolver, SpanQueue& queue, Op
       queue_(queue),
       options_(std::move(options)),
       client_(loop, resolver, options_.server, {.head = {}, .body_bytes = kMaxCollectorAnswerBytes}),
-      timer_(loop, [this] { send(); }),
+      timer_(loop, [this] { send_batch(); }),
       finish_timer_(loop, [this] { complete_shutdown(); }) {}
 
 void SpanSender::schedule_send() {
-  if (batch_.spans == 0 && !timer_.armed()) timer_.arm(kBatchDelayMs);
+  if (batch_.spans == 0 && !timer_.is_armed()) timer_.arm(kBatchDelayMs);
 }
 
-void SpanSender::send() {
+void SpanSender::send_batch() {
   if (batch_.spans == 0) {
     batch_ = queue_.take_batch(kBatchBytes);
     give_up_ms_ = loop_.now_ms() + kGiveUpMs;
@@ -106,15 +106,15 @@ void SpanSender::finish_batch(std::uint64_t lost, const std::string& why) {
 
 void SpanSender::schedule_next_batch() {
   const std::uint64_t held_bytes = queue_.pending_bytes();
-  if (finished_) return held_bytes > 0 ? send() : complete_shutdown();
+  if (finished_) return held_bytes > 0 ? send_batch() : complete_shutdown();
   if (held_bytes > 0) timer_.arm(held_bytes < kBatchBytes ? kBatchDelayMs : 1);
 }
 
-void SpanSender::finish(std::function<void()> done) {
+void SpanSender::flush_and_shut_down(std::function<void()> done) {
   finished_ = std::move(done);
   finish_timer_.arm(kFinishMs);
   timer_.cancel();
-  if (operation_ == nullptr) send();
+  if (operation_ == nullptr) send_batch();
 }
 
 void SpanSender::complete_shutdown() {

@@ -39,10 +39,10 @@ class SpanSender {
   // Schedules a send. Call when the queue becomes non-empty.
   void schedule_send();
   // Sends the remaining spans, then calls `done`, at the latest after kFinishMs.
-  void finish(std::function<void()> done);
+  void flush_and_shut_down(std::function<void()> done);
 
  private:
-  void send();
+  void send_batch();
   void on_response(const Result<http::ClientResponse>& answer);
   std::int64_t retry_after_ms(const http::ClientResponse& answer) const;
   void schedule_retry(std::int64_t min_ms, const std::string& why);
@@ -53,11 +53,11 @@ class SpanSender {
   EventLoop& loop_;
   SpanQueue& queue_;
   const Options options_;
-  http::Client client_;
+  http::HttpClient client_;
   SpanQueue::Batch batch_;  // the batch in flight; has no spans when idle
   std::int64_t give_up_ms_ = 0;
   std::int64_t backoff_ms_ = 0;
-  std::unique_ptr<Operation> operation_;
+  std::unique_ptr<AsyncOperation> operation_;
   Timer timer_;
   Timer finish_timer_;
   std::function<void()> finished_;

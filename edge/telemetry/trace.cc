@@ -52,7 +52,10 @@ void add_phase(std::string_view key, std::int64_t us, SpanJsonBuilder& span) {
 }  // namespace
 
 Trace::Trace(TraceExporter& tracing, QuickRandom& ids, const http::RequestHead& request, StartContext origin)
-    : tracing_(tracing), start_(std::move(origin)), ids_(ids.fork()), method_(request.method_name) {
+    : tracing_(tracing),
+      start_(std::move(origin)),
+      ids_(ids.make_child_generator()),
+      method_(request.method_name) {
   set_target(request.path);
   request_span_.is_sampled = start_.is_sampled;
   if (start_.parent) {
@@ -82,7 +85,7 @@ void Trace::end_attempt(const http::TraceParent& parent, const upstream::Attempt
     buffered_attempts_.push_back({parent, std::string(attempt.target), attempt});
 }
 
-void Trace::drop() {
+void Trace::discard_spans() {
   export_state_ = ExportState::kDropped;
   buffered_attempts_.clear();
 }
@@ -115,11 +118,11 @@ void Trace::export_spans(const RequestRecord& record, std::int64_t ended_us, Tra
   span.add_string("network.protocol.version", http::version_name(head.version).substr(5));
   span.add_string("user_agent.original", head.fields.value(http::FieldId::kUserAgent));
   span.add_string("meridian.site", record.site).add_string("meridian.peer", record.peer);
-  span.add_string("meridian.cache", label_text(outcome.cache.result()))
-      .add_string("meridian.tier", label_text(outcome.cache.tier()));
+  span.add_string("meridian.cache", metric_label_text(outcome.cache.result()))
+      .add_string("meridian.tier", metric_label_text(outcome.cache.serving_tier()));
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    span.add_string("meridian.miss", http::bad_message_name(outcome.cache.miss_reason()));
-  span.add_string("meridian.detail", outcome.cache.detail())
+    span.add_string("meridian.miss", http::reason_token(outcome.cache.miss_reason()));
+  span.add_string("meridian.detail", outcome.cache.cache_status_detail())
       .add_string("meridian.request_id", record.request_id);
   span.add_string("meridian.traced_for", reason_text(reason));
   if (outcome.status >= 500)

@@ -46,7 +46,7 @@ class Trace final : public upstream::AttemptTracer {
   // Exports the spans of the finished request. Later spans are exported as they end.
   void export_spans(const RequestRecord& record, std::int64_t ended_us, TraceReason reason);
   // Discards the trace of the finished request.
-  void drop();
+  void discard_spans();
 
   // Implementation of upstream::AttemptTracer.
   http::TraceParent begin_attempt() override;

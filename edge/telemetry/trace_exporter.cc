@@ -31,7 +31,7 @@ void write_envelope(const RequestLogFormatter& records, std::string_view service
   json.key("resource").begin_object().key("attributes").begin_array();
   attribute("service.name", service);
   attribute("service.version", version);
-  attribute("service.instance.id", records.edge());
+  attribute("service.instance.id", records.edge_name());
   attribute("meridian.region", records.region());
   json.end_array().end_object();
   json.key("scopeSpans").begin_array().begin_object();
@@ -93,7 +93,7 @@ Result<std::unique_ptr<TraceExporter>> TraceExporter::start(const config::EdgeCo
 
 TraceExporter::~TraceExporter() {
   if (!thread_.joinable()) return;
-  loop_->post([this] { sender_->finish([this] { loop_->stop(); }); });
+  loop_->post([this] { sender_->flush_and_shut_down([this] { loop_->stop(); }); });
   thread_.join();
 }
 

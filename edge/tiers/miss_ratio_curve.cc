@@ -46,7 +46,7 @@ std::size_t MissRatioCurve::histogram_bucket(double bytes) {
   return static_cast<std::size_t>(std::clamp(std::ceil(step), 0.0, static_cast<double>(kSteps - 1)));
 }
 
-std::uint64_t MissRatioCurve::add(std::span<const Sample> samples, std::uint64_t requests) {
+std::uint64_t MissRatioCurve::add_samples(std::span<const Sample> samples, std::uint64_t requests) {
   MutexLock lock(mutex_);
   requests_ += static_cast<double>(requests);
   for (const Sample& sample : samples) {
@@ -60,7 +60,7 @@ void MissRatioCurve::record_access(const Sample& sample) {
   const double stands_for = std::ldexp(1.0, 64) / static_cast<double>(threshold_);
   sampled_weight_ += stands_for;
   ++since_halved_;
-  const std::size_t at = find(sample.hash);
+  const std::size_t at = find_table_slot(sample.hash);
   if (table_[at] == kNone) {
     insert(sample);
     return;
@@ -93,7 +93,7 @@ void MissRatioCurve::insert(const Sample& sample) {
     sampled_keys_.emplace_back();
   }
   sampled_keys_[slot] = {sample.hash, 0, 0};
-  table_[find(sample.hash)] = slot;
+  table_[find_table_slot(sample.hash)] = slot;
   by_hash_.push_back({sample.hash, slot});
   std::push_heap(by_hash_.begin(), by_hash_.end());
   mark_most_recent(slot, sample.bytes);
@@ -105,7 +105,7 @@ std::uint32_t MissRatioCurve::evict_highest_hash() {
   by_hash_.pop_back();
   threshold_ = highest.hash;
   fenwick_add(sampled_keys_[highest.slot].position, 0 - sampled_keys_[highest.slot].bytes);
-  erase_from_table(find(highest.hash));
+  erase_from_table(find_table_slot(highest.hash));
   return highest.slot;
 }
 
@@ -144,7 +144,7 @@ std::uint64_t MissRatioCurve::fenwick_prefix_sum(std::uint32_t position) const {
 
 // Returns the table index of `hash`, or the empty slot where it belongs. Indexes by the low bits, because
 // sampled hashes share their high bits.
-std::size_t MissRatioCurve::find(std::uint64_t hash) const {
+std::size_t MissRatioCurve::find_table_slot(std::uint64_t hash) const {
   std::size_t at = hash & (table_.size() - 1);
   while (table_[at] != kNone && sampled_keys_[table_[at]].hash != hash) at = (at + 1) & (table_.size() - 1);
   return at;
@@ -171,7 +171,7 @@ void MissRatioCurve::halve_weights() {
   since_halved_ = 0;
 }
 
-MissRatioCurve::Curve MissRatioCurve::evaluate_at(std::span<const std::uint64_t> sizes) const {
+MissRatioCurve::Curve MissRatioCurve::estimate_miss_ratios(std::span<const std::uint64_t> sizes) const {
   MutexLock lock(mutex_);
   Curve curve;
   curve.requests = requests_;
@@ -194,7 +194,7 @@ MissRatioCurve::Curve MissRatioCurve::evaluate_at(std::span<const std::uint64_t>
 void MissRatioSampler::add_sample(std::uint64_t hash, std::uint64_t bytes) {
   batch_[count_++] = {hash, bytes};
   if (count_ < kBatch) return;
-  threshold_ = curve_.add(batch_, requests_);
+  threshold_ = curve_.add_samples(batch_, requests_);
   requests_ = 0;
   count_ = 0;
 }

@@ -31,7 +31,7 @@ class MissRatioCurve {
 
   // Adds the samples drawn from `requests` requests, ignoring those whose hash is not below the threshold.
   // Returns the new threshold.
-  std::uint64_t add(std::span<const Sample> samples, std::uint64_t requests) EXCLUDES(mutex_);
+  std::uint64_t add_samples(std::span<const Sample> samples, std::uint64_t requests) EXCLUDES(mutex_);
 
   struct Point {
     std::uint64_t bytes = 0;
@@ -43,7 +43,7 @@ class MissRatioCurve {
     double rate = 0;            // the share of keys that is sampled
     std::vector<Point> points;  // one per requested size, in order; empty until requests were seen
   };
-  Curve evaluate_at(std::span<const std::uint64_t> sizes) const EXCLUDES(mutex_);
+  Curve estimate_miss_ratios(std::span<const std::uint64_t> sizes) const EXCLUDES(mutex_);
   std::size_t footprint_bytes() const;
 
   static constexpr std::size_t kMinSamples = 256;
@@ -83,7 +83,7 @@ class MissRatioCurve {
   // To subtract, add the negated value; it wraps around.
   void fenwick_add(std::uint32_t position, std::uint64_t bytes) REQUIRES(mutex_);
   std::uint64_t fenwick_prefix_sum(std::uint32_t position) const REQUIRES(mutex_);
-  std::size_t find(std::uint64_t hash) const REQUIRES(mutex_);
+  std::size_t find_table_slot(std::uint64_t hash) const REQUIRES(mutex_);
   void erase_from_table(std::size_t at) REQUIRES(mutex_);
 
   const std::size_t max_samples_;
@@ -106,7 +106,7 @@ class MissRatioCurve {
 // and one comparison. Not thread-safe.
 class MissRatioSampler {
  public:
-  explicit MissRatioSampler(MissRatioCurve& curve) : curve_(curve), threshold_(curve.add({}, 0)) {}
+  explicit MissRatioSampler(MissRatioCurve& curve) : curve_(curve), threshold_(curve.add_samples({}, 0)) {}
   // Counts a request. Returns true if its key is sampled; the caller must then pass its size to add_sample().
   bool should_sample(std::uint64_t hash) {
     ++requests_;

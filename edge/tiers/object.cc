@@ -48,9 +48,9 @@ std::size_t block_bytes(std::span<const SharedBytes> body) {
 
 }  // namespace
 
-std::uint64_t hash_of_key(std::string_view key) { return hash_bytes(key); }
+std::uint64_t hash_cache_key(std::string_view key) { return hash_bytes(key); }
 
-std::uint64_t Object::key_hash() const { return hash_of_key(key()); }
+std::uint64_t Object::key_hash() const { return hash_cache_key(key()); }
 
 char* Object::write_key_and_head(std::string_view key, std::string_view head) {
   return append(append(const_cast<char*>(key_and_head_data()), key), head);
@@ -81,13 +81,14 @@ Ref<Object> Object::make_large(std::string_view key, const ObjectMeta& meta, std
   return object;
 }
 
-Ref<Object> Object::make_detached(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                                  std::uint64_t body_size, Ref<const RefCounted> body) {
+Ref<Object> Object::make_with_detached_body(std::string_view key, const ObjectMeta& meta,
+                                            std::string_view head, std::uint64_t body_size,
+                                            Ref<const RefCounted> body) {
   const SharedBytes place{std::move(body), nullptr, 0};
   Ref<Object> object = make_large(key, meta, head, {&place, 1});
   if (!object) return object;
   object->packed_ |= body_size << kBodyShift;
-  object->mark_cold_copy();
+  object->mark_stored_in_cold_tier();
   return object;
 }
 
@@ -100,7 +101,7 @@ SharedBytes Object::body_piece(std::size_t index) const {
   DCHECK(index < body_piece_count());
   if (is_large()) return body_buffers()[index];
   const std::string_view body = inline_body();
-  return {Ref<const RefCounted>::share(this), body.data(), body.size()};
+  return {Ref<const RefCounted>::add_ref_and_wrap(this), body.data(), body.size()};
 }
 
 std::string_view Object::inline_body() const {
@@ -110,14 +111,14 @@ std::string_view Object::inline_body() const {
 
 Ref<Object> Object::with_new_head(const ObjectMeta& meta, std::string_view head) const {
   if (detached_body() != nullptr)
-    return make_detached(key(), meta, head, body_size(), body_buffers()[0].owner);
+    return make_with_detached_body(key(), meta, head, body_size(), body_buffers()[0].owner);
   if (is_large()) return make_large(key(), meta, head, {body_buffers(), large_body_header().count});
   const SharedBytes body = SharedBytes::from_static(inline_body());
   return make(key(), meta, head, {&body, 1});
 }
 
 std::size_t Object::footprint_bytes() const noexcept {
-  return allocated_bytes(this) + (is_large() ? large_body_header().block_bytes : 0);
+  return malloc_footprint_bytes(this) + (is_large() ? large_body_header().block_bytes : 0);
 }
 
 void Object::destroy() const noexcept {

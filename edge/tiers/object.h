@@ -52,8 +52,9 @@ class Object final : public RefCounted {
 
   // Creates an object that holds only the key, head and metadata; `body` refers to a body that another tier
   // returns piece by piece. Such an object can be checked, revalidated and cached in RAM like any other.
-  static Ref<Object> make_detached(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                                   std::uint64_t body_size, Ref<const RefCounted> body);
+  static Ref<Object> make_with_detached_body(std::string_view key, const ObjectMeta& meta,
+                                             std::string_view head, std::uint64_t body_size,
+                                             Ref<const RefCounted> body);
 
   std::string_view key() const { return {key_and_head_data(), key_size()}; }
   std::string_view head() const { return {key_and_head_data() + key_size(), head_size()}; }
@@ -76,18 +77,24 @@ class Object final : public RefCounted {
   Ref<Object> with_new_head(const ObjectMeta& meta, std::string_view head) const;
   // Records that SSD or memcached also has the object, so that it need not be written there again.
   // Thread-safe.
-  void mark_cold_copy() const { head_and_copy_.fetch_or(kColdCopyBit, std::memory_order_relaxed); }
+  void mark_stored_in_cold_tier() const { head_and_copy_.fetch_or(kColdCopyBit, std::memory_order_relaxed); }
   // Clears the cold-copy flag, because the cold tier's copy is out of date.
-  void clear_cold_copy() const { head_and_copy_.fetch_and(~kColdCopyBit, std::memory_order_relaxed); }
-  bool has_cold_copy() const { return (head_and_copy_.load(std::memory_order_relaxed) & kColdCopyBit) != 0; }
+  void clear_stored_in_cold_tier() const {
+    head_and_copy_.fetch_and(~kColdCopyBit, std::memory_order_relaxed);
+  }
+  bool is_stored_in_cold_tier() const {
+    return (head_and_copy_.load(std::memory_order_relaxed) & kColdCopyBit) != 0;
+  }
   // Marks a copy of an object that another edge owns: cold tiers do not store it. Call this before the object
   // is shared.
-  void mark_hot_copy() { packed_ |= kHotCopyBit; }
-  bool is_hot_copy() const { return (packed_ & kHotCopyBit) != 0; }
+  void mark_as_peer_replica() { packed_ |= kHotCopyBit; }
+  bool is_peer_replica() const { return (packed_ & kHotCopyBit) != 0; }
   // Returns the stamp in which the purge check caches its last result for this object. Thread-safe, initially
   // 0, and never persisted.
-  std::uint64_t purge_check_stamp() const { return purge_check_stamp_.load(std::memory_order_relaxed); }
-  void set_purge_check_stamp(std::uint64_t stamp) const {
+  std::uint64_t purge_index_version_checked() const {
+    return purge_check_stamp_.load(std::memory_order_relaxed);
+  }
+  void set_purge_index_version_checked(std::uint64_t stamp) const {
     purge_check_stamp_.store(stamp, std::memory_order_relaxed);
   }
   // Returns the size of the object's allocation plus the blocks that it keeps alive, each counted once.
@@ -128,15 +135,15 @@ class Object final : public RefCounted {
   }
   char* write_key_and_head(std::string_view key, std::string_view head);
 
-  // Bit field: the head size and the has_cold_copy() flag.
+  // Bit field: the head size and the is_stored_in_cold_tier() flag.
   mutable std::atomic<std::uint32_t> head_and_copy_;
-  // Bit field: the body size, the is_hot_copy() and is_large() flags, and the key size.
+  // Bit field: the body size, the is_peer_replica() and is_large() flags, and the key size.
   std::uint64_t packed_;
   mutable std::atomic<std::uint64_t> purge_check_stamp_{0};
   ObjectMeta meta_;
 };
 
 // Returns the hash of a cache key, which is identical in every tier and process.
-std::uint64_t hash_of_key(std::string_view key);
+std::uint64_t hash_cache_key(std::string_view key);
 
 }  // namespace meridian

@@ -75,7 +75,7 @@ class BodyPacker {
 
   void copy_pending() {
     if (pending_.empty()) return;
-    Ref<Block> block = Block::allocate(pending_bytes_);
+    Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(pending_bytes_);
     char* to = block->data();
     for (const std::string_view bytes : pending_) {
       std::memcpy(to, bytes.data(), bytes.size());

@@ -22,7 +22,7 @@ Ref<const Object> ObjectShard::find(std::uint64_t hash, std::string_view key) {
   if ((node.fingerprint_and_frequency & kFrequencyMask) < EvictionPolicy::kMaxFrequency) {
     ++node.fingerprint_and_frequency;
   }
-  return Ref<const Object>::share(node.object);
+  return Ref<const Object>::add_ref_and_wrap(node.object);
 }
 
 ObjectShard::LookupCounts ObjectShard::lookup_counts() const {
@@ -95,7 +95,7 @@ Ref<const Object> ObjectShard::replace_object(NodeId node, Ref<const Object> obj
   return Ref<const Object>::adopt(std::exchange(nodes_[node].object, object.release()));
 }
 
-Ref<const Object> ObjectShard::extract(NodeId id) {
+Ref<const Object> ObjectShard::remove_node(NodeId id) {
   MutexLock lock(mutex_);
   Node& node = nodes_[id];
   Link* link = &buckets_[bucket_index(node.fingerprint())];
@@ -114,18 +114,18 @@ const Object& ObjectShard::object(NodeId node) const {
   return *nodes_[node].object;
 }
 
-unsigned ObjectShard::frequency(NodeId node) const {
+unsigned ObjectShard::hit_count(NodeId node) const {
   MutexLock lock(mutex_);
   return nodes_[node].fingerprint_and_frequency & kFrequencyMask;
 }
 
-void ObjectShard::set_frequency(NodeId node, unsigned frequency) {
+void ObjectShard::set_hit_count(NodeId node, unsigned frequency) {
   MutexLock lock(mutex_);
   std::uint32_t& word = nodes_[node].fingerprint_and_frequency;
   word = (word & ~kFrequencyMask) | (frequency & kFrequencyMask);
 }
 
-bool ObjectShard::holds_instance(std::uint64_t hash, const Object& object) const {
+bool ObjectShard::contains_same_object(std::uint64_t hash, const Object& object) const {
   MutexLock lock(mutex_);
   const Link link = find_link(make_fingerprint(hash), object.key());
   return link != 0 && nodes_[link - 1].object == &object;
@@ -140,7 +140,7 @@ ObjectShard::NodeId ObjectShard::collect_objects(NodeId from, std::size_t max_no
     const Node& node = nodes_[id];
     if (node.object == nullptr) continue;
     if (frequency && (node.fingerprint_and_frequency & kFrequencyMask) != *frequency) continue;
-    to.push_back(Ref<const Object>::share(node.object));
+    to.push_back(Ref<const Object>::add_ref_and_wrap(node.object));
   }
   return end < fresh_node_ ? end : 0;
 }

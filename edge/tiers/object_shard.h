@@ -42,11 +42,11 @@ class alignas(64) ObjectShard {
   // Replaces the node's object by another with the same key, and returns the old object. The hit count is
   // preserved.
   Ref<const Object> replace_object(NodeId node, Ref<const Object> object) EXCLUDES(mutex_);
-  Ref<const Object> extract(NodeId node) EXCLUDES(mutex_);
+  Ref<const Object> remove_node(NodeId node) EXCLUDES(mutex_);
   // Returns the node's object. The reference is valid until a writer changes the node.
   const Object& object(NodeId node) const EXCLUDES(mutex_);
-  unsigned frequency(NodeId node) const EXCLUDES(mutex_);
-  void set_frequency(NodeId node, unsigned frequency) EXCLUDES(mutex_);
+  unsigned hit_count(NodeId node) const EXCLUDES(mutex_);
+  void set_hit_count(NodeId node, unsigned frequency) EXCLUDES(mutex_);
   // Appends the objects of up to `max_nodes` nodes, starting at `from`, to `to`. If `frequency` is set,
   // appends only objects with that hit count. Returns the next node to scan, or 0 at the end.
   NodeId collect_objects(NodeId from, std::size_t max_nodes, std::optional<unsigned> frequency,
@@ -55,7 +55,7 @@ class alignas(64) ObjectShard {
   // to scan, or 0 at the end. Thread-safe.
   NodeId decay_saturated_hit_counts(NodeId from, std::size_t max_nodes) EXCLUDES(mutex_);
   // Returns true if the object's key maps to this exact instance. Thread-safe.
-  bool holds_instance(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);
+  bool contains_same_object(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);
   // Removes all objects and frees the index memory.
   void clear() EXCLUDES(mutex_);
   std::size_t footprint_bytes() const EXCLUDES(mutex_);

@@ -44,10 +44,10 @@ class RamTier::Entries final : public EvictionPolicy::EntryAccessor {
   std::uint64_t bytes(EntryId id) override { return object(id).footprint_bytes(); }
   std::uint64_t hash(EntryId id) override { return object(id).key_hash(); }
   unsigned frequency(EntryId id) override {
-    return tier_.shard_for_entry(id).frequency(tier_.node_for_entry(id));
+    return tier_.shard_for_entry(id).hit_count(tier_.node_for_entry(id));
   }
   void set_frequency(EntryId id, unsigned frequency) override {
-    tier_.shard_for_entry(id).set_frequency(tier_.node_for_entry(id), frequency);
+    tier_.shard_for_entry(id).set_hit_count(tier_.node_for_entry(id), frequency);
   }
 
  private:
@@ -69,7 +69,7 @@ RamTier::RamTier(Options options)
 
 RamTier::~RamTier() = default;
 
-RamTier::KeyLocation RamTier::locate_key(std::uint64_t hash) const {
+RamTier::KeyLocation RamTier::shard_and_hash_for_key(std::uint64_t hash) const {
   // Mix in a random seed to prevent hash flooding: clients choose the keys, and the key hash is public.
   const auto product = static_cast<unsigned __int128>(hash ^ seed_) * 0x9E3779B97F4A7C15ULL;
   const std::uint64_t spread =
@@ -78,12 +78,12 @@ RamTier::KeyLocation RamTier::locate_key(std::uint64_t hash) const {
 }
 
 Ref<const Object> RamTier::find(std::uint64_t hash, std::string_view key) {
-  const KeyLocation place = locate_key(hash);
+  const KeyLocation place = shard_and_hash_for_key(hash);
   return shards_[place.shard].find(place.hash, key);
 }
 
 void RamTier::get(std::string_view key, std::function<void(Ref<const Object>)> done) {
-  done(find(hash_of_key(key), key));
+  done(find(hash_cache_key(key), key));
 }
 
 void RamTier::put(Ref<const Object> object) {
@@ -109,22 +109,22 @@ bool RamTier::put_if(const Ref<const Object>& object, const std::function<bool()
 
 bool RamTier::put_if_absent(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
   if (!object) return false;
-  const KeyLocation place = locate_key(object->key_hash());
+  const KeyLocation place = shard_and_hash_for_key(object->key_hash());
   return put_if(object, [&] { return !has_key(place, object->key()) && still_valid(); });
 }
 
 bool RamTier::has_key(std::uint64_t hash, std::string_view key) const {
-  return has_key(locate_key(hash), key);
+  return has_key(shard_and_hash_for_key(hash), key);
 }
 
-bool RamTier::holds_instance(const Object& object) const {
-  const KeyLocation place = locate_key(object.key_hash());
-  return shards_[place.shard].holds_instance(place.hash, object);
+bool RamTier::contains_same_object(const Object& object) const {
+  const KeyLocation place = shard_and_hash_for_key(object.key_hash());
+  return shards_[place.shard].contains_same_object(place.hash, object);
 }
 
 Ref<const Object> RamTier::put_locked(const Ref<const Object>& object, std::uint64_t bytes,
                                       EvictedList& evicted) {
-  const KeyLocation place = locate_key(object->key_hash());
+  const KeyLocation place = shard_and_hash_for_key(object->key_hash());
   ObjectShard& shard = shards_[place.shard];
   const auto held = shard.find_node(place.hash, object->key());
   Ref<const Object> replaced;
@@ -165,7 +165,7 @@ Ref<const Object> RamTier::replace_entry_object(EntryId id, Ref<const Object> ob
 }
 
 Ref<const Object> RamTier::extract_entry(EntryId id) {
-  Ref<const Object> object = shard_for_entry(id).extract(node_for_entry(id));
+  Ref<const Object> object = shard_for_entry(id).remove_node(node_for_entry(id));
   object_bytes_ -= object->footprint_bytes();
   --counts_.objects;
   return object;
@@ -207,7 +207,7 @@ void RamTier::rebuild_index(EvictedList& evicted) {
     if (bytes > capacity_bytes_) break;
   }
   for (auto kept = first_kept; kept != all.end(); ++kept) {
-    insert(locate_key(kept->object->key_hash()), kept->object, kept->object->footprint_bytes());
+    insert(shard_and_hash_for_key(kept->object->key_hash()), kept->object, kept->object->footprint_bytes());
   }
   counts_.evictions += static_cast<std::uint64_t>(first_kept - all.begin());
   std::move(all.begin(), first_kept, std::back_inserter(evicted));
@@ -219,7 +219,7 @@ void RamTier::notify_evicted(EvictedList evicted) const {
 }
 
 void RamTier::remove(std::string_view key) {
-  const KeyLocation place = locate_key(hash_of_key(key));
+  const KeyLocation place = shard_and_hash_for_key(hash_cache_key(key));
   Ref<const Object> removed;
   MutexLock lock(writer_mutex_);
   const auto held = shards_[place.shard].find_node(place.hash, key);
@@ -227,7 +227,7 @@ void RamTier::remove(std::string_view key) {
 }
 
 bool RamTier::remove_if_current(const Object& object) {
-  const KeyLocation place = locate_key(object.key_hash());
+  const KeyLocation place = shard_and_hash_for_key(object.key_hash());
   ObjectShard& shard = shards_[place.shard];
   Ref<const Object> removed;
   MutexLock lock(writer_mutex_);
@@ -242,7 +242,7 @@ bool RamTier::replace(const Object& expected, Ref<const Object> next) {
   const std::uint64_t bytes = next ? next->footprint_bytes() : 0;
   if (!next || bytes > max_object_bytes()) return false;
   DCHECK(next->key() == expected.key());
-  const KeyLocation place = locate_key(expected.key_hash());
+  const KeyLocation place = shard_and_hash_for_key(expected.key_hash());
   ObjectShard& shard = shards_[place.shard];
   EvictedList evicted;
   Ref<const Object> replaced;
@@ -273,8 +273,8 @@ void RamTier::set_capacity(std::uint64_t capacity_bytes) {
   notify_evicted(std::move(evicted));
 }
 
-bool RamTier::scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
-                        std::optional<unsigned> frequency) const {
+bool RamTier::scan_next_batch(ScanCursor& place, std::vector<Ref<const Object>>& to,
+                              std::optional<unsigned> frequency) const {
   place.node = shards_[place.shard].collect_objects(place.node, kWalkStep, frequency, to);
   return advance_cursor(place);
 }

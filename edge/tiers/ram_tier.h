@@ -34,7 +34,7 @@ class RamTier final : public Tier {
   explicit RamTier(Options options);
   ~RamTier() override;
 
-  // Looks up a key without allocating, under one short lock. `hash` is hash_of_key(key).
+  // Looks up a key without allocating, under one short lock. `hash` is hash_cache_key(key).
   Ref<const Object> find(std::uint64_t hash, std::string_view key);
   // Stores the object only if `still_valid` returns true; otherwise changes nothing and returns false.
   // `still_valid` runs under the writer lock, so it must be short and take no lock that callers of this tier
@@ -50,7 +50,7 @@ class RamTier final : public Tier {
   // Returns true if the key is present. Does not count as a lookup.
   bool has_key(std::uint64_t hash, std::string_view key) const;
   // Returns true if the object's key maps to this exact instance. Does not count as a lookup.
-  bool holds_instance(const Object& object) const;
+  bool contains_same_object(const Object& object) const;
   // Replaces `expected` by `next`, which has the same key. Returns false, and changes nothing, if the key has
   // another object by now, or if `next` is too large.
   bool replace(const Object& expected, Ref<const Object> next);
@@ -60,21 +60,21 @@ class RamTier final : public Tier {
   // popularity history.
   void set_capacity(std::uint64_t capacity_bytes);
 
-  // scan_step() scans all objects in small steps, and keeps its position in a ScanCursor. Each step appends
-  // zero or more objects to `to`. If `frequency` is set, only objects with exactly that hit count are
+  // scan_next_batch() scans all objects in small steps, and keeps its position in a ScanCursor. Each step
+  // appends zero or more objects to `to`. If `frequency` is set, only objects with exactly that hit count are
   // appended.
   //
-  // Objects added or removed meanwhile may or may not be seen. At the end, scan_step() returns false and
-  // resets the cursor.
+  // Objects added or removed meanwhile may or may not be seen. At the end, scan_next_batch() returns false
+  // and resets the cursor.
   struct ScanCursor {
     unsigned shard = 0;
     ObjectShard::NodeId node = 0;
   };
-  bool scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
-                 std::optional<unsigned> frequency = {}) const;
-  // Advances the cursor like scan_step(), and decrements each hit count that is at its maximum. A later scan
-  // can then tell which objects were requested since. As a side effect, an object that is not requested again
-  // is evicted one pass through the eviction queue sooner.
+  bool scan_next_batch(ScanCursor& place, std::vector<Ref<const Object>>& to,
+                       std::optional<unsigned> frequency = {}) const;
+  // Advances the cursor like scan_next_batch(), and decrements each hit count that is at its maximum. A later
+  // scan can then tell which objects were requested since. As a side effect, an object that is not requested
+  // again is evicted one pass through the eviction queue sooner.
   bool decay_saturated_hit_counts(ScanCursor& place);
 
   std::string_view name() const override { return "ram"; }
@@ -93,7 +93,7 @@ class RamTier final : public Tier {
   };
   using EvictedList = std::vector<Evicted>;
 
-  KeyLocation locate_key(std::uint64_t hash) const;
+  KeyLocation shard_and_hash_for_key(std::uint64_t hash) const;
   EntryId make_entry_id(unsigned shard, ObjectShard::NodeId node) const {
     return node << shard_bits_ | shard;
   }

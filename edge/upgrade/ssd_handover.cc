@@ -96,7 +96,7 @@ void SsdHandover::try_reclaim_tier() {
 }
 
 void SsdHandover::resume_using_tier() {
-  if (std::exchange(state_, State::kOurs) != State::kOurs) copier_.resume();
+  if (std::exchange(state_, State::kOurs) != State::kOurs) copier_.resume_background_copying();
   removed_key_feed().stop_recording();
   if (taken_back_) std::exchange(taken_back_, nullptr)();
 }

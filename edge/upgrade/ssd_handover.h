@@ -33,7 +33,7 @@ class SsdHandover {
   // Sets the callback that runs on the event loop when there are removed cache keys to forward to the new
   // process.
   void set_removals_callback(std::function<void()> removed) { removed_ = std::move(removed); }
-  RemovalFeed& removed_key_feed() { return cold_.removal_feed(); }
+  RemovedKeyQueue& removed_key_feed() { return cold_.removal_feed(); }
 
  private:
   enum class State : std::uint8_t { kOurs, kCopying, kReleasing, kReleased };

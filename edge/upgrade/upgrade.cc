@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::int64_t kSuccessorTimeoutMs = 60'000;
 // Maximum number of packets queued for the new process. At this limit, further notices of removed cache keys
-// wait in RemovalFeed, a bounded queue.
+// wait in RemovedKeyQueue, a bounded queue.
 constexpr std::size_t kMaxUnsent = 4096;
 
 std::vector<char*> pointers_to(std::vector<std::string>& strings) {
@@ -71,16 +71,16 @@ BinaryUpgrade::BinaryUpgrade(EventLoop& loop, std::string program, std::vector<s
       program_(std::move(program)),
       arguments_(std::move(arguments)),
       ssd_(ssd),
-      timeout_(loop, [this] { finish(false); }) {
-  if (ssd_ != nullptr) ssd_->set_removals_callback([this] { send_removals_unless_full(); });
+      timeout_(loop, [this] { finish_upgrade(false); }) {
+  if (ssd_ != nullptr) ssd_->set_removals_callback([this] { send_removed_keys_unless_backlogged(); });
 }
 
 BinaryUpgrade::~BinaryUpgrade() {
   if (ssd_ != nullptr) ssd_->set_removals_callback(nullptr);
-  close();
+  close_successor_connection();
 }
 
-void BinaryUpgrade::close() {
+void BinaryUpgrade::close_successor_connection() {
   watch_.reset();
   unsent_.clear();
   if (ssd_ != nullptr) ssd_->removed_key_feed().stop_recording();
@@ -146,15 +146,15 @@ void BinaryUpgrade::on_fd_ready(bool readable, bool writable) {
     if (bytes > 0) {
       handle_message(message);
     } else if (is_in_progress()) {
-      finish(false);
+      finish_upgrade(false);
     } else {
-      close();
+      close_successor_connection();
     }
   }
 }
 
 void BinaryUpgrade::handle_message(UpgradeMessage message) {
-  if (message == UpgradeMessage::kServing && is_in_progress()) return finish(true);
+  if (message == UpgradeMessage::kServing && is_in_progress()) return finish_upgrade(true);
   if (message == UpgradeMessage::kRequestSsd) return release_ssd();
   if (message == UpgradeMessage::kReturnSsd && ssd_ != nullptr)
     return ssd_->reclaim_tier([this] { send_message(UpgradeMessage::kSsdKept); });
@@ -175,7 +175,7 @@ void BinaryUpgrade::release_ssd() {
   });
 }
 
-void BinaryUpgrade::send_removals_unless_full() {
+void BinaryUpgrade::send_removed_keys_unless_backlogged() {
   if (unsent_.size() < kMaxUnsent) send_removed_keys();
 }
 
@@ -184,7 +184,7 @@ void BinaryUpgrade::send_removed_keys() {
   const std::optional<std::vector<std::string>> keys = ssd_->removed_key_feed().take_queued_keys();
   // The queue of removed cache keys has overflowed, so some removals are lost. Abort, because the new process
   // would keep serving those outdated responses.
-  if (!keys) return is_in_progress() ? finish(false) : close();
+  if (!keys) return is_in_progress() ? finish_upgrade(false) : close_successor_connection();
   for (const std::string& key : *keys) send_message(UpgradeMessage::kRemoved, key);
 }
 
@@ -203,10 +203,10 @@ void BinaryUpgrade::send_queued_packets() {
     unsent_.pop_front();
   }
   watch_->set_interest(true, !unsent_.empty());
-  if (was_full) send_removals_unless_full();
+  if (was_full) send_removed_keys_unless_backlogged();
 }
 
-void BinaryUpgrade::finish(bool serves) {
+void BinaryUpgrade::finish_upgrade(bool serves) {
   timeout_.cancel();
   if (serves) {
     // Without MAINPID, systemd treats the exit of this process as the end of the service. The empty STATUS
@@ -219,7 +219,7 @@ void BinaryUpgrade::finish(bool serves) {
   std::exchange(ended_, nullptr)(serves);
 }
 
-void BinaryUpgrade::abandon() {
+void BinaryUpgrade::abort_upgrade() {
   if (!is_in_progress()) return;
   timeout_.cancel();
   ended_ = nullptr;
@@ -230,7 +230,7 @@ void BinaryUpgrade::abandon() {
 // it receives kMayWrite, which has not been sent.
 void BinaryUpgrade::kill_successor() {
   kill_and_wait(child_pidfd_);
-  close();
+  close_successor_connection();
   if (ssd_ != nullptr) ssd_->reclaim_tier({});
 }
 

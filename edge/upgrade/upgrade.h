@@ -35,7 +35,7 @@ class BinaryUpgrade final : public FdHandler {
                                    std::function<void(bool)> ended);
   bool is_in_progress() const { return ended_ != nullptr; }
   // Kills the new process if it is not serving yet, without calling the `ended` callback.
-  void abandon();
+  void abort_upgrade();
   // Returns the PID of the latest successor.
   int successor_pid() const { return child_; }
 
@@ -48,12 +48,12 @@ class BinaryUpgrade final : public FdHandler {
   void handle_message(UpgradeMessage message);
   void release_ssd();
   void send_message(UpgradeMessage message, std::string_view key = {});
-  void send_removals_unless_full();
+  void send_removed_keys_unless_backlogged();
   void send_removed_keys();
   void send_queued_packets();
-  void finish(bool serves);
+  void finish_upgrade(bool serves);
   void kill_successor();
-  void close();
+  void close_successor_connection();
 
   EventLoop& loop_;
   std::string program_;

@@ -12,7 +12,7 @@ namespace {
 struct Gathered {
   std::size_t left = 0;  // workers that have not replied yet
   std::vector<live::PartialQueryResult> parts;
-  live::LiveRequestSource::Done done;
+  live::LiveQueryRunner::Done done;
 };
 
 // Merges one worker's results into `to`. Matches them by query ID, because a query may not have reached every

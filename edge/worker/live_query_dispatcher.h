@@ -10,7 +10,7 @@ namespace meridian::edge {
 
 // Sends operators' queries about live requests to all workers, and merges the results. Runs on the control
 // thread, which must stop after the workers stop and before they are destroyed.
-class LiveQueryDispatcher final : public live::LiveRequestSource {
+class LiveQueryDispatcher final : public live::LiveQueryRunner {
  public:
   // Registers a worker. Call before the first query.
   void add_worker(EventLoop& loop, Worker& worker) { workers_.push_back({&loop, &worker}); }

@@ -9,7 +9,7 @@ constexpr std::int64_t kReservedLifetimeMs = 2000;
 
 std::uint64_t ReservedConnections::add(http::ServerConnection& connection) {
   entries_.emplace(++last_id_, Entry{&connection, loop_.now_ms()});
-  if (!timer_.armed()) timer_.arm(kReservedLifetimeMs);
+  if (!timer_.is_armed()) timer_.arm(kReservedLifetimeMs);
   return last_id_;
 }
 

@@ -14,10 +14,10 @@ namespace meridian::edge {
 // Handles the connections that a worker accepts when only its reserve of file descriptors is left. Health
 // checks and purges are answered; all other requests get 503. A connection closes after one request or a few
 // seconds. The worker owns the connections. Runs on the worker's event loop.
-class ReservedConnections final : public http::ConnectionHost {
+class ReservedConnections final : public http::ServerConnectionOwner {
  public:
   // `pressure` is the load-shedding state that the worker's requests read.
-  ReservedConnections(EventLoop& loop, http::ConnectionHost& worker, limits::ShedLevel& pressure)
+  ReservedConnections(EventLoop& loop, http::ServerConnectionOwner& worker, limits::ShedLevel& pressure)
       : loop_(loop),
         worker_(worker),
         pressure_(pressure),
@@ -38,7 +38,7 @@ class ReservedConnections final : public http::ConnectionHost {
     std::int64_t since_ms;
   };
   void drain_expired_connections();
-  // Implementation of http::ConnectionHost.
+  // Implementation of http::ServerConnectionOwner.
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override {
     return worker_.on_bad_request(bad, peer);
@@ -52,7 +52,7 @@ class ReservedConnections final : public http::ConnectionHost {
   }
 
   EventLoop& loop_;
-  http::ConnectionHost& worker_;
+  http::ServerConnectionOwner& worker_;
   limits::ShedLevel& pressure_;
   std::map<std::uint64_t, Entry> entries_;
   std::uint64_t last_id_ = 0;

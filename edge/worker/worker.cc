@@ -18,7 +18,7 @@
 namespace meridian::edge {
 namespace {
 
-http::h2::Limits http2_limits(const config::Http2Config& config) {
+http::h2::Http2Limits http2_limits(const config::Http2Config& config) {
   return {.streams = config.streams,
           .upload_window_bytes = config.upload_window_bytes,
           .resets = config.resets,
@@ -37,8 +37,8 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
     : loop_(loop),
       counters_(counters),
       open_connections_(connections),
-      context_(loop, shared, counters, config.resolver, [this] { check_drained(); }),
-      tunnels_(loop, counters, connections, [this] { check_drained(); }),
+      context_(loop, shared, counters, config.resolver, [this] { finish_drain_if_idle(); }),
+      tunnels_(loop, counters, connections, [this] { finish_drain_if_idle(); }),
       requests_(context_, log, tunnels_),
       reserved_(loop, *this, context_.shed_level()),
       descriptor_limit_(descriptor_limit()),
@@ -61,7 +61,7 @@ void Worker::destroy_connections() {
 }
 
 void Worker::listen(const ListenSocket& socket, Protocols protocols) {
-  DescriptorReserve* const reserve = this;
+  FdExhaustionPolicy* const reserve = this;
   const auto on_socket = [this, spoken = std::make_shared<const Protocols>(std::move(protocols))](
                              int fd, const SocketAddress& peer) {
     if (fd >= first_reserved_fd()) {
@@ -112,31 +112,31 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
         open_connections_.fetch_sub(1, std::memory_order_relaxed);
         if (its_fd >= 0) accept_client_socket(its_fd, client, *protocols, true);
         // If the drain's grace period is already over, drain this new connection too.
-        if (drained_ && !grace_timer_.armed()) drain_connections();
-        check_drained();
+        if (drained_ && !grace_timer_.is_armed()) drain_connections();
+        finish_drain_if_idle();
       });
   ProxyHeaderReader* const key = reader.get();
   proxied_.emplace(key, std::move(reader));
 }
 
-void Worker::attach(ClientTrafficSampler& traffic) {
+void Worker::attach_dependency(ClientTrafficSampler& traffic) {
   traffic_ = &traffic;
   requests_.set_traffic_counter(traffic);
 }
 
-void Worker::attach(TraceExporter& tracing) {
+void Worker::attach_dependency(TraceExporter& tracing) {
   tracer_ = std::make_unique<Tracer>(tracing, loop_);
   context_.attach(*tracer_);
 }
 
-void Worker::attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload) {
+void Worker::attach_dependency(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload) {
   context_.attach(rates);
-  inbox_ = std::make_unique<limits::RateCountReceiver>(rates);
+  inbox_ = std::make_unique<limits::RateLimitUsageReceiver>(rates);
   overload_ = std::make_unique<limits::WorkerLagMonitor>(loop_, overload, counters_, context_.shed_level(),
                                                          [this] { close_largest_connections(); });
 }
 
-void Worker::prefetch_for_drains(const std::set<DrainTarget>& places, const Logger& logger) {
+void Worker::prefetch_for_draining_peers(const std::set<DrainTarget>& places, const Logger& logger) {
   const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainTarget& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
@@ -168,9 +168,11 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   counters_.adjust_gauge(stats::kConnections, +1, transport);
   // Sample the client's RTT, which the kernel measured during the TCP handshake.
   if (traffic_ != nullptr && !is_proxied && traffic_->should_sample_connection())
-    traffic_->record_rtt_sample(context_.client_locations().find(stream->peer()), tcp_rtt_us(stream->fd()));
+    traffic_->record_rtt_sample(context_.client_locations().find(stream->peer_address()),
+                                tcp_rtt_us(stream->fd()));
   const http::ServerLimits& limits = context_.current_site_view()->limits;
-  http::ConnectionHost& host = is_reserved ? static_cast<http::ConnectionHost&>(reserved_) : *this;
+  http::ServerConnectionOwner& host =
+      is_reserved ? static_cast<http::ServerConnectionOwner&>(reserved_) : *this;
   auto server = offers_http2
                     ? http::h2::negotiate_http_version(
                           loop_, std::move(stream), limits,
@@ -207,8 +209,8 @@ std::unique_ptr<http::ServerConnection> Worker::detach_connection(http::ServerCo
 
 void Worker::on_connection_closed(http::ServerConnection& connection) {
   // The connection is still on the call stack, so it is destroyed at the end of the loop iteration.
-  loop_.at_end_of_iteration([this, dead = std::shared_ptr<http::ServerConnection>(
-                                       detach_connection(connection))] { check_drained(); });
+  loop_.defer_to_end_of_iteration([this, dead = std::shared_ptr<http::ServerConnection>(
+                                             detach_connection(connection))] { finish_drain_if_idle(); });
 }
 
 void Worker::record_rejected_connection(stats::Limit limit, const std::string& why) {
@@ -273,12 +275,12 @@ void Worker::close_largest_connections() {
   large.resize((large.size() + 7) / 8);
   for (const auto& [bytes, connection] : large) detach_connection(*connection);
   counters_.add_n(stats::kShed, large.size(), stats::Shed::kConnection, stats::OverloadCause::kMemory);
-  check_drained();
+  finish_drain_if_idle();
 }
 
-bool Worker::try_handle_peer_rate_counts(http::Exchange& exchange) {
+bool Worker::try_handle_rate_limit_sync(http::Exchange& exchange) {
   return exchange.request().method == http::Method::kPost && inbox_ &&
-         context_.current_site_view()->peers->table().is_authenticated_peer(exchange, loop_.wall_ms()) &&
+         context_.current_site_view()->peers->peer_table().is_authenticated_peer(exchange, loop_.wall_ms()) &&
          inbox_->try_handle_count_message(exchange);
 }
 
@@ -290,16 +292,17 @@ void Worker::answer_health_check(http::Exchange& exchange) {
   };
   counters_.add(stats::kHealthUrlAnswers);
   respond_to_health_url(exchange,
-                        {table->config(), find_site, fleet_health_, context_.control(), is_stopping_});
+                        {table->config(), find_site, fleet_health_, context_.control_thread(), is_stopping_});
 }
 
 void Worker::on_request(http::Exchange& exchange) {
   if (drained_) exchange.close_after_response();
-  if (context_.current_site_view()->peers && try_handle_peer_rate_counts(exchange)) return;
+  if (context_.current_site_view()->peers && try_handle_rate_limit_sync(exchange)) return;
   if (is_health_url(exchange.request())) return answer_health_check(exchange);
   if (!is_health_probe(exchange.request())) return requests_.begin_request(exchange);
-  respond_to_health_probe(exchange, probe_status_ != nullptr ? probe_status_->edge_condition(loop_.now_ms())
-                                                             : wire::EdgeCondition());
+  respond_to_health_probe(exchange, probe_status_ != nullptr
+                                        ? probe_status_->current_edge_health(loop_.now_ms())
+                                        : wire::EdgeHealthHeader());
   counters_.add(stats::kObserverAnswers);
 }
 
@@ -308,7 +311,7 @@ namespace {
 http::BadMessageReason reason_of(std::string_view token) {
   std::size_t i = 0;
   while (i + 1 < http::kBadMessageCount &&
-         http::bad_message_name(static_cast<http::BadMessageReason>(i)) != token)
+         http::reason_token(static_cast<http::BadMessageReason>(i)) != token)
     ++i;
   return static_cast<http::BadMessageReason>(i);
 }
@@ -318,7 +321,7 @@ http::BadMessageReason reason_of(std::string_view token) {
 std::string_view Worker::on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) {
   requests_.log_rejected_request(bad, peer);
   count_limit_violation(bad.reason);
-  counters_.add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason_of(bad.reason)));
+  counters_.add(stats::kBadRequests, stats::to_label_value<stats::BadRequestReason>(reason_of(bad.reason)));
   bad_request_page_.assign("The request was refused: ").append(bad.reason).append("\n");
   return bad_request_page_;
 }
@@ -355,7 +358,7 @@ void Worker::drain(std::int64_t grace_ms, std::function<void()> empty) {
   for (const auto& [connection, owned] : connections_) connection->announce_shutdown(left_ms);
   if (grace_ms == 0) return drain_connections();
   grace_timer_.arm(grace_ms);
-  check_drained();
+  finish_drain_if_idle();
 }
 
 void Worker::drain_connections() {
@@ -365,7 +368,7 @@ void Worker::drain_connections() {
   for (http::ServerConnection* connection : open) {
     if (connections_.contains(connection)) connection->drain();
   }
-  check_drained();
+  finish_drain_if_idle();
 }
 
 void Worker::abort_drain() {
@@ -374,7 +377,7 @@ void Worker::abort_drain() {
   requests_.flush_log();
 }
 
-void Worker::check_drained() {
+void Worker::finish_drain_if_idle() {
   if (!drained_ || !connections_.empty() || !proxied_.empty() || !tunnels_.empty() ||
       !context_.fetches().empty())
     return;

@@ -13,12 +13,12 @@
 
 #include "edge/fill/loop_context.h"
 #include "edge/fill/region_prefetch.h"
-#include "edge/limits/rate_count_receiver.h"
+#include "edge/limits/rate_limit_usage_receiver.h"
 #include "edge/limits/worker_lag_monitor.h"
 #include "edge/request/request_pool.h"
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/telemetry/tracer.h"
-#include "edge/worker/probe_status.h"
+#include "edge/worker/health_probe_status.h"
 #include "edge/worker/rejection_logger.h"
 #include "edge/worker/reserved_connections.h"
 #include "lib/base/logger.h"
@@ -34,8 +34,8 @@ unsigned worker_count(const config::EdgeConfig& config);
 
 // The client connections of one event loop, and the requests on them. Use it only on that loop's thread, or
 // before the loop runs.
-class Worker final : public http::ConnectionHost,
-                     private DescriptorReserve,
+class Worker final : public http::ServerConnectionOwner,
+                     private FdExhaustionPolicy,
                      private ConnectionRejectionListener {
  public:
   // `connections` counts the open connections of all workers, including tunnels.
@@ -49,7 +49,7 @@ class Worker final : public http::ConnectionHost,
   void set_site_table(std::shared_ptr<const SiteTable> table) {
     context_.sites().set_site_table(std::move(table));
   }
-  void set_geo_locator(std::shared_ptr<const geo::Locator> locator) {
+  void set_geo_locator(std::shared_ptr<const geo::GeoLocator> locator) {
     context_.client_locations().set_locator(std::move(locator));
   }
   void set_steered_regions(std::shared_ptr<const RegionSteeringState> regions) {
@@ -64,18 +64,18 @@ class Worker final : public http::ConnectionHost,
   };
   void listen(const ListenSocket& socket, Protocols protocols);
   // Sets the logger of rejected connections. Call before the worker runs.
-  void attach(RejectionLogger& rejections) { rejections_ = &rejections; }
+  void attach_dependency(RejectionLogger& rejections) { rejections_ = &rejections; }
   // Sets the counters of traffic by client location. Call before the worker runs.
-  void attach(ClientTrafficSampler& traffic);
+  void attach_dependency(ClientTrafficSampler& traffic);
   // Sets the status reported to health probes. Call before the worker runs.
-  void attach(ProbeStatus& status) { probe_status_ = &status; }
+  void attach_dependency(HealthProbeStatus& status) { probe_status_ = &status; }
   // Enables tracing. Call before the worker runs.
-  void attach(TraceExporter& tracing);
+  void attach_dependency(TraceExporter& tracing);
   // Sets the rate limit counters and the overload monitor. Call before the worker runs.
-  void attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
+  void attach_dependency(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
   // `places` are the regions or edges being drained, whose traffic will move to this edge. Starts prefetching
   // the responses that this traffic will request.
-  void prefetch_for_drains(const std::set<DrainTarget>& places, const Logger& logger);
+  void prefetch_for_draining_peers(const std::set<DrainTarget>& places, const Logger& logger);
   // Sets the operators' active queries about live requests.
   void set_live_queries(const live::ActiveQueries& queries) { requests_.set_live_queries(queries); }
   std::vector<live::PartialQueryResult> take_live_query_results() {
@@ -85,7 +85,7 @@ class Worker final : public http::ConnectionHost,
   // true if it uses one of the last file descriptors, which are kept in reserve; see ReservedConnections.
   void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
               bool is_reserved = false);
-  void set_stopping() { is_stopping_ = true; }
+  void mark_shutting_down() { is_stopping_ = true; }
   void stop_listening() { listeners_.clear(); }
   // Starts a graceful shutdown: finishes running requests, closes idle connections, and calls `empty` when no
   // connection is left. For `grace_ms`, new requests on keep-alive connections are still answered, with
@@ -96,10 +96,10 @@ class Worker final : public http::ConnectionHost,
   // Destroys all connections, requests and fetches. The loop must be stopped.
   void destroy_connections();
 
-  Store& store() { return context_.store(); }
+  TieredStore& store() { return context_.store(); }
   // Each fetch records the sequence number of the latest purge when it starts. Returns the lowest such number
   // among this worker's in-flight fetches.
-  std::uint64_t min_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
+  std::uint64_t oldest_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
   bool accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied);
@@ -108,19 +108,19 @@ class Worker final : public http::ConnectionHost,
   void record_rejected_connection(stats::Limit limit, const std::string& why);
   void replace_connection(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen);
   std::unique_ptr<http::ServerConnection> detach_connection(http::ServerConnection& connection);
-  bool try_handle_peer_rate_counts(http::Exchange& exchange);
+  bool try_handle_rate_limit_sync(http::Exchange& exchange);
   void answer_health_check(http::Exchange& exchange);
   void close_largest_connections();
   std::size_t max_reserved_connections() const;
   // Implementation of ConnectionRejectionListener.
   void on_rejected(std::string_view reason, const SocketAddress& peer) override;
-  // Implementation of DescriptorReserve.
+  // Implementation of FdExhaustionPolicy.
   int first_reserved_fd() const override;
   void close_expendable_connections() override;
   void on_client_rejected() override;
   void drain_connections();
-  void check_drained();
-  // Implementation of http::ConnectionHost.
+  void finish_drain_if_idle();
+  // Implementation of http::ServerConnectionOwner.
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override;
   void on_timeout_without_response(TimeoutKind timeout) override;
@@ -140,7 +140,7 @@ class Worker final : public http::ConnectionHost,
   LoopContext context_;
   OpenTunnels tunnels_;
   RequestPool requests_;
-  std::unique_ptr<limits::RateCountReceiver> inbox_;
+  std::unique_ptr<limits::RateLimitUsageReceiver> inbox_;
   std::unique_ptr<limits::WorkerLagMonitor> overload_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   ReservedConnections reserved_;
@@ -151,11 +151,11 @@ class Worker final : public http::ConnectionHost,
   const unsigned workers_;
   std::int64_t next_idle_scan_ms_ = 0;  // earliest time of the next scan for idle connections
   std::map<DrainTarget, std::unique_ptr<RegionPrefetch>> prefetches_;
-  ProbeStatus* probe_status_ = nullptr;
+  HealthProbeStatus* probe_status_ = nullptr;
   RejectionLogger* rejections_ = nullptr;
   ClientTrafficSampler* traffic_ = nullptr;
   std::string bad_request_page_;
-  const FleetHealth* const fleet_health_;
+  const FleetHealthTracker* const fleet_health_;
   bool is_stopping_ = false;  // true if the process is shutting down without a successor
   std::function<void()> drained_;
   Timer grace_timer_;

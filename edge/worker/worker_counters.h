@@ -17,7 +17,8 @@ class WorkerCounters {
  public:
   // Client traffic is sampled by area only while `samples_traffic` is true. Both references outlive this
   // object.
-  WorkerCounters(std::size_t workers, stats::Registry& registry, const std::atomic<bool>& samples_traffic) {
+  WorkerCounters(std::size_t workers, stats::MetricsRegistry& registry,
+                 const std::atomic<bool>& samples_traffic) {
     for (std::size_t i = 0; i < workers; ++i) {
       counters_.push_back(&registry.add_thread_counters());
       traffic_samplers_.emplace_back(samples_traffic);

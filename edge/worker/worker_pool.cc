@@ -25,11 +25,11 @@ Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, con
     thread.worker =
         std::make_unique<Worker>(*thread.loop, parts.shared, parts.log, pool->open_connection_count_,
                                  parts.counters.counters_for_worker(i), sites->config());
-    thread.worker->attach(pool->rejections_);
-    thread.worker->attach(parts.probe_status);
-    thread.worker->attach(parts.rates, parts.overload);
-    if (parts.tracing != nullptr) thread.worker->attach(*parts.tracing);
-    thread.worker->attach(parts.counters.traffic_sampler_for_worker(i));
+    thread.worker->attach_dependency(pool->rejections_);
+    thread.worker->attach_dependency(parts.probe_status);
+    thread.worker->attach_dependency(parts.rates, parts.overload);
+    if (parts.tracing != nullptr) thread.worker->attach_dependency(*parts.tracing);
+    thread.worker->attach_dependency(parts.counters.traffic_sampler_for_worker(i));
     thread.worker->set_site_table(sites);
     parts.live_queries.add_worker(*thread.loop, *thread.worker);
   }
@@ -109,7 +109,7 @@ void WorkerPool::reload(const std::shared_ptr<const SiteTable>& sites, const Lis
   }
 }
 
-void WorkerPool::set_geo_locator(const std::shared_ptr<const geo::Locator>& locator) {
+void WorkerPool::set_geo_locator(const std::shared_ptr<const geo::GeoLocator>& locator) {
   if (is_started_) return post_to_all_workers([locator](Worker& worker) { worker.set_geo_locator(locator); });
   for (Thread& thread : threads_) thread.worker->set_geo_locator(locator);
 }
@@ -122,17 +122,18 @@ void WorkerPool::attach_ssd_tier() {
   post_to_all_workers([](Worker& worker) { worker.store().attach_ssd_tier(); });
 }
 
-void WorkerPool::prefetch_for_drains(std::set<DrainTarget> places) {
-  threads_.front().loop->post(
-      [this, places = std::move(places)] { threads_.front().worker->prefetch_for_drains(places, logger_); });
+void WorkerPool::prefetch_for_draining_peers(std::set<DrainTarget> places) {
+  threads_.front().loop->post([this, places = std::move(places)] {
+    threads_.front().worker->prefetch_for_draining_peers(places, logger_);
+  });
 }
 
-void WorkerPool::query_min_fetch_purge_seq(std::function<void(std::uint64_t)> done) {
+void WorkerPool::query_oldest_fetch_purge_seq(std::function<void(std::uint64_t)> done) {
   // `oldest` needs no lock, because only the main event loop accesses it.
   const auto oldest = std::make_shared<std::uint64_t>(UINT64_MAX);
   const auto answered = make_completion_barrier([oldest, done = std::move(done)] { done(*oldest); });
   post_to_all_workers([this, oldest, answered](Worker& worker) {
-    main_loop_.post([oldest, seq = worker.min_fetch_purge_seq()] { *oldest = std::min(*oldest, seq); });
+    main_loop_.post([oldest, seq = worker.oldest_fetch_purge_seq()] { *oldest = std::min(*oldest, seq); });
     answered();
   });
 }
@@ -162,8 +163,8 @@ std::vector<EventLoop*> WorkerPool::loops() const {
 
 void WorkerPool::report_metrics(stats::MetricSink& to) const {
   if (const std::optional<double> busiest = load_.max_utilization())
-    to.set(stats::SourcedMetric::kWorkerBusy, *busiest);
-  to.set(stats::SourcedMetric::kWorkers, static_cast<double>(threads_.size()));
+    to.report_value(stats::SourcedMetric::kWorkerBusy, *busiest);
+  to.report_value(stats::SourcedMetric::kWorkers, static_cast<double>(threads_.size()));
 }
 
 }  // namespace meridian::edge

@@ -35,7 +35,7 @@ class WorkerPool {
     limits::ResourceMonitor& overload;
     WorkerCounters& counters;  // per-worker counters; their count sets the number of workers
     LiveQueryDispatcher& live_queries;
-    ProbeStatus& probe_status;
+    HealthProbeStatus& probe_status;
   };
   // Creates the workers. They run after start().
   [[nodiscard]] static Result<std::unique_ptr<WorkerPool>> create(
@@ -59,24 +59,24 @@ class WorkerPool {
               const Listeners::Set& retired);
   // Sets the geolocation database. Before start() this takes effect at once, so that the first request can
   // use it.
-  void set_geo_locator(const std::shared_ptr<const geo::Locator>& locator);
+  void set_geo_locator(const std::shared_ptr<const geo::GeoLocator>& locator);
   void set_steered_regions(const std::shared_ptr<const RegionSteeringState>& regions);
   // Notifies the workers that the SSD tier has been opened.
   void attach_ssd_tier();
   // Starts prefetching for draining regions or edges. One worker does this for the whole edge.
-  void prefetch_for_drains(std::set<DrainTarget> places);
+  void prefetch_for_draining_peers(std::set<DrainTarget> places);
   // Calls `done` with the lowest purge sequence number at which any in-flight fetch started, or UINT64_MAX if
   // there is no fetch.
-  void query_min_fetch_purge_seq(std::function<void(std::uint64_t)> done);
+  void query_oldest_fetch_purge_seq(std::function<void(std::uint64_t)> done);
 
   // Makes the health URL report that this edge is draining.
-  void set_stopping() {
-    post_to_all_workers([](Worker& worker) { worker.set_stopping(); });
+  void mark_shutting_down() {
+    post_to_all_workers([](Worker& worker) { worker.mark_shutting_down(); });
   }
   // Calls `done` when no worker accepts connections any more.
   void stop_listening(std::function<void()> done);
-  // Calls `done` when all workers have drained; see Worker::drain(). The sockets of `retired` stay open until
-  // every worker has stopped listening.
+  // Calls `done` when all workers have drained; see Worker::request_graceful_shutdown(). The sockets of
+  // `retired` stay open until every worker has stopped listening.
   void drain(const Listeners::Set& retired, std::int64_t grace_ms, std::function<void()> done);
   // Aborts the tunnels and flushes the access log when the drain has timed out.
   void abort_drain();

@@ -17,7 +17,8 @@ constexpr std::int64_t kSkewDayMs = 86'400'000;
 
 }  // namespace
 
-Account::Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings ca, AccountKey key)
+AcmeAccount::AcmeAccount(EventLoop& loop, Resolver& resolver, const AcmeSettings& settings, CaSettings ca,
+                         AccountKey key)
     : loop_(loop),
       ca_settings_(std::move(ca)),
       contact_(settings.contact),
@@ -25,21 +26,21 @@ Account::Account(EventLoop& loop, Resolver& resolver, const Settings& settings, 
       http_client_(loop, resolver, ca_settings_.ca_file, settings.timeout_ms),
       soon_(loop, [this] { send_next_request(); }) {}
 
-Account::RequestHandle Account::new_order(std::string name, std::string replaces, std::int64_t due_ms,
-                                          Done done) {
+AcmeAccount::RequestHandle AcmeAccount::place_order(std::string name, std::string replaces,
+                                                    std::int64_t due_ms, Done done) {
   return enqueue({QueuedRequest::Kind::kOrder, std::move(name), std::move(replaces), due_ms},
                  std::move(done));
 }
 
-Account::RequestHandle Account::post(std::string url, std::string payload, Done done) {
+AcmeAccount::RequestHandle AcmeAccount::post(std::string url, std::string payload, Done done) {
   return enqueue({QueuedRequest::Kind::kPost, std::move(url), std::move(payload)}, std::move(done));
 }
 
-Account::RequestHandle Account::fetch_renewal_info(std::string id, Done done) {
+AcmeAccount::RequestHandle AcmeAccount::fetch_renewal_info(std::string id, Done done) {
   return enqueue({QueuedRequest::Kind::kRenewalInfo, std::move(id), ""}, std::move(done));
 }
 
-Account::RequestHandle Account::enqueue(QueuedRequest call, Done done) {
+AcmeAccount::RequestHandle AcmeAccount::enqueue(QueuedRequest call, Done done) {
   auto ticket = std::make_shared<Done>(std::move(done));
   call.done = ticket;
   calls_.push_back(std::move(call));
@@ -47,32 +48,34 @@ Account::RequestHandle Account::enqueue(QueuedRequest call, Done done) {
   return ticket;
 }
 
-void Account::send_next_request() {
+void AcmeAccount::send_next_request() {
   if (running_ != nullptr) return;
   while (!calls_.empty() && calls_.front().done.expired()) calls_.pop_front();
   if (calls_.empty()) return;
   const QueuedRequest& call = calls_.front();
-  if (directory_.is(wire::Json::Kind::kNull))
-    return send("GET", ca_settings_.directory, "", &Account::on_directory);
+  if (directory_.is_kind(wire::Json::Kind::kNull))
+    return send_http_request("GET", ca_settings_.directory, "", &AcmeAccount::on_directory_response);
   if (call.kind == QueuedRequest::Kind::kRenewalInfo) {
-    std::string url = string_member(directory_, "renewalInfo");
+    std::string url = get_json_string_member(directory_, "renewalInfo");
     if (!url.empty())
-      return send("GET", url.append(url.ends_with('/') ? "" : "/") + call.subject, "",
-                  &Account::complete_request);
-    HttpResult none = failed_http_result("the authority offers no renewal information");
+      return send_http_request("GET", url.append(url.ends_with('/') ? "" : "/") + call.subject, "",
+                               &AcmeAccount::complete_request);
+    HttpResponseOrError none = failed_http_result("the authority offers no renewal information");
     none.status = 404;
     return complete_request(none);
   }
-  if (nonce_.empty()) return send("HEAD", string_member(directory_, "newNonce"), "", &Account::on_nonce);
+  if (nonce_.empty())
+    return send_http_request("HEAD", get_json_string_member(directory_, "newNonce"), "",
+                             &AcmeAccount::on_nonce);
   if (url_.empty()) return find_account();
   if (call.kind == QueuedRequest::Kind::kPost)
-    return send_signed(call.subject, call.payload, &Account::on_signed_response);
+    return send_signed(call.subject, call.payload, &AcmeAccount::on_signed_response);
   send_order(call);
 }
 
 // Refuses to order if the local clock is far ahead: each new certificate would be due for renewal at once,
 // which would exhaust the CA's rate limits.
-void Account::send_order(const QueuedRequest& call) {
+void AcmeAccount::send_order(const QueuedRequest& call) {
   if (clock_offset_ms_) {
     const std::int64_t its_ms = loop_.now_ms() + *clock_offset_ms_;
     const std::int64_t days = (loop_.wall_ms() - its_ms) / kSkewDayMs;
@@ -84,15 +87,17 @@ void Account::send_order(const QueuedRequest& call) {
                                                  " d ahead of the authority's; set it"));
     }
   }
-  send_signed(string_member(directory_, "newOrder"), order_payload(call), &Account::on_signed_response);
+  send_signed(get_json_string_member(directory_, "newOrder"), order_payload(call),
+              &AcmeAccount::on_signed_response);
 }
 
-void Account::send(std::string method, const std::string& url, std::string body, ResponseHandler next) {
+void AcmeAccount::send_http_request(std::string method, const std::string& url, std::string body,
+                                    ResponseHandler next) {
   if (!url.starts_with("https://"))
     return complete_request(
         failed_http_result("the authority names '" + sanitize_text(url) + "', which is not an https url"));
-  running_ =
-      http_client_.send(std::move(method), url, std::move(body), [this, next](const HttpResult& answer) {
+  running_ = http_client_.send(
+      std::move(method), url, std::move(body), [this, next](const HttpResponseOrError& answer) {
         running_.reset();
         soon_.schedule();
         if (!answer.nonce.empty()) nonce_ = answer.nonce;
@@ -101,39 +106,40 @@ void Account::send(std::string method, const std::string& url, std::string body,
       });
 }
 
-void Account::send_signed(const std::string& url, std::string_view payload, ResponseHandler next) {
-  send("POST", url, make_signed_request(key_, url_, std::exchange(nonce_, ""), url, payload), next);
+void AcmeAccount::send_signed(const std::string& url, std::string_view payload, ResponseHandler next) {
+  send_http_request("POST", url, make_signed_request(key_, url_, std::exchange(nonce_, ""), url, payload),
+                    next);
 }
 
 // Returns true if the request should be retried immediately (RFC 8555 section 6.5).
-bool Account::should_retry(const HttpResult& answer) {
+bool AcmeAccount::should_retry(const HttpResponseOrError& answer) {
   QueuedRequest& call = calls_.front();
   if (answer.was_closed) return !std::exchange(call.was_cut, true);
   return answer.is_acme_error("badNonce") && ++call.repeats <= kMaxCallRetries;
 }
 
-void Account::on_directory(const HttpResult& answer) {
+void AcmeAccount::on_directory_response(const HttpResponseOrError& answer) {
   if (!answer.error.empty()) return complete_request(answer);
-  if (string_member(answer.json, "newOrder").empty())
+  if (get_json_string_member(answer.json, "newOrder").empty())
     return complete_request(failed_http_result("this is not an ACME directory"));
   directory_ = answer.json;
 }
 
-void Account::on_nonce(const HttpResult& answer) {
+void AcmeAccount::on_nonce(const HttpResponseOrError& answer) {
   if (nonce_.empty())
     complete_request(answer.error.empty() ? failed_http_result("the authority's response has no nonce")
                                           : answer);
 }
 
 // Looks up the account before registering, because some CAs accept an external account binding only once.
-void Account::find_account() {
+void AcmeAccount::find_account() {
   const Result<std::string> payload =
       needs_registration_ ? registration_payload() : Result<std::string>(R"({"onlyReturnExisting":true})");
   if (!payload) return complete_request(failed_http_result(payload.error().context));
-  send_signed(string_member(directory_, "newAccount"), *payload, &Account::on_account);
+  send_signed(get_json_string_member(directory_, "newAccount"), *payload, &AcmeAccount::on_account_response);
 }
 
-void Account::on_account(const HttpResult& answer) {
+void AcmeAccount::on_account_response(const HttpResponseOrError& answer) {
   // Register after any permanent lookup error: some CAs that require an external account binding do not
   // return "accountDoesNotExist".
   if (!std::exchange(needs_registration_, false) && !answer.error.empty() && !answer.is_transient()) {
@@ -147,7 +153,7 @@ void Account::on_account(const HttpResult& answer) {
   url_ = answer.location;
 }
 
-void Account::on_signed_response(const HttpResult& answer) {
+void AcmeAccount::on_signed_response(const HttpResponseOrError& answer) {
   QueuedRequest& call = calls_.front();
   if (answer.is_acme_error("accountDoesNotExist") && ++call.repeats <= kMaxCallRetries) return url_.clear();
   // Retry a rejected order without its "replaces" field, which names the certificate being renewed. The CA
@@ -158,7 +164,7 @@ void Account::on_signed_response(const HttpResult& answer) {
   complete_request(answer);
 }
 
-void Account::complete_request(const HttpResult& answer) {
+void AcmeAccount::complete_request(const HttpResponseOrError& answer) {
   const RequestHandle done = calls_.front().done.lock();
   calls_.pop_front();
   soon_.schedule();
@@ -167,7 +173,7 @@ void Account::complete_request(const HttpResult& answer) {
   if (done != nullptr) (*done)(answer);
 }
 
-std::string Account::order_payload(const QueuedRequest& call) const {
+std::string AcmeAccount::order_payload(const QueuedRequest& call) const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("identifiers").begin_array().begin_object();
@@ -179,7 +185,7 @@ std::string Account::order_payload(const QueuedRequest& call) const {
   return text;
 }
 
-Result<std::string> Account::registration_payload() const {
+Result<std::string> AcmeAccount::registration_payload() const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("termsOfServiceAgreed").boolean(true);
@@ -198,7 +204,7 @@ Result<std::string> Account::registration_payload() const {
     }
     writer.key("externalAccountBinding")
         .raw_json(external_account_binding(key_, ca_settings_.eab_id, *secret,
-                                           string_member(directory_, "newAccount")));
+                                           get_json_string_member(directory_, "newAccount")));
   }
   writer.end_object();
   return text;

@@ -15,12 +15,13 @@ namespace meridian::acme {
 // An ACME account at one CA (RFC 8555). Sends signed requests one at a time, and first fetches their
 // prerequisites: the directory, a nonce and the account URL. The CA finds the account by its key, so only the
 // key is stored. Use from one event loop only.
-class Account {
+class AcmeAccount {
  public:
-  Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings ca, AccountKey key);
+  AcmeAccount(EventLoop& loop, Resolver& resolver, const AcmeSettings& settings, CaSettings ca,
+              AccountKey key);
 
   // Completion callback. Called once, never synchronously, and must not destroy the account.
-  using Done = std::function<void(const HttpResult&)>;
+  using Done = std::function<void(const HttpResponseOrError&)>;
   // Handle of a pending request. Destroying the handle cancels the request.
   using RequestHandle = std::shared_ptr<Done>;
 
@@ -29,8 +30,8 @@ class Account {
   //
   // Fails without ordering if the local clock is at least a day ahead of the CA's clock and, by the CA's
   // clock, the renewal is not yet due.
-  [[nodiscard]] RequestHandle new_order(std::string name, std::string replaces, std::int64_t due_ms,
-                                        Done done);
+  [[nodiscard]] RequestHandle place_order(std::string name, std::string replaces, std::int64_t due_ms,
+                                          Done done);
   // Sends a signed POST. An empty payload makes it a POST-as-GET.
   [[nodiscard]] RequestHandle post(std::string url, std::string payload, Done done);
   // Fetches the suggested renewal window (RFC 9773). Status 404 means that the CA has no suggestion.
@@ -51,19 +52,19 @@ class Account {
     unsigned repeats = 0;
     bool was_cut = false;
   };
-  using ResponseHandler = void (Account::*)(const HttpResult&);
+  using ResponseHandler = void (AcmeAccount::*)(const HttpResponseOrError&);
   RequestHandle enqueue(QueuedRequest call, Done done);
   void send_next_request();
-  void send(std::string method, const std::string& url, std::string body, ResponseHandler next);
+  void send_http_request(std::string method, const std::string& url, std::string body, ResponseHandler next);
   void send_signed(const std::string& url, std::string_view payload, ResponseHandler next);
-  bool should_retry(const HttpResult& answer);
+  bool should_retry(const HttpResponseOrError& answer);
   void send_order(const QueuedRequest& call);
-  void on_directory(const HttpResult& answer);
-  void on_nonce(const HttpResult& answer);
+  void on_directory_response(const HttpResponseOrError& answer);
+  void on_nonce(const HttpResponseOrError& answer);
   void find_account();
-  void on_account(const HttpResult& answer);
-  void on_signed_response(const HttpResult& answer);
-  void complete_request(const HttpResult& answer);
+  void on_account_response(const HttpResponseOrError& answer);
+  void on_signed_response(const HttpResponseOrError& answer);
+  void complete_request(const HttpResponseOrError& answer);
   std::string order_payload(const QueuedRequest& call) const;
   [[nodiscard]] Result<std::string> registration_payload() const;
 
@@ -79,7 +80,7 @@ class Account {
   std::optional<std::int64_t> clock_offset_ms_;
   bool needs_registration_ = false;  // the CA reported that no account has this key
   std::deque<QueuedRequest> calls_;  // request queue; the front entry is in flight
-  std::unique_ptr<Operation> running_;
+  std::unique_ptr<AsyncOperation> running_;
   DeferredCall soon_;
 };
 

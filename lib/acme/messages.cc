@@ -47,7 +47,7 @@ int number_at(std::string_view text, std::size_t at, std::size_t digits) {
 }  // namespace
 
 std::string to_base64url(std::string_view bytes) {
-  std::string text = base64(bytes);
+  std::string text = to_base64(bytes);
   std::erase(text, '=');
   std::replace(text.begin(), text.end(), '+', '-');
   std::replace(text.begin(), text.end(), '/', '_');
@@ -99,18 +99,18 @@ std::string certificate_renewal_id(std::string_view chain) {
   return id.authority_key_id.empty() ? "" : to_base64url(id.authority_key_id) + "." + to_base64url(id.serial);
 }
 
-std::string string_member(const wire::Json& object, std::string_view name) {
+std::string get_json_string_member(const wire::Json& object, std::string_view name) {
   const wire::Json* const member = object.find(name);
-  return member != nullptr && member->is(wire::Json::Kind::kString) ? member->text() : "";
+  return member != nullptr && member->is_kind(wire::Json::Kind::kString) ? member->text() : "";
 }
 
 std::string format_problem_document(const wire::Json& problem) {
-  const std::string type = string_member(problem, "type");
+  const std::string type = get_json_string_member(problem, "type");
   if (type.empty()) return "";
-  std::string text = type.substr(type.rfind(':') + 1) + ": " + string_member(problem, "detail");
+  std::string text = type.substr(type.rfind(':') + 1) + ": " + get_json_string_member(problem, "detail");
   const wire::Json* const parts = problem.find("subproblems");
   if (parts != nullptr && !parts->items().empty())
-    text += ": " + string_member(parts->items().front(), "detail");
+    text += ": " + get_json_string_member(parts->items().front(), "detail");
   return sanitize_text(text);
 }
 
@@ -155,8 +155,8 @@ std::int64_t parse_retry_after(std::string_view text, std::int64_t now_ms) {
 std::optional<RenewalWindow> parse_renewal_window(const wire::Json& renewal_info) {
   const wire::Json* const window = renewal_info.find("suggestedWindow");
   if (window == nullptr) return std::nullopt;
-  const std::optional<std::int64_t> start_ms = parse_rfc3339_time(string_member(*window, "start"));
-  const std::optional<std::int64_t> end_ms = parse_rfc3339_time(string_member(*window, "end"));
+  const std::optional<std::int64_t> start_ms = parse_rfc3339_time(get_json_string_member(*window, "start"));
+  const std::optional<std::int64_t> end_ms = parse_rfc3339_time(get_json_string_member(*window, "end"));
   if (!start_ms || !end_ms || *end_ms <= *start_ms) return std::nullopt;
   return RenewalWindow{*start_ms, *end_ms};
 }

@@ -32,7 +32,7 @@ std::string external_account_binding(const AccountKey& key, std::string_view id,
 std::string certificate_renewal_id(std::string_view chain);
 
 // Returns the named string member of a JSON object, or "" if it is missing or not a string.
-std::string string_member(const wire::Json& object, std::string_view name);
+std::string get_json_string_member(const wire::Json& object, std::string_view name);
 // Formats a problem document (RFC 8555 section 6.7) as one line, such as "rateLimited: too many
 // certificates".
 std::string format_problem_document(const wire::Json& problem);

@@ -29,7 +29,7 @@ std::string error_in(const wire::Json& object) {
 
 }  // namespace
 
-Order::Order(Dependencies parts, Record record)
+AcmeOrder::AcmeOrder(Dependencies parts, Record record)
     : dependencies_(std::move(parts)),
       record_(std::move(record)),
       poll_(dependencies_.loop, [this] { poll_order(); }),
@@ -43,34 +43,35 @@ Order::Order(Dependencies parts, Record record)
     return;
   }
   const std::string replaces = record_.ca_url == directory ? certificate_renewal_id(record_.chain) : "";
-  call_ = dependencies_.account.new_order(record_.name, replaces, record_.renew_ms,
-                                          make_response_callback(&Order::on_order_created));
+  call_ = dependencies_.account.place_order(record_.name, replaces, record_.renew_ms,
+                                            make_response_callback(&AcmeOrder::on_order_created));
 }
 
-Account::Done Order::make_response_callback(ResponseHandler next) {
-  return [this, next](const HttpResult& answer) {
+AcmeAccount::Done AcmeOrder::make_response_callback(ResponseHandler next) {
+  return [this, next](const HttpResponseOrError& answer) {
     if (answer.error.empty()) return (this->*next)(answer);
     fail_attempt(answer.error, answer.is_transient(), answer.retry_after_ms);
   };
 }
 
-void Order::fail_attempt(std::string why, bool is_transient, std::int64_t retry_after_ms) {
+void AcmeOrder::fail_attempt(std::string why, bool is_transient, std::int64_t retry_after_ms) {
   call_.reset();
   const auto failed = dependencies_.failed;
   failed(
       {dependencies_.account.ca_settings().directory + ": " + std::move(why), is_transient, retry_after_ms});
 }
 
-void Order::poll_order() {
-  call_ = dependencies_.account.post(record_.order.url, "", make_response_callback(&Order::on_order_status));
+void AcmeOrder::poll_order() {
+  call_ =
+      dependencies_.account.post(record_.order.url, "", make_response_callback(&AcmeOrder::on_order_status));
 }
 
-void Order::schedule_poll(const HttpResult& last) {
+void AcmeOrder::schedule_poll(const HttpResponseOrError& last) {
   poll_.arm(std::max(pause_ms_, std::min(last.retry_after_ms, kMaxPollRetryAfterMs)));
   pause_ms_ = std::min(pause_ms_ * 2, kMaxPollPauseMs);
 }
 
-void Order::on_order_created(const HttpResult& answer) {
+void AcmeOrder::on_order_created(const HttpResponseOrError& answer) {
   if (answer.location.empty() || sanitize_text(answer.location) != answer.location)
     return fail_attempt("the authority's response has no valid order URL (Location header)");
   Result<std::string> key = make_private_key();
@@ -79,14 +80,15 @@ void Order::on_order_created(const HttpResult& answer) {
   dependencies_.save(record_, [this, answer] { on_order_status(answer); });
 }
 
-void Order::on_order_status(const HttpResult& answer) {
-  const std::string status = string_member(answer.json, "status");
+void AcmeOrder::on_order_status(const HttpResponseOrError& answer) {
+  const std::string status = get_json_string_member(answer.json, "status");
   if (status == "valid") {
-    call_ = dependencies_.account.post(string_member(answer.json, "certificate"), "",
-                                       make_response_callback(&Order::on_certificate));
+    call_ = dependencies_.account.post(get_json_string_member(answer.json, "certificate"), "",
+                                       make_response_callback(&AcmeOrder::on_certificate));
     return;
   }
-  if (status == "ready" && !has_finalized_) return finalize(string_member(answer.json, "finalize"));
+  if (status == "ready" && !has_finalized_)
+    return send_finalize_request(get_json_string_member(answer.json, "finalize"));
   if (status == "ready" && !refusal_.empty()) return fail_attempt(refusal_);
   if (status == "ready" || status == "processing") return schedule_poll(answer);
   is_invalid_ = status != "pending";
@@ -96,66 +98,68 @@ void Order::on_order_status(const HttpResult& answer) {
   if (authorizations.empty()) return fail_attempt(is_invalid_ ? refusal_ : "the order has no authorization");
   // Fetch the authorization even if the order is invalid, because it holds the failure reason.
   call_ = dependencies_.account.post(authorizations.front().text(), "",
-                                     make_response_callback(&Order::on_authorization));
+                                     make_response_callback(&AcmeOrder::on_authorization));
 }
 
-void Order::on_authorization(const HttpResult& answer) {
-  const std::string status = string_member(answer.json, "status");
+void AcmeOrder::on_authorization(const HttpResponseOrError& answer) {
+  const std::string status = get_json_string_member(answer.json, "status");
   if (is_invalid_ || (status != "pending" && status != "valid"))
     return fail_attempt(failure_reason(answer.json));
   const std::vector<wire::Json>& offered = items_in(answer.json, "challenges");
   const bool is_running = std::any_of(offered.begin(), offered.end(), [](const wire::Json& challenge) {
-    return string_member(challenge, "status") == "processing";
+    return get_json_string_member(challenge, "status") == "processing";
   });
   if (status == "valid" || has_started_challenge_ || is_running) return schedule_poll(answer);
   for (const std::string_view type : dependencies_.challenges) {
     for (const wire::Json& challenge : offered) {
-      if (string_member(challenge, "type") == type) return prepare_challenge(challenge);
+      if (get_json_string_member(challenge, "type") == type) return prepare_challenge(challenge);
     }
   }
   fail_attempt("the authority does not offer the challenge " + std::string(dependencies_.challenges.front()));
 }
 
-void Order::prepare_challenge(const wire::Json& challenge) {
+void AcmeOrder::prepare_challenge(const wire::Json& challenge) {
   has_started_challenge_ = true;
-  challenge_url_ = string_member(challenge, "url");
+  challenge_url_ = get_json_string_member(challenge, "url");
   // Only a TLS-ALPN-01 challenge must be stored for the edges. They answer HTTP-01 from the account key's
   // thumbprint, and DNS-PERSIST-01 uses a TXT record that the operator publishes once.
-  if (string_member(challenge, "type") != kTlsChallenge) return propagation_timer_.arm(0);
-  const std::string token = string_member(challenge, "token");
+  if (get_json_string_member(challenge, "type") != kTlsChallenge) return propagation_timer_.arm(0);
+  const std::string token = get_json_string_member(challenge, "token");
   if (!is_challenge_token(token)) return fail_attempt("the token of the challenge is malformed");
   record_.order.challenge = token + "." + jwk_thumbprint(dependencies_.account.key());
   dependencies_.save(record_, [this] { propagation_timer_.arm(0); });
 }
 
-void Order::request_validation() {
+void AcmeOrder::request_validation() {
   if (waited_ms_ < kMaxPropagationWaitMs && !dependencies_.has_propagated(record_)) {
     waited_ms_ += kPropagationPollMs;
     return propagation_timer_.arm(kPropagationPollMs);
   }
-  call_ = dependencies_.account.post(challenge_url_, "{}",
-                                     [this](const HttpResult& sent) { on_step_response(sent); });
+  call_ = dependencies_.account.post(challenge_url_, "{}", [this](const HttpResponseOrError& sent) {
+    on_challenge_or_finalize_response(sent);
+  });
 }
 
-void Order::finalize(const std::string& url) {
+void AcmeOrder::send_finalize_request(const std::string& url) {
   has_finalized_ = true;
   refusal_.clear();
   const Result<std::string> request = make_host_csr(record_.order.key, record_.name);
   if (!request) return fail_attempt(request.error().context);
-  call_ = dependencies_.account.post(url, R"({"csr":")" + to_base64url(*request) + R"("})",
-                                     [this](const HttpResult& sent) { on_step_response(sent); });
+  call_ = dependencies_.account.post(
+      url, R"({"csr":")" + to_base64url(*request) + R"("})",
+      [this](const HttpResponseOrError& sent) { on_challenge_or_finalize_response(sent); });
 }
 
 // Handles the response to a validation or finalize request. An error is not final until the order status
 // confirms it, because the CA also rejects a step that an earlier process already performed.
-void Order::on_step_response(const HttpResult& answer) {
+void AcmeOrder::on_challenge_or_finalize_response(const HttpResponseOrError& answer) {
   if (answer.is_transient()) return fail_attempt(answer.error, true, answer.retry_after_ms);
   refusal_ = answer.error;
   pause_ms_ = 50;
   schedule_poll(answer);
 }
 
-void Order::on_certificate(const HttpResult& answer) {
+void AcmeOrder::on_certificate(const HttpResponseOrError& answer) {
   const std::string& chain = answer.body;
   const Result<CertificateInfo> info = read_certificate(chain);
   if (!info || chain.size() > wire::kMaxChainBytes || !wire::is_utf8(chain) || !split_certificates(chain))
@@ -168,14 +172,14 @@ void Order::on_certificate(const HttpResult& answer) {
     return fail_attempt("the certificate has expired; check the clock of this machine", false,
                         kRefusedPauseMs);
   const auto issued = dependencies_.issued;
-  issued(record_after_issuance(record_, chain, info->not_before_ms, info->not_after_ms, now_ms));
+  issued(apply_issued_certificate(record_, chain, info->not_before_ms, info->not_after_ms, now_ms));
 }
 
-std::string Order::failure_reason(const wire::Json& authorization) const {
+std::string AcmeOrder::failure_reason(const wire::Json& authorization) const {
   for (const wire::Json& challenge : items_in(authorization, "challenges")) {
     const std::string error = error_in(challenge);
     if (error.empty()) continue;
-    const std::string type = string_member(challenge, "type");
+    const std::string type = get_json_string_member(challenge, "type");
     std::string why = type;
     why.append(": ").append(error);
     const std::vector<wire::Json>& issuers = items_in(challenge, "issuer-domain-names");
@@ -184,7 +188,7 @@ std::string Order::failure_reason(const wire::Json& authorization) const {
     why.append(issuers.front().text()).append("; accounturi=").append(dependencies_.account.url());
     return why.append("; policy=wildcard\"");
   }
-  return refusal_.empty() ? "the authorization is '" + string_member(authorization, "status") + "'"
+  return refusal_.empty() ? "the authorization is '" + get_json_string_member(authorization, "status") + "'"
                           : refusal_;
 }
 

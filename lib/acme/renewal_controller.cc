@@ -14,18 +14,19 @@ constexpr std::int64_t kMaxRenewalPollMs = 24 * kHourMs;
 
 }  // namespace
 
-RenewalController::RenewalController(Environment parts, std::shared_ptr<const Settings> settings,
+RenewalController::RenewalController(Environment parts, std::shared_ptr<const AcmeSettings> settings,
                                      const AccountKey& key)
     : parts_(std::move(parts)),
       settings_(std::move(settings)),
       permission_client_(parts_.loop, parts_.resolver, "", settings_->timeout_ms),
       timer_(parts_.loop, [this] { start_due_orders_and_polls(); }) {
   for (const CaSettings& ca : settings_->cas) {
-    accounts_[ca.directory] = std::make_unique<Account>(parts_.loop, parts_.resolver, *settings_, ca, key);
+    accounts_[ca.directory] =
+        std::make_unique<AcmeAccount>(parts_.loop, parts_.resolver, *settings_, ca, key);
   }
 }
 
-bool RenewalController::update_settings(std::shared_ptr<const Settings> settings) {
+bool RenewalController::update_settings(std::shared_ptr<const AcmeSettings> settings) {
   if (settings->cas != settings_->cas || settings->contact != settings_->contact ||
       settings->timeout_ms != settings_->timeout_ms)
     return false;
@@ -129,18 +130,17 @@ void RenewalController::start_renewal_job(const Record& record, const OrderAttem
   const std::optional<OnDemandSettings>& demand = settings_->on_demand;
   if (!demand || settings_->names.contains(record.name) || record.chain.empty())
     return start_order(record.name);
-  job.permission_request =
-      permission_client_.send("GET", demand->permission_url + "?domain=" + record.name, "",
-                              [this, name = record.name](const HttpResult& answer) {
-                                if (answer.status / 100 != 4 || answer.is_transient())
-                                  return start_order(name);
-                                on_failed(name, {"the app no longer allows this host: " + answer.error});
-                              });
+  job.permission_request = permission_client_.send(
+      "GET", demand->permission_url + "?domain=" + record.name, "",
+      [this, name = record.name](const HttpResponseOrError& answer) {
+        if (answer.status / 100 != 4 || answer.is_transient()) return start_order(name);
+        on_order_failed(name, {"the app no longer allows this host: " + answer.error});
+      });
 }
 
 void RenewalController::start_order(const std::string& name) {
   RenewalJob& job = *jobs_.at(name);
-  Order::Dependencies parts{
+  AcmeOrder::Dependencies parts{
       .loop = parts_.loop,
       .account = *accounts_.at(job.authority),
       .challenges = job.challenges,
@@ -148,11 +148,11 @@ void RenewalController::start_order(const std::string& name) {
       .save = [this](const Record& record,
                      std::function<void()> then) { save_order_progress(record, std::move(then)); },
       .issued = [this](const Record& record) { on_issued(record); },
-      .failed = [this, name](const OrderFailure& failure) { on_failed(name, failure); }};
-  job.order = std::make_unique<Order>(std::move(parts), hosts_.at(name).record);
+      .failed = [this, name](const OrderFailure& failure) { on_order_failed(name, failure); }};
+  job.order = std::make_unique<AcmeOrder>(std::move(parts), hosts_.at(name).record);
 }
 
-// Stores the record, then runs `then` in a later event loop iteration, so that the Order is not destroyed
+// Stores the record, then runs `then` in a later event loop iteration, so that the AcmeOrder is not destroyed
 // inside its own call.
 void RenewalController::save_order_progress(const Record& record, std::function<void()> then) {
   hosts_.at(record.name).record = record;
@@ -163,7 +163,7 @@ void RenewalController::save_order_progress(const Record& record, std::function<
       if (saved) return then();
       // Abandon the order if saving it failed. The saved order holds the private key, so without it a restart
       // could lose the issued certificate.
-      on_failed(name, {"cannot store the order: " + saved.error().context});
+      on_order_failed(name, {"cannot store the order: " + saved.error().context});
     });
   });
 }
@@ -188,10 +188,10 @@ void RenewalController::on_issued(const Record& record) {
   });
 }
 
-void RenewalController::on_failed(const std::string& name, const OrderFailure& failure) {
+void RenewalController::on_order_failed(const std::string& name, const OrderFailure& failure) {
   Record& record = hosts_.at(name).record;
-  record = record_after_failure(record, *settings_, jobs_.at(name)->authority, failure, parts_.loop.wall_ms(),
-                                parts_.loop.random().next_u64());
+  record = apply_order_failure(record, *settings_, jobs_.at(name)->authority, failure, parts_.loop.wall_ms(),
+                               parts_.loop.random().next_u64());
   ++parts_.counts.failed;
   parts_.logger.error("cannot obtain a certificate for " + record.name + ": " + record.error);
   // Hold the job slot until the failure is stored, so that failures cannot flood the log.
@@ -204,18 +204,18 @@ void RenewalController::on_failed(const std::string& name, const OrderFailure& f
 void RenewalController::poll_renewal_info(const Record& record) {
   running_poll_ =
       accounts_.at(record.ca_url)
-          ->fetch_renewal_info(
-              certificate_renewal_id(record.chain),
-              [this, name = record.name, obtained_ms = record.obtained_ms](const HttpResult& answer) {
-                running_poll_.reset();
-                timer_.arm(0);
-                const auto host = hosts_.find(name);
-                if (host != hosts_.end() && host->second.record.obtained_ms == obtained_ms)
-                  on_renewal_info(name, answer);
-              });
+          ->fetch_renewal_info(certificate_renewal_id(record.chain),
+                               [this, name = record.name,
+                                obtained_ms = record.obtained_ms](const HttpResponseOrError& answer) {
+                                 running_poll_.reset();
+                                 timer_.arm(0);
+                                 const auto host = hosts_.find(name);
+                                 if (host != hosts_.end() && host->second.record.obtained_ms == obtained_ms)
+                                   on_renewal_info(name, answer);
+                               });
 }
 
-void RenewalController::on_renewal_info(const std::string& name, const HttpResult& answer) {
+void RenewalController::on_renewal_info(const std::string& name, const HttpResponseOrError& answer) {
   Host& host = hosts_.at(name);
   const std::int64_t usual_ms = answer.is_transient() ? kHourMs : kDefaultRenewalPollMs;
   dequeue_host(name);

@@ -51,11 +51,11 @@ class RenewalController {
     OrderCounts& counts;
     Logger logger;
   };
-  RenewalController(Environment parts, std::shared_ptr<const Settings> settings, const AccountKey& key);
+  RenewalController(Environment parts, std::shared_ptr<const AcmeSettings> settings, const AccountKey& key);
 
   // Applies new settings. Returns false if the CAs, the contact or the timeout changed; the caller must then
   // create a new controller, which resumes the pending orders.
-  [[nodiscard]] bool update_settings(std::shared_ptr<const Settings> settings);
+  [[nodiscard]] bool update_settings(std::shared_ptr<const AcmeSettings> settings);
   // Adds a stored or new record. Does nothing if the host name is already known.
   void add_record(Record record);
   bool has_host(std::string_view name) const { return hosts_.contains(name); }
@@ -76,8 +76,9 @@ class RenewalController {
   struct RenewalJob {
     std::string authority;
     std::vector<std::string_view> challenges;
-    std::unique_ptr<Operation> permission_request;  // pending permission request to the on-demand endpoint
-    std::unique_ptr<Order> order;
+    std::unique_ptr<AsyncOperation>
+        permission_request;  // pending permission request to the on-demand endpoint
+    std::unique_ptr<AcmeOrder> order;
   };
   void start_due_orders_and_polls();
   void rescan_hosts();
@@ -88,14 +89,14 @@ class RenewalController {
   void start_order(const std::string& name);
   void save_order_progress(const Record& record, std::function<void()> then);
   void on_issued(const Record& record);
-  void on_failed(const std::string& name, const OrderFailure& failure);
+  void on_order_failed(const std::string& name, const OrderFailure& failure);
   void poll_renewal_info(const Record& record);
-  void on_renewal_info(const std::string& name, const HttpResult& answer);
+  void on_renewal_info(const std::string& name, const HttpResponseOrError& answer);
 
   const Environment parts_;
-  std::shared_ptr<const Settings> settings_;
+  std::shared_ptr<const AcmeSettings> settings_;
   // ACME accounts, keyed by the CA's directory URL.
-  std::map<std::string, std::unique_ptr<Account>, std::less<>> accounts_;
+  std::map<std::string, std::unique_ptr<AcmeAccount>, std::less<>> accounts_;
   UrlClient permission_client_;
   std::map<std::string, Host, std::less<>> hosts_;
   std::map<std::string, std::shared_ptr<RenewalJob>, std::less<>> jobs_;
@@ -106,7 +107,7 @@ class RenewalController {
   Queue<std::int64_t> renewal_polls_;
   std::int64_t sweep_ms_ = 0;  // time of the next scan of all hosts, on the steady clock
   ExpiryGracePeriod grace_;
-  Account::RequestHandle running_poll_;
+  AcmeAccount::RequestHandle running_poll_;
   Timer timer_;
 };
 

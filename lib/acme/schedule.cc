@@ -31,7 +31,7 @@ std::int64_t paused_until(const Record& record, const CaSettings& ca, std::int64
   return found == record.paused_cas.end() ? 0 : zero_if_later_than(found->second, now_ms + kLongestPauseMs);
 }
 
-std::vector<std::string_view> challenges_for(const Record& record, const Settings& settings) {
+std::vector<std::string_view> challenges_for(const Record& record, const AcmeSettings& settings) {
   if (record.name.starts_with("*.")) return {kDnsChallenge};
   if (settings.should_forward_challenge(record.name)) return {kTlsChallenge};
   const bool is_second_round = record.failures / settings.cas.size() % 2 == 1;
@@ -50,21 +50,21 @@ Record new_certificate_record(std::string name, bool is_on_demand, bool prefers_
   return record;
 }
 
-bool needs_certificate(const Record& record, const Settings& settings) {
+bool needs_certificate(const Record& record, const AcmeSettings& settings) {
   if (settings.names.contains(record.name)) return true;
   return settings.on_demand && !settings.excepted.contains(record.name) &&
          (record.is_on_demand || (!record.chain.empty() && !record.name.starts_with('*')));
 }
 
-bool is_record_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms) {
+bool is_record_obsolete(const Record& record, const AcmeSettings& settings, std::int64_t now_ms) {
   if (settings.names.contains(record.name)) return false;
   // Keep a record without a certificate for an hour after its creation, because OnDemandQuota counts it
   // against the limit on new hosts per hour.
   return record.chain.empty() ? !is_recent(record, now_ms) : now_ms > record.not_after_ms;
 }
 
-bool ExpiryGracePeriod::can_remove_record(const Record& record, const Settings& settings, std::int64_t now_ms,
-                                          std::int64_t steady_ms) {
+bool ExpiryGracePeriod::can_remove_record(const Record& record, const AcmeSettings& settings,
+                                          std::int64_t now_ms, std::int64_t steady_ms) {
   const bool may = is_record_obsolete(record, settings, now_ms);
   if (may && !record.chain.empty() &&
       steady_ms - since_ms_.try_emplace(record.name, steady_ms).first->second < kGraceMs)
@@ -73,20 +73,21 @@ bool ExpiryGracePeriod::can_remove_record(const Record& record, const Settings& 
   return may;
 }
 
-void OnDemandQuota::add(const Record& record) {
+void OnDemandQuota::count_host(const Record& record) {
   if (!record.is_on_demand) return;
   ++all_;
   if (is_recent(record, now_ms_)) ++recent_;
 }
 
-const CaSettings* find_ca_settings(const Settings& settings, std::string_view directory) {
+const CaSettings* find_ca_settings(const AcmeSettings& settings, std::string_view directory) {
   const auto found =
       std::find_if(settings.cas.begin(), settings.cas.end(),
                    [directory](const CaSettings& each) { return each.directory == directory; });
   return found == settings.cas.end() ? nullptr : &*found;
 }
 
-OrderAttempt plan_next_order_attempt(const Record& record, const Settings& settings, std::int64_t now_ms) {
+OrderAttempt plan_next_order_attempt(const Record& record, const AcmeSettings& settings,
+                                     std::int64_t now_ms) {
   OrderAttempt attempt{
       zero_if_later_than(record.retry_ms, now_ms + kHourMs + (settings.retry_ms << kMaxDoublings)),
       find_ca_settings(settings, record.order.ca_url), challenges_for(record, settings)};
@@ -114,8 +115,8 @@ OrderAttempt plan_next_order_attempt(const Record& record, const Settings& setti
   return attempt;
 }
 
-Record record_after_failure(Record record, const Settings& settings, const std::string& ca,
-                            const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value) {
+Record apply_order_failure(Record record, const AcmeSettings& settings, const std::string& ca,
+                           const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value) {
   record.error = sanitize_text(failure.text);
   std::erase_if(record.paused_cas, [&](const auto& each) {
     return each.second <= now_ms || find_ca_settings(settings, each.first) == nullptr;
@@ -137,8 +138,8 @@ Record record_after_failure(Record record, const Settings& settings, const std::
   return record;
 }
 
-Record record_after_issuance(Record record, std::string chain, std::int64_t not_before_ms,
-                             std::int64_t not_after_ms, std::int64_t now_ms) {
+Record apply_issued_certificate(Record record, std::string chain, std::int64_t not_before_ms,
+                                std::int64_t not_after_ms, std::int64_t now_ms) {
   Record next = new_certificate_record(std::move(record.name), record.is_on_demand, record.prefers_tls,
                                        record.since_ms);
   next.chain = std::move(chain);

@@ -27,17 +27,17 @@ Record new_certificate_record(std::string name, bool is_on_demand, bool prefers_
 // Returns true if the host should have a certificate. With `on_demand` enabled, a host that was removed from
 // the configuration still qualifies if it has a certificate. The operator's `permission_url` is then asked
 // before each renewal.
-bool needs_certificate(const Record& record, const Settings& settings);
+bool needs_certificate(const Record& record, const AcmeSettings& settings);
 // Returns true if the record can be dropped. A removed host's certificate is kept until it expires, because
 // the host may be added again.
-bool is_record_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms);
+bool is_record_obsolete(const Record& record, const AcmeSettings& settings, std::int64_t now_ms);
 
 // Delays the removal of expired certificates. A wall clock that is ahead makes all of them look expired, so
 // each is kept until it has looked expired for kGraceMs on the steady clock.
 class ExpiryGracePeriod {
  public:
   static constexpr std::int64_t kGraceMs = 12 * kHourMs;
-  bool can_remove_record(const Record& record, const Settings& settings, std::int64_t now_ms,
+  bool can_remove_record(const Record& record, const AcmeSettings& settings, std::int64_t now_ms,
                          std::int64_t steady_ms);
 
  private:
@@ -48,7 +48,7 @@ class ExpiryGracePeriod {
 class OnDemandQuota {
  public:
   explicit OnDemandQuota(std::int64_t now_ms) : now_ms_(now_ms) {}
-  void add(const Record& record);
+  void count_host(const Record& record);
   bool is_within_limits(const OnDemandSettings& limits) const {
     return recent_ < limits.budget && all_ < limits.hosts;
   }
@@ -60,16 +60,16 @@ class OnDemandQuota {
 };
 
 // Returns the configured CA with this ACME directory URL, or nullptr.
-const CaSettings* find_ca_settings(const Settings& settings, std::string_view directory);
+const CaSettings* find_ca_settings(const AcmeSettings& settings, std::string_view directory);
 
 struct OrderAttempt {
   std::int64_t at_ms = 0;
-  const CaSettings* ca = nullptr;            // CA to order from; points into the Settings
+  const CaSettings* ca = nullptr;            // CA to order from; points into the AcmeSettings
   std::vector<std::string_view> challenges;  // challenge types; the first that the CA offers is used
 };
 // Plans the next attempt. Failed attempts rotate through the CAs, and each full rotation switches the
 // preferred challenge type.
-OrderAttempt plan_next_order_attempt(const Record& record, const Settings& settings, std::int64_t now_ms);
+OrderAttempt plan_next_order_attempt(const Record& record, const AcmeSettings& settings, std::int64_t now_ms);
 
 // The reason why an order attempt failed.
 struct OrderFailure {
@@ -77,11 +77,11 @@ struct OrderFailure {
   bool is_transient = false;  // true if the error is transient, so the order may still succeed
   std::int64_t retry_after_ms = 0;
 };
-Record record_after_failure(Record record, const Settings& settings, const std::string& ca,
-                            const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value);
+Record apply_order_failure(Record record, const AcmeSettings& settings, const std::string& ca,
+                           const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value);
 // Returns the record updated with the newly issued certificate.
-Record record_after_issuance(Record record, std::string chain, std::int64_t not_before_ms,
-                             std::int64_t not_after_ms, std::int64_t now_ms);
+Record apply_issued_certificate(Record record, std::string chain, std::int64_t not_before_ms,
+                                std::int64_t not_after_ms, std::int64_t now_ms);
 // Picks a random renewal time in the CA's suggested window. Returns the record's existing renewal time if
 // that is already in the window.
 std::int64_t pick_renewal_time(const Record& record, const RenewalWindow& window, std::uint64_t random_value);

@@ -28,7 +28,7 @@ struct OnDemandSettings {
   std::int64_t remember_ms = 0;
 };
 
-struct Settings {
+struct AcmeSettings {
   std::string contact;
   std::vector<CaSettings> cas;  // CAs to order certificates from; never empty
   std::int64_t retry_ms = 0;

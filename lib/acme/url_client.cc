@@ -14,7 +14,7 @@ namespace meridian::acme {
 namespace {
 
 // Reports asynchronously that a request could not be sent.
-class FailedRequest final : public Operation {
+class FailedRequest final : public AsyncOperation {
  public:
   FailedRequest(EventLoop& loop, std::string why, UrlClient::Done done)
       : soon_(loop, [why = std::move(why), done = std::move(done)] {
@@ -33,7 +33,7 @@ std::string header_value(const http::ResponseHead& head, std::string_view name) 
   return field == nullptr ? "" : std::string(field->value);
 }
 
-void parse_result_body(HttpResult& answer) {
+void parse_result_body(HttpResponseOrError& answer) {
   if (Result<wire::Json> json = wire::Json::parse(answer.body)) answer.json = *std::move(json);
   if (answer.status / 100 == 2) return;
   answer.error = format_problem_document(answer.json);
@@ -42,18 +42,18 @@ void parse_result_body(HttpResult& answer) {
 
 }  // namespace
 
-bool HttpResult::is_acme_error(std::string_view type) const {
+bool HttpResponseOrError::is_acme_error(std::string_view type) const {
   return !error.empty() &&
-         string_member(json, "type") == std::string("urn:ietf:params:acme:error:").append(type);
+         get_json_string_member(json, "type") == std::string("urn:ietf:params:acme:error:").append(type);
 }
 
-HttpResult failed_http_result(std::string why) {
-  HttpResult answer;
+HttpResponseOrError failed_http_result(std::string why) {
+  HttpResponseOrError answer;
   answer.error = std::move(why);
   return answer;
 }
 
-Result<http::Client*> UrlClient::client_for_server(const std::string& server) {
+Result<http::HttpClient*> UrlClient::client_for_server(const std::string& server) {
   if (const auto found = clients_.find(server); found != clients_.end()) return found->second.get();
   if (clients_.size() == kMaxServers)
     return fail(ErrorCode::kTooLarge, ErrorSource::kOrigin, "the authority names too many servers");
@@ -68,47 +68,47 @@ Result<http::Client*> UrlClient::client_for_server(const std::string& server) {
   }
   Result<http::ServerEndpoint> parsed = http::parse_server_url(server, tls_);
   if (!parsed) return Failure(parsed.error());
-  return (clients_[server] = std::make_unique<http::Client>(loop_, resolver_, *std::move(parsed))).get();
+  return (clients_[server] = std::make_unique<http::HttpClient>(loop_, resolver_, *std::move(parsed))).get();
 }
 
-std::unique_ptr<Operation> UrlClient::send(std::string method, const std::string& url, std::string body,
-                                           Done done) {
+std::unique_ptr<AsyncOperation> UrlClient::send(std::string method, const std::string& url, std::string body,
+                                                Done done) {
   const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashOrQuery);
   if (!parts.has_scheme || url.size() > wire::kMaxAcmeTextBytes ||
       std::any_of(url.begin(), url.end(), [](char c) { return c <= ' ' || c > '~'; }))
     return std::make_unique<FailedRequest>(loop_, "'" + sanitize_text(url) + "' is not a url",
                                            std::move(done));
-  const Result<http::Client*> client = client_for_server(std::string(parts.origin));
+  const Result<http::HttpClient*> client = client_for_server(std::string(parts.origin));
   if (!client) return std::make_unique<FailedRequest>(loop_, client.error().context, std::move(done));
   http::ClientRequest request;
   request.method = std::move(method);
   request.target = parts.rest;
   if (!request.target.starts_with('/')) request.target.insert(0, "/");
   request.timeout_ms = request.idle_timeout_ms = timeout_ms_;
-  http::append_field(request.fields, "User-Agent", user_agent("meridian"));
+  http::append_field(request.fields, "User-Agent", make_user_agent("meridian"));
   if (!body.empty()) http::append_field(request.fields, "Content-Type", "application/jose+json");
   request.body = std::move(body);
 
   // One request in flight. Enforces a deadline and a size limit on the response body, because
-  // Client::send_streaming() has neither.
-  struct Exchange final : Operation {
+  // HttpClient::send_streaming() has neither.
+  struct Exchange final : AsyncOperation {
     Exchange(EventLoop& loop, Done call)
         : done(std::move(call)),
           deadline(loop, [this] { end(failed_http_result("no whole answer in time")); }) {}
-    void end(HttpResult whole) {
+    void end(HttpResponseOrError whole) {
       deadline.cancel();
       running.reset();
       std::exchange(done, nullptr)(std::move(whole));
     }
     Done done;
     Timer deadline;
-    HttpResult answer;
-    std::unique_ptr<Operation> running;
+    HttpResponseOrError answer;
+    std::unique_ptr<AsyncOperation> running;
   };
   auto exchange = std::make_unique<Exchange>(loop_, std::move(done));
   Exchange* const self = exchange.get();
   self->deadline.arm(2 * timeout_ms_);
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [self, &loop = loop_](const http::ResponseHead& head) {
     self->answer.status = head.status;
     self->answer.location = header_value(head, "Location");

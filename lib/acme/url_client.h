@@ -12,7 +12,7 @@
 namespace meridian::acme {
 
 // An HTTP response, or the reason why none was received.
-struct HttpResult {
+struct HttpResponseOrError {
   int status = 0;     // HTTP status code; 0 if no response was received
   std::string error;  // description of the failure; empty if the status is 2xx
   std::string body;
@@ -28,7 +28,7 @@ struct HttpResult {
   // Returns true if the response is an ACME error of this type, such as "badNonce".
   bool is_acme_error(std::string_view type) const;
 };
-HttpResult failed_http_result(std::string why);
+HttpResponseOrError failed_http_result(std::string why);
 
 // HTTP client that sends requests by URL to CAs and to the on-demand permission endpoint. Does not follow
 // redirects. Use from one event loop only.
@@ -42,21 +42,21 @@ class UrlClient {
   UrlClient(EventLoop& loop, Resolver& resolver, std::string ca_file, std::int64_t timeout_ms)
       : loop_(loop), resolver_(resolver), ca_file_(std::move(ca_file)), timeout_ms_(timeout_ms) {}
 
-  using Done = std::function<void(HttpResult)>;
+  using Done = std::function<void(HttpResponseOrError)>;
   // Sends a request, with any body as application/jose+json. Calls `done` once, never synchronously; `done`
   // may destroy the operation.
-  [[nodiscard]] std::unique_ptr<Operation> send(std::string method, const std::string& url, std::string body,
-                                                Done done);
+  [[nodiscard]] std::unique_ptr<AsyncOperation> send(std::string method, const std::string& url,
+                                                     std::string body, Done done);
 
  private:
-  [[nodiscard]] Result<http::Client*> client_for_server(const std::string& server);
+  [[nodiscard]] Result<http::HttpClient*> client_for_server(const std::string& server);
 
   EventLoop& loop_;
   Resolver& resolver_;
   const std::string ca_file_;
   const std::int64_t timeout_ms_;
   std::shared_ptr<TlsClientContext> tls_;  // created on first use
-  std::map<std::string, std::unique_ptr<http::Client>> clients_;
+  std::map<std::string, std::unique_ptr<http::HttpClient>> clients_;
 };
 
 }  // namespace meridian::acme

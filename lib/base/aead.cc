@@ -68,7 +68,7 @@ void fill_random(void* to, std::size_t size) {
 std::string random_hex(std::size_t bytes) {
   std::string random(bytes, '\0');
   fill_random(random.data(), random.size());
-  return hex(random);
+  return to_hex(random);
 }
 
 std::uint64_t random_u64() {

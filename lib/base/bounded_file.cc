@@ -85,7 +85,7 @@ Result<std::string> read_first_line(const std::string& path) {
   return read_path_until(path, kMaxFirstLineBytes, ReadUntil::kEndOfLine);
 }
 
-Result<std::string> read_first_line_fd(int fd, const std::string& name) {
+Result<std::string> read_first_line_from_fd(int fd, const std::string& name) {
   return read_fd_until(fd, name, kMaxFirstLineBytes, ReadUntil::kEndOfLine);
 }
 

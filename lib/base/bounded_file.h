@@ -25,7 +25,7 @@ inline constexpr std::size_t kMaxPemFileBytes = std::size_t{256} * 1024 * 1024;
 
 // Returns the first line without its newline, or "" for an empty file. Does not wait for the end of a pipe.
 [[nodiscard]] Result<std::string> read_first_line(const std::string& path);
-[[nodiscard]] Result<std::string> read_first_line_fd(int fd, const std::string& name);
+[[nodiscard]] Result<std::string> read_first_line_from_fd(int fd, const std::string& name);
 
 // Fails if `path` is a pipe, a device, or a file larger than kMaxPemFileBytes. Call before OpenSSL opens the
 // file, because OpenSSL reads without a limit. Succeeds for a missing file, which the caller reports.

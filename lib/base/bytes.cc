@@ -10,27 +10,27 @@
 
 namespace meridian {
 
-Ref<Block> Block::allocate(std::size_t capacity) {
-  void* memory = std::malloc(sizeof(Block) + capacity);
+Ref<RefCountedBuffer> RefCountedBuffer::allocate(std::size_t capacity) {
+  void* memory = std::malloc(sizeof(RefCountedBuffer) + capacity);
   CHECK(memory != nullptr);
-  return Ref<Block>::adopt(new (memory) Block(capacity));
+  return Ref<RefCountedBuffer>::adopt(new (memory) RefCountedBuffer(capacity));
 }
 
-std::size_t allocated_bytes(const void* memory) noexcept {
+std::size_t malloc_footprint_bytes(const void* memory) noexcept {
   // glibc's only overhead beyond the usable size is a one-word header per chunk.
   return malloc_usable_size(const_cast<void*>(memory)) + sizeof(std::size_t);
 }
 
-std::size_t Block::footprint_bytes() const noexcept { return allocated_bytes(this); }
+std::size_t RefCountedBuffer::footprint_bytes() const noexcept { return malloc_footprint_bytes(this); }
 
-void Block::destroy() const noexcept {
-  auto* self = const_cast<Block*>(this);
-  self->~Block();
+void RefCountedBuffer::destroy() const noexcept {
+  auto* self = const_cast<RefCountedBuffer*>(this);
+  self->~RefCountedBuffer();
   std::free(self);
 }
 
 SharedBytes SharedBytes::copy_of(std::string_view bytes) {
-  Ref<Block> block = Block::allocate(bytes.size());
+  Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(bytes.size());
   if (!bytes.empty()) std::memcpy(block->data(), bytes.data(), bytes.size());
   const char* data = block->data();
   return {std::move(block), data, bytes.size()};

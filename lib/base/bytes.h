@@ -11,7 +11,7 @@
 namespace meridian {
 
 // Returns the real size of a malloc() allocation, including rounding and the allocator's header.
-std::size_t allocated_bytes(const void* memory) noexcept;
+std::size_t malloc_footprint_bytes(const void* memory) noexcept;
 
 // The location of bytes in a file. `fd` is -1 if the bytes are not file-backed.
 struct FileLocation {
@@ -30,7 +30,7 @@ class RefCounted {
   void unref() const noexcept {
     if (refs_.fetch_sub(1, std::memory_order_acq_rel) == 1) destroy();
   }
-  bool unique() const noexcept { return refs_.load(std::memory_order_acquire) == 1; }
+  bool has_one_ref() const noexcept { return refs_.load(std::memory_order_acquire) == 1; }
   // Returns the object's allocated size, including allocator rounding, for memory accounting.
   virtual std::size_t footprint_bytes() const noexcept = 0;
   // Returns the file location of the bytes at `data`, for zero-copy sending; see page_file.h.
@@ -60,7 +60,7 @@ class Ref {
     r.object_ = object;
     return r;
   }
-  static Ref share(T* object) {
+  static Ref add_ref_and_wrap(T* object) {
     if (object != nullptr) object->ref();
     return adopt(object);
   }
@@ -90,16 +90,16 @@ class Ref {
 
 // A contiguous buffer that shares one allocation with its reference count. Written by one owner, then shared
 // read-only.
-class Block final : public RefCounted {
+class RefCountedBuffer final : public RefCounted {
  public:
-  static Ref<Block> allocate(std::size_t capacity);
+  static Ref<RefCountedBuffer> allocate(std::size_t capacity);
   char* data() { return reinterpret_cast<char*>(this + 1); }
   const char* data() const { return reinterpret_cast<const char*>(this + 1); }
   std::size_t capacity() const { return capacity_; }
   std::size_t footprint_bytes() const noexcept override;
 
  private:
-  explicit Block(std::size_t capacity) : capacity_(capacity) {}
+  explicit RefCountedBuffer(std::size_t capacity) : capacity_(capacity) {}
   void destroy() const noexcept override;
   std::size_t capacity_;
 };

@@ -20,9 +20,10 @@ class CancellationToken {
   std::shared_ptr<const std::atomic<bool>> is_cancelled_;
 };
 
-// Issues tokens and cancels them, at the latest when it is destroyed. Thread-safe except for renew().
-// Construction allocates, so per-request objects hold a std::optional and emplace it when they start to wait.
-// To detect destruction during a synchronous callback without allocating, use DestructionGuard.
+// Issues tokens and cancels them, at the latest when it is destroyed. Thread-safe except for
+// cancel_and_reset(). Construction allocates, so per-request objects hold a std::optional and emplace it when
+// they start to wait. To detect destruction during a synchronous callback without allocating, use
+// DestructionGuard.
 class CancellationSource {
  public:
   CancellationSource() = default;
@@ -32,10 +33,10 @@ class CancellationSource {
 
   CancellationToken token() const { return CancellationToken(is_cancelled_); }
   bool is_cancelled() const { return is_cancelled_->load(std::memory_order_acquire); }
-  // Also cancels the tokens that are issued later, until renew().
+  // Also cancels the tokens that are issued later, until cancel_and_reset().
   void cancel() { is_cancelled_->store(true, std::memory_order_release); }
   // Cancels the tokens issued so far. Later tokens are valid.
-  void renew() {
+  void cancel_and_reset() {
     cancel();
     is_cancelled_ = std::make_shared<std::atomic<bool>>(false);
   }

@@ -31,7 +31,7 @@ std::string compute_digest(std::string_view bytes, const EVP_MD* kind) {
 
 }  // namespace
 
-std::string hex(std::string_view bytes) {
+std::string to_hex(std::string_view bytes) {
   std::string text;
   text.reserve(2 * bytes.size());
   for (const char c : bytes) {
@@ -46,7 +46,7 @@ bool is_hex(std::string_view text) { return text.find_first_not_of(kHexDigits) =
 
 std::string sha256(std::string_view bytes) { return compute_digest(bytes, EVP_sha256()); }
 
-std::string sha256_hex(std::string_view bytes) { return hex(sha256(bytes)); }
+std::string sha256_hex(std::string_view bytes) { return to_hex(sha256(bytes)); }
 
 std::string sha512(std::string_view bytes) { return compute_digest(bytes, EVP_sha512()); }
 
@@ -58,7 +58,7 @@ bool equals_in_constant_time(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
-std::string base64(std::string_view bytes) {
+std::string to_base64(std::string_view bytes) {
   std::string text;
   text.reserve((bytes.size() + 2) / 3 * 4);
   for (std::size_t at = 0; at < bytes.size(); at += 3) {

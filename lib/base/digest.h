@@ -25,11 +25,11 @@ std::string md5(std::string_view bytes);
 bool equals_in_constant_time(std::string_view a, std::string_view b);
 
 // Encodes as base64 (RFC 4648 section 4), with padding.
-std::string base64(std::string_view bytes);
-// Decodes base64. Returns nullopt unless the text is in the canonical form that base64() produces.
+std::string to_base64(std::string_view bytes);
+// Decodes base64. Returns nullopt unless the text is in the canonical form that to_base64() produces.
 std::optional<std::string> from_base64(std::string_view text);
 
-std::string hex(std::string_view bytes);
+std::string to_hex(std::string_view bytes);
 // Returns true if the text consists only of lowercase hex digits.
 bool is_hex(std::string_view text);
 

@@ -28,7 +28,10 @@ Result<std::unique_ptr<LineWriter>> LineWriter::open(const std::string& path, in
 }
 
 LineWriter::LineWriter(std::string path, int file, std::size_t buffer_bytes)
-    : path_(std::move(path)), buffer_bytes_(buffer_bytes), file_(file), thread_([this] { run(); }) {}
+    : path_(std::move(path)),
+      buffer_bytes_(buffer_bytes),
+      file_(file),
+      thread_([this] { run_writer_thread(); }) {}
 
 LineWriter::~LineWriter() {
   {
@@ -63,7 +66,7 @@ void LineWriter::reopen() {
   wake_.notify_one();
 }
 
-void LineWriter::run() {
+void LineWriter::run_writer_thread() {
   // Swapping two buffers reuses their capacity.
   std::string lines;
   while (true) {

@@ -34,11 +34,11 @@ class LineWriter {
   // writes.
   std::uint64_t dropped_writes() const { return dropped_.load(std::memory_order_relaxed); }
   // Returns and resets the number of lines lost to write errors, such as a full disk.
-  std::uint64_t reset_lost_line_count() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
+  std::uint64_t get_and_reset_lost_line_count() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
 
  private:
   LineWriter(std::string path, int file, std::size_t buffer_bytes);
-  void run() EXCLUDES(mutex_);
+  void run_writer_thread() EXCLUDES(mutex_);
   void write_to_file(std::string_view lines);
   void reopen_file();
 

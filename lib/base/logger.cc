@@ -71,7 +71,7 @@ std::string LogFormatter::format(LogLevel level, std::string_view message, std::
   return bytes;
 }
 
-bool is_journal_stream(int fd, std::string_view journal_stream) {
+bool is_systemd_journal_fd(int fd, std::string_view journal_stream) {
   struct stat status {};
   return ::fstat(fd, &status) == 0 &&
          journal_stream == std::to_string(status.st_dev).append(":").append(std::to_string(status.st_ino));
@@ -79,7 +79,7 @@ bool is_journal_stream(int fd, std::string_view journal_stream) {
 
 void configure_process_logger(std::string_view program, const LogOptions& options) {
   const char* const stream = std::getenv("JOURNAL_STREAM");
-  const bool is_journal = stream != nullptr && is_journal_stream(STDERR_FILENO, stream);
+  const bool is_journal = stream != nullptr && is_systemd_journal_fd(STDERR_FILENO, stream);
   process_log_formatter = {program, options.encoding, is_journal};
   process_log_min_level = options.min_level;
 }

@@ -54,7 +54,7 @@ struct LogFormatter {
 };
 
 // Returns true if `fd` is the stream that `journal_stream`, the value of $JOURNAL_STREAM, identifies.
-bool is_journal_stream(int fd, std::string_view journal_stream);
+bool is_systemd_journal_fd(int fd, std::string_view journal_stream);
 
 // Configures process_logger(). Call before any thread starts. `program` must be a string literal.
 void configure_process_logger(std::string_view program, const LogOptions& options);

@@ -139,18 +139,18 @@ SharedBytes PageExtent::append(std::string_view bytes) {
   }
   if (done == 0) return {};
   const char* at = memory_ + std::exchange(size_, size_ + done);
-  return {Ref<const RefCounted>::share(this), at, done};
+  return {Ref<const RefCounted>::add_ref_and_wrap(this), at, done};
 }
 
 std::size_t PageExtent::footprint_bytes() const noexcept {
-  return file_->round_up_to_pages(size_) + allocated_bytes(this);
+  return file_->round_up_to_pages(size_) + malloc_footprint_bytes(this);
 }
 
 FileLocation PageExtent::file_location(const char* data) const noexcept {
   return {file_->fd_, offset_ + static_cast<std::uint64_t>(data - memory_)};
 }
 
-void PageExtent::close() {
+void PageExtent::release_unused_capacity() {
   const std::size_t used = file_->round_up_to_pages(size_);
   const std::size_t range_bytes = file_->round_up_to_pages(std::exchange(capacity_, size_));
   file_->release_range(offset_ + used, range_bytes - used);
@@ -169,7 +169,7 @@ void PageExtent::destroy() const noexcept {
   delete this;
 }
 
-SharedBytes PageWriter::consume_prefix(SharedBytes& bytes) {
+SharedBytes PageWriter::move_prefix_to_file(SharedBytes& bytes) {
   if (!extent_ || extent_->remaining_bytes() == 0) {
     const std::uint64_t missing = std::max(expected_bytes_, reserved_bytes_) - reserved_bytes_;
     const std::size_t wanted =

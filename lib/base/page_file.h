@@ -85,7 +85,7 @@ class PageExtent final : public RefCounted {
   SharedBytes append(std::string_view bytes);
   std::size_t remaining_bytes() const { return capacity_ - size_; }
   // Releases the unused capacity. Call after the last append().
-  void close();
+  void release_unused_capacity();
 
   std::size_t footprint_bytes() const noexcept override;
   FileLocation file_location(const char* data) const noexcept override;
@@ -111,14 +111,14 @@ class PageWriter {
   PageWriter(std::shared_ptr<PageFile> file, std::uint64_t expected_bytes)
       : file_(std::move(file)), expected_bytes_(expected_bytes) {}
   ~PageWriter() {
-    if (extent_) extent_->close();
+    if (extent_) extent_->release_unused_capacity();
   }
   PageWriter(const PageWriter&) = delete;
   PageWriter& operator=(const PageWriter&) = delete;
 
   // Removes a prefix from `bytes` and returns its copy in the page file. If no space is available, returns
   // all of `bytes` uncopied.
-  SharedBytes consume_prefix(SharedBytes& bytes);
+  SharedBytes move_prefix_to_file(SharedBytes& bytes);
 
  private:
   const std::shared_ptr<PageFile> file_;

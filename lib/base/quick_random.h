@@ -15,7 +15,7 @@ class QuickRandom {
 
   explicit QuickRandom(Random& seed) : state_{seed.next_u64(), seed.next_u64()} {}
   // Returns a new generator seeded from this one.
-  QuickRandom fork() { return {next_u64(), next_u64()}; }
+  QuickRandom make_child_generator() { return {next_u64(), next_u64()}; }
 
   // Returns the next value of xorshift128+ (Vigna 2014).
   std::uint64_t next_u64() {

@@ -12,12 +12,12 @@ namespace meridian {
 const char* build_version();
 
 // Returns a value for the User-Agent header: "meridian-edge/0.2.0+1a2b3c4".
-inline std::string user_agent(std::string_view program) {
+inline std::string make_user_agent(std::string_view program) {
   return std::string(program) + "/" + build_version();
 }
 
 // Returns the output of --version, without a newline: "meridian-edge 0.2.0+1a2b3c4".
-inline std::string version_line(std::string_view program) {
+inline std::string format_version_line(std::string_view program) {
   return std::string(program) + " " + build_version();
 }
 

@@ -22,7 +22,7 @@ bool is_cross_site_subrequest(const http::FieldList& request, std::string_view a
   return !parts.has_scheme || !http::equals_ignoring_case(parts.authority, authority);
 }
 
-bool is_delta_response_safe(const http::FieldList& request, std::string_view allowed_origin) {
+bool is_dictionary_compression_safe(const http::FieldList& request, std::string_view allowed_origin) {
   const std::string_view site = value_named(request, "Sec-Fetch-Site");
   if (site.empty() || site == "same-origin") return true;
   const std::string_view mode = value_named(request, "Sec-Fetch-Mode");

@@ -18,6 +18,6 @@ bool is_cross_site_subrequest(const http::FieldList& request, std::string_view a
 // Returns true if a dictionary-compressed (delta) response is safe to send: the requesting page may read the
 // response anyway, so its size leaks nothing (RFC 9842 section 9.3.3). `allowed_origin` is the response's
 // Access-Control-Allow-Origin.
-bool is_delta_response_safe(const http::FieldList& request, std::string_view allowed_origin);
+bool is_dictionary_compression_safe(const http::FieldList& request, std::string_view allowed_origin);
 
 }  // namespace meridian::coding

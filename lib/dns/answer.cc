@@ -23,7 +23,7 @@ int compressible_name_count(Type type) {
   return type == Type::kNs || type == Type::kCname || type == Type::kMx ? 1 : 0;
 }
 
-std::size_t option_bytes(const Query& query, const Reply& reply) {
+std::size_t option_bytes(const DnsQuery& query, const DnsReply& reply) {
   std::size_t size = 0;
   if (!query.subnet_option.empty()) size += kOptionHeadBytes + query.subnet_option.size();
   if (!reply.server_cookie.empty())
@@ -45,7 +45,7 @@ class Output {
   char* at_;
 };
 
-void write_edns(const Query& query, const Reply& reply, std::size_t options, Output& to) {
+void write_edns(const DnsQuery& query, const DnsReply& reply, std::size_t options, Output& to) {
   to.bytes({"\0", 1});  // owner name: the root
   to.u16(static_cast<std::size_t>(Type::kOpt));
   to.u16(kMaxUdpBytes);
@@ -68,7 +68,7 @@ void write_edns(const Query& query, const Reply& reply, std::size_t options, Out
 }
 
 // Writes the records with the addresses rotated by `rotation`, which should differ between messages.
-void write_rotated(const Answer& answer, std::size_t rotation, Output& to) {
+void write_rotated(const EncodedRecordSections& answer, std::size_t rotation, Output& to) {
   const std::string_view records = answer.records;
   const std::size_t size = records.size() / answer.answers;
   const std::size_t first = rotation % answer.rotated_records * size, end = answer.rotated_records * size;
@@ -78,8 +78,8 @@ void write_rotated(const Answer& answer, std::size_t rotation, Output& to) {
 }
 
 // Writes the first `size` bytes of the records.
-void write_records(const Answer& answer, std::size_t size, std::size_t moved, std::size_t rotation,
-                   Output& to) {
+void write_records(const EncodedRecordSections& answer, std::size_t size, std::size_t moved,
+                   std::size_t rotation, Output& to) {
   if (answer.rotated_records > 1) return write_rotated(answer, rotation, to);
   char* records = to.at();
   to.bytes({answer.records.data(), size});
@@ -91,16 +91,16 @@ void write_records(const Answer& answer, std::size_t size, std::size_t moved, st
 
 }  // namespace
 
-AnswerBuilder::AnswerBuilder(const Name& question)
+AnswerBuilder::AnswerBuilder(const DomainName& question)
     : begin_(kHeaderBytes + question.wire_format().size() + 4), is_wildcard_(question.is_wildcard()) {
   std::size_t at = kHeaderBytes;
-  for (Name name = question; !name.is_root(); name = name.parent()) {
+  for (DomainName name = question; !name.is_root(); name = name.parent()) {
     name_offsets_.emplace(name.wire_format(), at);
     at += static_cast<std::size_t>(name.wire_format()[0]) + 1;
   }
 }
 
-AnswerBuilder& AnswerBuilder::add(const Record& record, std::uint16_t& count) {
+AnswerBuilder& AnswerBuilder::add(const ResourceRecord& record, std::uint16_t& count) {
   std::string& to = answer_.records;
   append_name(record.owner.wire_format());
   append_u16(to, static_cast<std::size_t>(record.type));
@@ -125,7 +125,7 @@ AnswerBuilder& AnswerBuilder::add(const Record& record, std::uint16_t& count) {
   return *this;
 }
 
-AnswerBuilder& AnswerBuilder::add_optional_additional(const Record& record) {
+AnswerBuilder& AnswerBuilder::add_optional_additional(const ResourceRecord& record) {
   const std::size_t before = answer_.records.size();
   add_additional(record);
   answer_.optional_bytes += answer_.records.size() - before;
@@ -151,10 +151,10 @@ void AnswerBuilder::append_name(std::string_view wire) {
   to += '\0';
 }
 
-std::size_t write_reply(const Query& query, const Reply& reply, std::size_t capacity, char* to) {
+std::size_t serialize_reply(const DnsQuery& query, const DnsReply& reply, std::size_t capacity, char* to) {
   const std::size_t options = option_bytes(query, reply);
   const std::size_t edns = query.has_edns ? kOptBytes + options : 0;
-  const Answer* answer = reply.is_truncated ? nullptr : reply.answer;
+  const EncodedRecordSections* answer = reply.is_truncated ? nullptr : reply.answer;
   const std::size_t fixed = kHeaderBytes + query.question.size() + edns;
   std::size_t size = answer != nullptr ? answer->records.size() : 0;
   const bool is_whole = answer == nullptr || fixed + size <= capacity;

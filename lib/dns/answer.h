@@ -12,7 +12,7 @@ namespace meridian::dns {
 
 // The records that follow the question in a DNS response, in wire format. Built once and sent to many
 // clients.
-struct Answer {
+struct EncodedRecordSections {
   std::string records;
   std::uint16_t answers = 0;
   std::uint16_t authority = 0;
@@ -30,37 +30,37 @@ struct Answer {
 };
 
 // Builds the DNS answer for one query name, with name compression. The answer for a wildcard can be reused
-// for every matching query name, by adjusting its compression pointers by Reply::pointer_shift.
+// for every matching query name, by adjusting its compression pointers by DnsReply::pointer_shift.
 class AnswerBuilder {
  public:
-  explicit AnswerBuilder(const Name& question);
+  explicit AnswerBuilder(const DomainName& question);
 
   // Add the records in section order: answer, authority, additional.
-  AnswerBuilder& add_answer(const Record& record) { return add(record, answer_.answers); }
-  AnswerBuilder& add_authority(const Record& record) { return add(record, answer_.authority); }
-  AnswerBuilder& add_additional(const Record& record) { return add(record, answer_.additional); }
+  AnswerBuilder& add_answer(const ResourceRecord& record) { return add(record, answer_.answers); }
+  AnswerBuilder& add_authority(const ResourceRecord& record) { return add(record, answer_.authority); }
+  AnswerBuilder& add_additional(const ResourceRecord& record) { return add(record, answer_.additional); }
   // Adds an additional record that may be omitted to avoid truncation. Do not mix optional and required
   // additional records.
-  AnswerBuilder& add_optional_additional(const Record& record);
-  Answer finish() { return std::move(answer_); }
+  AnswerBuilder& add_optional_additional(const ResourceRecord& record);
+  EncodedRecordSections finish() { return std::move(answer_); }
 
  private:
-  AnswerBuilder& add(const Record& record, std::uint16_t& count);
+  AnswerBuilder& add(const ResourceRecord& record, std::uint16_t& count);
   void append_name(std::string_view wire);
 
   const std::size_t begin_;  // offset of the first record in the message
   const bool is_wildcard_;
-  Answer answer_;
+  EncodedRecordSections answer_;
   // Message offset of each name written, for compression.
   std::map<std::string, std::size_t, std::less<>> name_offsets_;
 };
 
 // The content of a reply besides the question.
-struct Reply {
+struct DnsReply {
   Rcode rcode = Rcode::kNoError;
   bool is_authoritative = false;
-  bool is_truncated = false;       // sets the TC flag, so that the client retries over TCP
-  const Answer* answer = nullptr;  // nullptr if the reply has no records
+  bool is_truncated = false;                      // sets the TC flag, so that the client retries over TCP
+  const EncodedRecordSections* answer = nullptr;  // nullptr if the reply has no records
 
   // Bytes to add to the compression pointers in `answer`. Nonzero when an answer built for a wildcard is
   // reused for a longer name: the query name's length minus the wildcard name's length.
@@ -71,7 +71,7 @@ struct Reply {
 
 // Writes the response and returns its size. If the records exceed `capacity` (at least kMinUdpBytes), omits
 // them and sets the TC flag so that the client retries over TCP.
-std::size_t write_reply(const Query& query, const Reply& reply, std::size_t capacity, char* to);
+std::size_t serialize_reply(const DnsQuery& query, const DnsReply& reply, std::size_t capacity, char* to);
 // Returns true if the message has the TC (truncated) flag set.
 inline bool is_truncated(const char* message) { return (message[2] & 2) != 0; }
 

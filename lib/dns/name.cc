@@ -16,8 +16,8 @@ Failure bad_name(std::string_view text, std::string_view why) {
 
 }  // namespace
 
-Result<Name> Name::parse(std::string_view text) {
-  Name name;
+Result<DomainName> DomainName::parse(std::string_view text) {
+  DomainName name;
   if (text == ".") return name;
   std::string_view rest = text;
   if (rest.ends_with('.')) rest.remove_suffix(1);
@@ -40,9 +40,9 @@ Result<Name> Name::parse(std::string_view text) {
   return name;
 }
 
-Result<Name> Name::parse(std::string_view text, const Name& origin) {
+Result<DomainName> DomainName::parse(std::string_view text, const DomainName& origin) {
   if (text == "@") return origin;
-  Result<Name> name = parse(text);
+  Result<DomainName> name = parse(text);
   if (!name || text.ends_with('.')) return name;
   name->wire_.pop_back();
   name->wire_ += origin.wire_;
@@ -51,16 +51,16 @@ Result<Name> Name::parse(std::string_view text, const Name& origin) {
   return name;
 }
 
-Result<Name> Name::parse_owner_name(std::string_view text, const Name& origin) {
+Result<DomainName> DomainName::parse_owner_name(std::string_view text, const DomainName& origin) {
   if (text != "*" && !text.starts_with("*.")) return parse(text, origin);
   // Replace "*" with a letter, so that the label passes the character check.
-  Result<Name> name = parse(std::string("x").append(text.substr(1)), origin);
+  Result<DomainName> name = parse(std::string("x").append(text.substr(1)), origin);
   if (!name) return bad_name(text, "\"*.\" must be followed by a valid name");
   name->wire_[1] = '*';
   return name;
 }
 
-std::string Name::text() const {
+std::string DomainName::to_string() const {
   if (is_root()) return ".";
   std::string text;
   for (std::size_t at = 0; wire_[at] != 0;) {
@@ -72,10 +72,10 @@ std::string Name::text() const {
   return text;
 }
 
-bool Name::is_within(const Name& zone) const { return dns::is_within(wire_, zone.wire_); }
+bool DomainName::is_within(const DomainName& zone) const { return dns::is_within(wire_, zone.wire_); }
 
-Name Name::parent() const {
-  Name above;
+DomainName DomainName::parent() const {
+  DomainName above;
   above.wire_ = parent_domain(wire_);
   return above;
 }

@@ -11,26 +11,26 @@ namespace meridian::dns {
 inline constexpr std::size_t kMaxNameBytes = 255;  // maximum length of a domain name in wire format
 
 // A domain name in lowercase, uncompressed wire format.
-class Name {
+class DomainName {
  public:
-  Name() : wire_(1, '\0') {}  // constructs the root name
+  DomainName() : wire_(1, '\0') {}  // constructs the root name
   // Parses a name such as "www.example.test", with an optional trailing dot. Allows letters, digits, "-" and
   // "_".
-  [[nodiscard]] static Result<Name> parse(std::string_view text);
+  [[nodiscard]] static Result<DomainName> parse(std::string_view text);
   // Parses a zone file name (RFC 1035 section 5.1): "@" is `origin`, and a name without a trailing dot is
   // relative to it.
-  [[nodiscard]] static Result<Name> parse(std::string_view text, const Name& origin);
+  [[nodiscard]] static Result<DomainName> parse(std::string_view text, const DomainName& origin);
   // Parses a record's owner name in zone file syntax. The first label may be "*" (RFC 4592).
-  [[nodiscard]] static Result<Name> parse_owner_name(std::string_view text, const Name& origin);
+  [[nodiscard]] static Result<DomainName> parse_owner_name(std::string_view text, const DomainName& origin);
 
   std::string_view wire_format() const { return wire_; }
-  std::string text() const;  // dotted form without a trailing dot; "." for the root
+  std::string to_string() const;  // dotted form without a trailing dot; "." for the root
   bool is_root() const { return wire_.size() == 1; }
   bool is_wildcard() const { return wire_.starts_with("\1*"); }
   // Returns true if the name is `zone` or a subdomain of it.
-  bool is_within(const Name& zone) const;
-  Name parent() const;  // the name without its first label; must not be called on the root
-  bool operator==(const Name&) const = default;
+  bool is_within(const DomainName& zone) const;
+  DomainName parent() const;  // the name without its first label; must not be called on the root
+  bool operator==(const DomainName&) const = default;
 
  private:
   std::string wire_;

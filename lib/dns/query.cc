@@ -17,7 +17,7 @@ constexpr std::size_t kRecordHeadBytes = 10;
 
 bool is_cookie_size(std::size_t size) { return size == 8 || (size >= 16 && size <= 40); }
 
-bool read_options(std::string_view options, Query& to) {
+bool read_options(std::string_view options, DnsQuery& to) {
   while (!options.empty()) {
     if (options.size() < 4) return false;
     const unsigned code = read_u16(options.data());
@@ -39,7 +39,7 @@ bool read_options(std::string_view options, Query& to) {
 }
 
 // Parses the record at offset `at` and advances `at` past it.
-Rcode read_record(std::size_t& at, bool is_additional, Query& to) {
+Rcode read_record(std::size_t& at, bool is_additional, DnsQuery& to) {
   const std::string_view message = to.message;
   const std::size_t name_end = find_name_end(message, at);
   if (name_end == std::string_view::npos || message.size() - name_end < kRecordHeadBytes)
@@ -60,7 +60,7 @@ Rcode read_record(std::size_t& at, bool is_additional, Query& to) {
 }
 
 // Parses the records that follow the question.
-Rcode read_records(std::size_t at, Query& to) {
+Rcode read_records(std::size_t at, DnsQuery& to) {
   const char* counts = to.message.data() + 6;
   const std::size_t before = static_cast<std::size_t>(read_u16(counts)) + read_u16(counts + 2);
   const std::size_t all = before + read_u16(counts + 4);
@@ -72,7 +72,7 @@ Rcode read_records(std::size_t at, Query& to) {
 
 }  // namespace
 
-std::optional<Rcode> parse_query(std::string_view message, Query& to) {
+std::optional<Rcode> parse_query(std::string_view message, DnsQuery& to) {
   if (message.size() < kHeaderBytes) return std::nullopt;
   const unsigned flags = read_u16(message.data() + 2);
   if ((flags & kIsResponse) != 0) return std::nullopt;

@@ -12,7 +12,7 @@
 namespace meridian::dns {
 
 // A parsed DNS query. The views point into the message.
-struct Query {
+struct DnsQuery {
   std::string_view message;
   std::string_view question;  // raw name, type and class; empty if the question is incomplete
   std::uint16_t type = 0;
@@ -32,8 +32,8 @@ struct Query {
   std::string_view name() const { return {name_buffer.data(), name_bytes}; }
 };
 
-// Parses a message into a fresh Query. Returns kNoError for a valid query, another code to send as the error
-// response, or nullopt if the message must be ignored (a response, or shorter than a header).
-std::optional<Rcode> parse_query(std::string_view message, Query& to);
+// Parses a message into a fresh DnsQuery. Returns kNoError for a valid query, another code to send as the
+// error response, or nullopt if the message must be ignored (a response, or shorter than a header).
+std::optional<Rcode> parse_query(std::string_view message, DnsQuery& to);
 
 }  // namespace meridian::dns

@@ -52,8 +52,8 @@ Result<std::string> address_data(Type type, std::string_view text) {
   return std::string(IpBytes::from_sockaddr(address->as_sockaddr()).view());
 }
 
-Result<std::string> name_data(std::string_view text, const Name& origin) {
-  const Result<Name> name = Name::parse(text, origin);
+Result<std::string> name_data(std::string_view text, const DomainName& origin) {
+  const Result<DomainName> name = DomainName::parse(text, origin);
   if (!name) return Failure(name.error());
   return std::string(name->wire_format());
 }
@@ -67,7 +67,8 @@ std::optional<std::size_t> numbers_before_target(Type type) {
 }
 
 // Parses MX or SRV data: numbers, then a host. `usage` is the error message for malformed text.
-Result<std::string> host_data(Type type, std::string_view text, const Name& origin, std::string_view usage) {
+Result<std::string> host_data(Type type, std::string_view text, const DomainName& origin,
+                              std::string_view usage) {
   std::string data;
   for (std::size_t left = numbers_before_target(type).value_or(0); left > 0; --left) {
     const std::optional<unsigned> number = number_below(next_word(text), 65536);
@@ -133,9 +134,9 @@ std::optional<std::string> service_value(std::string_view key, std::string_view 
   }
 }
 
-Result<std::string> https_data(std::string_view text, const Name& origin) {
+Result<std::string> https_data(std::string_view text, const DomainName& origin) {
   const std::optional<unsigned> priority = number_below(next_word(text), 65536);
-  const Result<Name> target = Name::parse(next_word(text), origin);
+  const Result<DomainName> target = DomainName::parse(next_word(text), origin);
   if (!priority || !target)
     return bad_data("a priority and a name are needed, such as 1 . alpn=h2 (the dot: the record's own name)");
   std::map<std::uint16_t, std::string> values;
@@ -168,7 +169,7 @@ Result<std::string> https_data(std::string_view text, const Name& origin) {
 
 }  // namespace
 
-Result<std::string> parse_record_data(Type type, std::string_view text, const Name& origin) {
+Result<std::string> parse_record_data(Type type, std::string_view text, const DomainName& origin) {
   switch (type) {
     case Type::kA:
     case Type::kAaaa:
@@ -201,14 +202,14 @@ std::string_view record_target_text(Type type, std::string_view text) {
   return next_word(text);
 }
 
-std::string_view record_target(const Record& record) {
+std::string_view record_target(const ResourceRecord& record) {
   const std::optional<std::size_t> numbers = numbers_before_target(record.type);
   if (!numbers) return {};
   const std::string_view rest = std::string_view(record.data).substr(2 * *numbers);
   return rest.substr(0, find_name_end(rest, 0));
 }
 
-std::string build_soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
+std::string build_soa_data(const DomainName& first_server, const DomainName& contact, std::uint32_t serial,
                            std::uint32_t negative_ttl_s) {
   std::string data(first_server.wire_format());
   data += contact.wire_format();

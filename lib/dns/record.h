@@ -11,8 +11,8 @@
 
 namespace meridian::dns {
 
-struct Record {
-  Name owner;
+struct ResourceRecord {
+  DomainName owner;
   Type type = Type::kA;
   std::uint32_t ttl_s = 0;
   std::string data;  // RDATA in wire format, with uncompressed names
@@ -31,17 +31,17 @@ struct Record {
 // HTTPS address hints are rejected, because clients would keep using them after the A records change. Names
 // without a trailing dot are relative to `origin`.
 [[nodiscard]] Result<std::string> parse_record_data(Type type, std::string_view text,
-                                                    const Name& origin = Name());
+                                                    const DomainName& origin = DomainName());
 
 // Returns the name that a CNAME, HTTPS, MX, NS or SRV record points to, as `text` spells it. Returns "" for
 // other types.
 std::string_view record_target_text(Type type, std::string_view text);
 // Returns the record's target name in wire format, or "" if its type has no target.
-std::string_view record_target(const Record& record);
+std::string_view record_target(const ResourceRecord& record);
 
 // Builds the data of an SOA record. `serial` is the zone version, and resolvers cache negative answers for
 // `negative_ttl_s`.
-std::string build_soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
+std::string build_soa_data(const DomainName& first_server, const DomainName& contact, std::uint32_t serial,
                            std::uint32_t negative_ttl_s);
 
 }  // namespace meridian::dns

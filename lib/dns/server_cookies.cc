@@ -29,7 +29,7 @@ unsigned hex_digit_value(char c) { return static_cast<unsigned>(c <= '9' ? c - '
 
 }  // namespace
 
-Result<ServerCookies> ServerCookies::parse(std::string_view text) {
+Result<ServerCookies> ServerCookies::parse_secrets(std::string_view text) {
   std::vector<SipKey> secrets;
   for (int number = 1; !text.empty(); ++number) {
     std::string_view line = text.substr(0, text.find('\n'));

@@ -21,7 +21,7 @@ class ServerCookies {
   // empty.
   explicit ServerCookies(std::vector<SipKey> secrets) : secrets_(std::move(secrets)) {}
   // Parses a secrets file, which has one secret of 32 hex digits per line.
-  [[nodiscard]] static Result<ServerCookies> parse(std::string_view text);
+  [[nodiscard]] static Result<ServerCookies> parse_secrets(std::string_view text);
 
   // Writes a new server cookie of kServerCookieBytes bytes to `to`.
   void write_cookie(std::string_view client_cookie, const IpBytes& client, std::uint32_t now_s,

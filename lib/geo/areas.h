@@ -20,7 +20,7 @@ struct Coordinates {
 double distance_km(const Coordinates& a, const Coordinates& b);
 
 // A geographic unit of steering: all clients in one area are routed alike.
-struct Area {
+struct GeoArea {
   std::string_view name;              // area name, for example "US-texas-north" or "DE"
   std::string_view continent;         // continent code of the area's country
   Coordinates centre;                 // approximate centre of population
@@ -34,7 +34,7 @@ using AreaId = std::uint16_t;
 
 // Returns all areas, sorted by name. Every country has at least one. The last area is for addresses of
 // unknown country.
-std::span<const Area> all_areas();
+std::span<const GeoArea> all_areas();
 std::optional<AreaId> find_area(std::string_view name);
 // Returns the country's area nearest to `at`, or its most populous area if there are no coordinates. For an
 // unknown country, returns the nearest area worldwide, or the last area if there are no coordinates.

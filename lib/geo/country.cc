@@ -40,7 +40,7 @@ Country Country::parse(std::string_view code) {
   return country.continent().empty() ? Country() : country;
 }
 
-std::string Country::text() const {
+std::string Country::iso_code() const {
   if (is_unknown()) return {};
   return {static_cast<char>(letters_ >> 8U), static_cast<char>(letters_ & 0xFFU)};
 }

@@ -19,7 +19,7 @@ class Country {
   static Country parse(std::string_view code);
 
   bool is_unknown() const { return letters_ == 0; }
-  std::string text() const;            // country code such as "DE"; "" if the country is unknown
+  std::string iso_code() const;        // country code such as "DE"; "" if the country is unknown
   std::string_view continent() const;  // continent code such as "EU"; "" if the country is unknown
   auto operator<=>(const Country&) const = default;
 

@@ -4,7 +4,7 @@
 
 namespace meridian::geo {
 
-DataCoverage::DataCoverage(const LocationTable& layer) {
+GeoFieldCoverage::GeoFieldCoverage(const LocationTable& layer) {
   std::vector<std::size_t> ranges(layer.places.size());
   for (const std::uint32_t value : layer.v4.values()) {
     ++ranges[value];
@@ -15,7 +15,7 @@ DataCoverage::DataCoverage(const LocationTable& layer) {
     if (!layer.places[value].country.is_unknown()) ++ipv6_ranges_;
   }
   for (std::size_t i = 0; i < ranges.size(); ++i) {
-    const Place& place = layer.places[i];
+    const GeoLocation& place = layer.places[i];
     if (ranges[i] == 0) continue;
     has_continents_ = has_continents_ || !place.continent.empty();
     has_asns_ = has_asns_ || place.asn != 0;
@@ -26,7 +26,7 @@ DataCoverage::DataCoverage(const LocationTable& layer) {
   }
 }
 
-void DataCoverage::add(const DataCoverage& other) {
+void GeoFieldCoverage::merge(const GeoFieldCoverage& other) {
   has_continents_ = has_continents_ || other.has_continents_;
   ipv4_ranges_ += other.ipv4_ranges_;
   ipv6_ranges_ += other.ipv6_ranges_;
@@ -37,7 +37,7 @@ void DataCoverage::add(const DataCoverage& other) {
   }
 }
 
-std::string_view DataCoverage::missing_address_family() const {
+std::string_view GeoFieldCoverage::missing_address_family() const {
   // Minimum number of address ranges needed to report a missing family. A short list of the operator's own
   // networks need not cover both IPv4 and IPv6.
   constexpr std::size_t kLarge = 1000;
@@ -45,7 +45,7 @@ std::string_view DataCoverage::missing_address_family() const {
   return ipv6_ranges_ == 0 && ipv4_ranges_ >= kLarge ? "IPv6" : "";
 }
 
-bool DataCoverage::has_coordinates_for(Country country) const {
+bool GeoFieldCoverage::has_coordinates_for(Country country) const {
   const auto found = countries_.find(country);
   return found != countries_.end() && 4 * found->second.with_coordinates >= found->second.ranges;
 }

@@ -10,11 +10,11 @@
 namespace meridian::geo {
 
 // Summarizes which fields (country, continent, ASN, coordinates) a set of geolocation sources provides.
-class DataCoverage {
+class GeoFieldCoverage {
  public:
-  DataCoverage() = default;
-  explicit DataCoverage(const LocationTable& layer);
-  void add(const DataCoverage& other);
+  GeoFieldCoverage() = default;
+  explicit GeoFieldCoverage(const LocationTable& layer);
+  void merge(const GeoFieldCoverage& other);
 
   bool has_countries() const { return !countries_.empty(); }
   bool has_continents() const { return has_continents_; }

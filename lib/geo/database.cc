@@ -46,12 +46,12 @@ Result<MemoryFile> extract_database(std::string_view archive, const std::string&
 
 // Replaces the file by its content if it is compressed or an archive.
 Result<void> unpack(MemoryFile& file, const std::string& name, std::uint64_t max_bytes) {
-  Result<std::string_view> bytes = file.map();
+  Result<std::string_view> bytes = file.map_read_only();
   if (bytes && is_gzip(*bytes)) {
     Result<MemoryFile> plain = gunzip(*bytes, name, max_bytes);
     if (!plain) return Failure(plain.error());
     file = *std::move(plain);
-    bytes = file.map();
+    bytes = file.map_read_only();
   }
   if (!bytes) return Failure(bytes.error());
   if (!is_tar(*bytes)) return {};
@@ -61,32 +61,32 @@ Result<void> unpack(MemoryFile& file, const std::string& name, std::uint64_t max
   return {};
 }
 
-Result<Database> read_any_format(MemoryFile& file, const std::string& name, std::uint64_t max_bytes) {
+Result<GeoDatabase> read_any_format(MemoryFile& file, const std::string& name, std::uint64_t max_bytes) {
   if (auto unpacked = unpack(file, name, max_bytes); !unpacked) return Failure(unpacked.error());
-  const Result<std::string_view> bytes = file.map();
+  const Result<std::string_view> bytes = file.map_read_only();
   if (!bytes) return Failure(bytes.error());
-  Result<Database> database = is_text(*bytes) ? read_geofeed(*bytes, name) : read_mmdb(file, name);
+  Result<GeoDatabase> database = is_text(*bytes) ? read_geofeed(*bytes, name) : read_mmdb(file, name);
   if (!database) return database;
   database->networks = database->table->v4.size() + database->table->v6.size();
-  database->coverage = DataCoverage(*database->table);
+  database->coverage = GeoFieldCoverage(*database->table);
   return database;
 }
 
 }  // namespace
 
-Result<Database> read_database(const std::string& path, std::uint64_t max_bytes) {
+Result<GeoDatabase> read_database(const std::string& path, std::uint64_t max_bytes) {
   Result<MemoryFile> copy = MemoryFile::copy_from_file(path, max_bytes);
   if (!copy) return Failure(copy.error());
   return read_any_format(*copy, path, max_bytes);
 }
 
-Result<Database> parse_database(std::string_view bytes, const std::string& name) {
+Result<GeoDatabase> parse_database(std::string_view bytes, const std::string& name) {
   Result<MemoryFile> copy = memory_file_with(bytes);
   if (!copy) return Failure(copy.error());
   return read_any_format(*copy, name, UINT64_MAX);
 }
 
-std::optional<std::string> outdated_database_warning(const Database& database, const std::string& name,
+std::optional<std::string> outdated_database_warning(const GeoDatabase& database, const std::string& name,
                                                      std::int64_t now_ms) {
   if (database.built_s <= 0) return std::nullopt;
   const std::int64_t days = (now_ms / 1000 - database.built_s) / 86'400;

@@ -17,30 +17,30 @@ DatabaseReloader::DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, 
       poll_timer_(loop, [this] { poll_files(); }) {}
 
 void DatabaseReloader::load_at_startup(const Sources& sources) {
-  store_sources(sources);
+  set_sources_without_loading(sources);
   for (WatchedFile& file : files_) {
-    file.seen = file.tried = FileStamp::from_path(file.path);
+    file.seen = file.tried = FileStatSnapshot::from_path(file.path);
     apply_load_result(file, read_database(file.path, max_bytes_));
   }
   publish_locator();
 }
 
 void DatabaseReloader::update_sources(const Sources& sources) {
-  store_sources(sources);
+  set_sources_without_loading(sources);
   publish_locator();
   reload_changed_files();
 }
 
 void DatabaseReloader::reload_changed_files() {
   for (WatchedFile& file : files_) {
-    const FileStamp now = FileStamp::from_path(file.path);
+    const FileStatSnapshot now = FileStatSnapshot::from_path(file.path);
     if (file.load_error.empty() && file.database.table && now == file.tried) continue;
     file.seen = file.tried = now;
     start_reload(file);
   }
 }
 
-void DatabaseReloader::store_sources(const Sources& sources) {
+void DatabaseReloader::set_sources_without_loading(const Sources& sources) {
   configured_table_ =
       sources.configured_networks.empty() ? nullptr : build_location_table(sources.configured_networks);
   max_bytes_ = sources.max_bytes;
@@ -60,8 +60,8 @@ void DatabaseReloader::store_sources(const Sources& sources) {
 // its writer may not have finished.
 void DatabaseReloader::poll_files() {
   for (WatchedFile& file : files_) {
-    warn_if_old(file);
-    const FileStamp now = FileStamp::from_path(file.path);
+    warn_if_database_outdated(file);
+    const FileStatSnapshot now = FileStatSnapshot::from_path(file.path);
     if (now == file.tried || std::exchange(file.seen, now) != now) continue;
     file.tried = now;
     start_reload(file);
@@ -72,7 +72,7 @@ void DatabaseReloader::poll_files() {
 void DatabaseReloader::start_reload(const WatchedFile& file) {
   if (!thread_) thread_ = std::make_unique<BlockingThread>(loop_);
   thread_->submit_job([path = file.path, max_bytes = max_bytes_] { return read_database(path, max_bytes); },
-                      [this, path = file.path](Result<Database> read) {
+                      [this, path = file.path](Result<GeoDatabase> read) {
                         const auto wanted =
                             std::find_if(files_.begin(), files_.end(),
                                          [&](const WatchedFile& each) { return each.path == path; });
@@ -82,13 +82,13 @@ void DatabaseReloader::start_reload(const WatchedFile& file) {
                       });
 }
 
-void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> read) {
+void DatabaseReloader::apply_load_result(WatchedFile& file, Result<GeoDatabase> read) {
   if (read) {
     file.database = *std::move(read);
     file.load_error.clear();
     file.is_age_logged = false;
     if (!file.database.warning.empty()) logger_.warning(file.database.warning);
-    warn_if_old(file);
+    warn_if_database_outdated(file);
     return;
   }
   ++file.failed_loads;
@@ -99,7 +99,7 @@ void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> rea
                                                        : "; the places in this file stay unknown"));
 }
 
-void DatabaseReloader::warn_if_old(WatchedFile& file) {
+void DatabaseReloader::warn_if_database_outdated(WatchedFile& file) {
   if (file.is_age_logged) return;
   const std::optional<std::string> warning =
       outdated_database_warning(file.database, file.path, loop_.wall_ms());
@@ -108,11 +108,11 @@ void DatabaseReloader::warn_if_old(WatchedFile& file) {
   logger_.warning(*warning);
 }
 
-std::optional<DataCoverage> DatabaseReloader::coverage() const {
-  DataCoverage all;
+std::optional<GeoFieldCoverage> DatabaseReloader::coverage() const {
+  GeoFieldCoverage all;
   for (const WatchedFile& file : files_) {
     if (!file.database.table && file.load_error.empty()) return std::nullopt;
-    all.add(file.database.coverage);
+    all.merge(file.database.coverage);
   }
   return all;
 }
@@ -123,7 +123,7 @@ void DatabaseReloader::publish_locator() {
   for (const WatchedFile& file : files_) {
     if (file.database.table) layers.push_back(file.database.table);
   }
-  on_locator_(std::make_shared<const Locator>(std::move(layers)));
+  on_locator_(std::make_shared<const GeoLocator>(std::move(layers)));
 }
 
 }  // namespace meridian::geo

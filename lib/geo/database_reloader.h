@@ -18,8 +18,8 @@
 
 namespace meridian::geo {
 
-// Loads the geolocation database files, reloads each when it changes, and publishes a new Locator. If a file
-// is unusable, its previous data stay in use. Use from one event loop only.
+// Loads the geolocation database files, reloads each when it changes, and publishes a new GeoLocator. If a
+// file is unusable, its previous data stay in use. Use from one event loop only.
 class DatabaseReloader {
  public:
   struct Sources {
@@ -31,16 +31,16 @@ class DatabaseReloader {
   };
   struct WatchedFile {
     std::string path;
-    Database database;       // last successfully loaded contents; empty before the first load
+    GeoDatabase database;    // last successfully loaded contents; empty before the first load
     std::string load_error;  // why the current version of the file was rejected; "" if it is in use
     std::uint64_t failed_loads = 0;
-    FileStamp seen = {};   // file stamp at the last poll
-    FileStamp tried = {};  // file stamp at the last load attempt
+    FileStatSnapshot seen = {};   // file stamp at the last poll
+    FileStatSnapshot tried = {};  // file stamp at the last load attempt
     bool is_age_logged = false;
   };
-  // Callback that receives each new Locator.
-  using LocatorCallback = std::function<void(std::shared_ptr<const Locator>)>;
-  // `on_locator` receives each new Locator, and `logger` receives the messages for operators.
+  // Callback that receives each new GeoLocator.
+  using LocatorCallback = std::function<void(std::shared_ptr<const GeoLocator>)>;
+  // `on_locator` receives each new GeoLocator, and `logger` receives the messages for operators.
 
   DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Logger logger);
   DatabaseReloader(const DatabaseReloader&) = delete;
@@ -53,16 +53,16 @@ class DatabaseReloader {
   void update_sources(const Sources& sources);
   // Reloads the files that changed or failed to load, without waiting for the next periodic check.
   void reload_changed_files();
-  const std::vector<WatchedFile>& files() const { return files_; }
+  const std::vector<WatchedFile>& watched_files() const { return files_; }
   // Returns the combined coverage of the loaded files, or nullopt while a file awaits its first load.
-  std::optional<DataCoverage> coverage() const;
+  std::optional<GeoFieldCoverage> coverage() const;
 
  private:
-  void store_sources(const Sources& sources);
+  void set_sources_without_loading(const Sources& sources);
   void poll_files();
   void start_reload(const WatchedFile& file);
-  void apply_load_result(WatchedFile& file, Result<Database> read);
-  void warn_if_old(WatchedFile& file);
+  void apply_load_result(WatchedFile& file, Result<GeoDatabase> read);
+  void warn_if_database_outdated(WatchedFile& file);
   void publish_locator();
 
   EventLoop& loop_;

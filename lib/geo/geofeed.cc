@@ -52,7 +52,7 @@ Result<NetworkLocation> parse_feed_line(std::string_view line) {
   const Result<Cidr> network = Cidr::parse(prefix);
   if (!network) return invalid(prefix, "an IP prefix");
   const std::string country = in_capitals(next_field(line));
-  Place place;
+  GeoLocation place;
   place.country = Country::parse(country);
   // An empty code and ZZ declare that the prefix has no location.
   if (place.country.is_unknown() && !country.empty() && country != "ZZ")
@@ -60,7 +60,8 @@ Result<NetworkLocation> parse_feed_line(std::string_view line) {
   place.continent = place.country.continent();
   if (const std::optional<AreaId> area = find_subdivision_area(place.country, in_capitals(next_field(line))))
     place.coordinates = all_areas()[*area].centre;
-  return NetworkLocation{Cidr::containing(network->base_address(), network->prefix_length()), place};
+  return NetworkLocation{Cidr::from_address_and_prefix(network->base_address(), network->prefix_length()),
+                         place};
 }
 
 // Counts the skipped lines and describes the first few.
@@ -112,7 +113,7 @@ std::vector<NetworkLocation> without_repeats(std::vector<FeedEntry> entries, Ski
 
 }  // namespace
 
-Result<Database> read_geofeed(std::string_view text, const std::string& name) {
+Result<GeoDatabase> read_geofeed(std::string_view text, const std::string& name) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   std::vector<FeedEntry> entries;
@@ -134,7 +135,7 @@ Result<Database> read_geofeed(std::string_view text, const std::string& name) {
                 name + " is not a usable MMDB file or geofeed: " +
                     (skipped.count == 0 ? "no line has a country" : skipped.text));
   }
-  Database database;
+  GeoDatabase database;
   database.table = build_location_table(without_repeats(std::move(entries), skipped));
   database.type = "geofeed";
   if (skipped.count > 0) {

@@ -12,6 +12,6 @@ namespace meridian::geo {
 // the centre of its area as coordinates. Invalid and duplicate lines are skipped, as the RFC requires, and
 // listed in `warning`. Fails if most lines are invalid. Sets `layer`, `type` and `warning`. `name` identifies
 // the file in messages.
-[[nodiscard]] Result<Database> read_geofeed(std::string_view text, const std::string& name);
+[[nodiscard]] Result<GeoDatabase> read_geofeed(std::string_view text, const std::string& name);
 
 }  // namespace meridian::geo

@@ -12,7 +12,7 @@
 namespace meridian::geo {
 
 // A client's location. Any field may be unknown.
-struct Place {
+struct GeoLocation {
   Country country;
   std::string_view continent;  // continent code such as "EU"; "" if unknown; may be set without a country
   std::optional<Coordinates> coordinates;  // coordinates of the locality, not of the individual client
@@ -21,11 +21,11 @@ struct Place {
   // The region that must serve clients at this location; empty if the configuration names none. The view
   // points into the Locator that did the lookup.
   std::string_view region;
-  auto operator<=>(const Place&) const = default;
+  auto operator<=>(const GeoLocation&) const = default;
 };
 
 struct LocatedNetwork {
-  Place place;
+  GeoLocation place;
   Cidr network;  // widest network around the address that has the same place
 };
 

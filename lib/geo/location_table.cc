@@ -42,7 +42,7 @@ std::shared_ptr<const LocationTable> build_location_table(const std::vector<Netw
   auto layer = std::make_shared<LocationTable>();
   std::vector<Block<Ipv4Number>> v4;
   std::vector<Block<Ipv6Number>> v6;
-  std::map<Place, std::uint32_t> values;
+  std::map<GeoLocation, std::uint32_t> values;
   for (const NetworkLocation& each : networks) {
     const auto [known, is_new] =
         values.try_emplace(each.place, static_cast<std::uint32_t>(layer->places.size()));
@@ -53,7 +53,8 @@ std::shared_ptr<const LocationTable> build_location_table(const std::vector<Netw
     }
     const unsigned bits = each.network.prefix_length();
     // Clear the host bits: "10.0.0.7/8" starts at 10.0.0.0.
-    const SocketAddress first = Cidr::containing(each.network.base_address(), bits).base_address();
+    const SocketAddress first =
+        Cidr::from_address_and_prefix(each.network.base_address(), bits).base_address();
     if (first.family() == AF_INET)
       v4.push_back({ipv4_to_number(first), last_address_in_network(ipv4_to_number(first), bits), value});
     else

@@ -14,7 +14,7 @@ namespace meridian::geo {
 // shared.
 struct LocationTable {
   // Distinct locations, indexed by the values in `v4` and `v6`. Index 0 is the unknown location.
-  std::vector<Place> places = {Place()};
+  std::vector<GeoLocation> places = {GeoLocation()};
   AddressRangeMap<Ipv4Number> v4;
   AddressRangeMap<Ipv6Number> v6;
   std::set<std::string> regions = {};  // owns the region names that `places` point to
@@ -22,7 +22,7 @@ struct LocationTable {
 
 struct NetworkLocation {
   Cidr network;
-  Place place;
+  GeoLocation place;
   bool operator==(const NetworkLocation&) const = default;
 };
 // Builds a location table from configured networks. The longest prefix wins, and among equal prefixes the

@@ -7,8 +7,8 @@ namespace meridian::geo {
 
 // A lookup result: the place, and the surrounding address range that shares it.
 template <class Number>
-struct Locator::RangeMatch {
-  Place place;
+struct GeoLocator::RangeMatch {
+  GeoLocation place;
   Number first = 0;
   Number last = AddressRangeMap<Number>::kLast;
 };
@@ -27,7 +27,7 @@ bool contradict(const Known& a, const Known& b) {
   return a != Known() && b != Known() && a != b;
 }
 
-void fill_missing_fields(Place& place, const Place& more) {
+void fill_missing_fields(GeoLocation& place, const GeoLocation& more) {
   if (place.asn == 0) place.asn = more.asn;
   if (place.region.empty()) place.region = more.region;
   if (contradict(place.country, more.country) || contradict(place.continent, more.continent)) return;
@@ -54,13 +54,13 @@ unsigned widest_prefix_length(Number address, Number first, Number last) {
 
 template <class Number>
 Cidr containing_network(Number address, unsigned bits) {
-  return Cidr::containing(number_to_address(address), bits);
+  return Cidr::from_address_and_prefix(number_to_address(address), bits);
 }
 
 }  // namespace
 
 template <class Number>
-Locator::RangeMatch<Number> Locator::look_up(Number address) const {
+GeoLocator::RangeMatch<Number> GeoLocator::find_range_in_tables(Number address) const {
   RangeMatch<Number> found;
   for (const std::shared_ptr<const LocationTable>& layer : layers_) {
     const typename AddressRangeMap<Number>::Range range = ranges_for_family(*layer, address).find(address);
@@ -71,28 +71,28 @@ Locator::RangeMatch<Number> Locator::look_up(Number address) const {
   return found;
 }
 
-LocatedNetwork Locator::find(const SocketAddress& address) const {
+LocatedNetwork GeoLocator::find(const SocketAddress& address) const {
   const SocketAddress plain = extract_embedded_ipv4(address);
   if (plain.family() == AF_INET) {
     const Ipv4Number number = ipv4_to_number(plain);
-    const RangeMatch<Ipv4Number> found = look_up(number);
+    const RangeMatch<Ipv4Number> found = find_range_in_tables(number);
     return {found.place, containing_network(number, widest_prefix_length(number, found.first, found.last))};
   }
   if (plain.family() != AF_INET6) return {};
   const Ipv6Number number = ipv6_to_number(plain);
-  const RangeMatch<Ipv6Number> found = look_up(number);
+  const RangeMatch<Ipv6Number> found = find_range_in_tables(number);
   return {found.place, containing_network(number, widest_prefix_length(number, found.first, found.last))};
 }
 
 template <class Number>
-void Locator::visit_networks(const OnNetwork& call) const {
-  RangeMatch<Number> found = look_up(Number{0});
+void GeoLocator::for_each_network_in_family(const OnNetwork& call) const {
+  RangeMatch<Number> found = find_range_in_tables(Number{0});
   while (true) {
     RangeMatch<Number> next;
     // Merge adjacent ranges that have the same location; they are split only because the source tables have
     // different boundaries.
     while (found.last != AddressRangeMap<Number>::kLast) {
-      next = look_up(static_cast<Number>(found.last + 1));
+      next = find_range_in_tables(static_cast<Number>(found.last + 1));
       if (next.place != found.place) break;
       found.last = next.last;
     }
@@ -108,11 +108,11 @@ void Locator::visit_networks(const OnNetwork& call) const {
   }
 }
 
-void Locator::for_each_network(int family, const OnNetwork& call) const {
+void GeoLocator::for_each_network(int family, const OnNetwork& call) const {
   if (family == AF_INET)
-    visit_networks<Ipv4Number>(call);
+    for_each_network_in_family<Ipv4Number>(call);
   else
-    visit_networks<Ipv6Number>(call);
+    for_each_network_in_family<Ipv6Number>(call);
 }
 
 }  // namespace meridian::geo

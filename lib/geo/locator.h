@@ -11,29 +11,30 @@
 namespace meridian::geo {
 
 // Maps IP addresses to locations. Immutable and thread-safe. Lookups do not allocate.
-class Locator {
+class GeoLocator {
  public:
   // Constructs a locator with no data.
-  Locator() = default;
+  GeoLocator() = default;
   // Combines location tables in order of precedence. A later table fills in missing fields, unless it
   // contradicts the country found so far.
-  explicit Locator(std::vector<std::shared_ptr<const LocationTable>> layers) : layers_(std::move(layers)) {}
+  explicit GeoLocator(std::vector<std::shared_ptr<const LocationTable>> layers)
+      : layers_(std::move(layers)) {}
 
   // Looks up an address. An IPv6 address that embeds an IPv4 address (see extract_embedded_ipv4()) is looked
   // up as IPv4, ignoring any data for its IPv6 network.
   LocatedNetwork find(const SocketAddress& address) const;
   // Callback that receives one network and its location. for_each_network() calls it for every network in the
   // whole address space of `family` (AF_INET or AF_INET6), in ascending order.
-  using OnNetwork = std::function<void(const Cidr&, const Place&)>;
+  using OnNetwork = std::function<void(const Cidr&, const GeoLocation&)>;
   void for_each_network(int family, const OnNetwork& call) const;
 
  private:
   template <class Number>
   struct RangeMatch;
   template <class Number>
-  RangeMatch<Number> look_up(Number address) const;
+  RangeMatch<Number> find_range_in_tables(Number address) const;
   template <class Number>
-  void visit_networks(const OnNetwork& call) const;
+  void for_each_network_in_family(const OnNetwork& call) const;
 
   std::vector<std::shared_ptr<const LocationTable>> layers_;
 };

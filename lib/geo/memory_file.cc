@@ -86,7 +86,7 @@ MemoryFile::~MemoryFile() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-Result<std::string_view> MemoryFile::map() {
+Result<std::string_view> MemoryFile::map_read_only() {
   struct stat status {};
   if (::fstat(fd_, &status) != 0) return io_failure("cannot map a file in memory");
   const auto size = static_cast<std::size_t>(status.st_size);

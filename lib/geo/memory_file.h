@@ -20,7 +20,7 @@ class MemoryFile {
 
   [[nodiscard]] Result<void> append(std::string_view bytes);
   // Maps the content, which stays valid for the lifetime of this object. Do not append afterwards.
-  [[nodiscard]] Result<std::string_view> map();
+  [[nodiscard]] Result<std::string_view> map_read_only();
   // Returns a /proc/self/fd path, for APIs that need a file name.
   std::string path() const;
 

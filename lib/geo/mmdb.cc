@@ -37,13 +37,13 @@ constexpr Path kAsn[] = {{"autonomous_system_number"}, {"traits", "autonomous_sy
 // large country, which may be far from its population.
 constexpr double kMaxAccuracyRadiusKm = 500;
 
-// Decodes one MMDB data record into a Place.
+// Decodes one MMDB data record into a GeoLocation.
 class Record {
  public:
   explicit Record(const MMDB_entry_s& entry) : entry_(entry) {}
 
-  Place place() {
-    Place place;
+  GeoLocation place() {
+    GeoLocation place;
     place.country = Country::parse(text(kCountry));
     if (place.country.is_unknown()) {
       place.continent = parse_continent(text(kContinent));
@@ -176,7 +176,7 @@ class Tree {
     const auto [known, is_new] = values_.emplace(entry.offset, 0);
     if (!is_new) return known->second;
     Record record(entry);
-    const Place place = record.place();
+    const GeoLocation place = record.place();
     if (record.is_broken()) error_ = "its data are damaged";
     const auto [same, is_new_place] = places_.emplace(place, static_cast<std::uint32_t>(to_.places.size()));
     if (is_new_place) to_.places.push_back(place);
@@ -189,7 +189,7 @@ class Tree {
   std::uint64_t visited_ = 0;
   std::string_view error_;
   std::unordered_map<std::uint32_t, std::uint32_t> values_;  // place index, keyed by record offset
-  std::map<Place, std::uint32_t> places_ = {{Place(), 0}};
+  std::map<GeoLocation, std::uint32_t> places_ = {{GeoLocation(), 0}};
 };
 
 // Returns true if the file has an all-zero page, which indicates a truncated or incomplete copy. Valid files
@@ -204,7 +204,7 @@ bool has_hole(const MMDB_s& file) {
   return false;
 }
 
-std::string_view read(const MMDB_s& file, Database& to) {
+std::string_view read(const MMDB_s& file, GeoDatabase& to) {
   if (has_hole(file)) return "a part of the file is missing";
   auto layer = std::make_shared<LocationTable>();
   if (const std::string_view wrong = Tree(file, *layer).read(); !wrong.empty()) return wrong;
@@ -218,7 +218,7 @@ std::string_view read(const MMDB_s& file, Database& to) {
 
 }  // namespace
 
-Result<Database> read_mmdb(const MemoryFile& copy, const std::string& name) {
+Result<GeoDatabase> read_mmdb(const MemoryFile& copy, const std::string& name) {
   const auto refused = [&name](std::string_view why) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 name + " is not a usable MMDB file: " + std::string(why));
@@ -226,7 +226,7 @@ Result<Database> read_mmdb(const MemoryFile& copy, const std::string& name) {
   MMDB_s file;
   const int status = MMDB_open(copy.path().c_str(), MMDB_MODE_MMAP, &file);
   if (status != MMDB_SUCCESS) return refused(MMDB_strerror(status));
-  Database database;
+  GeoDatabase database;
   const std::string_view wrong = read(file, database);
   MMDB_close(&file);
   if (!wrong.empty()) return refused(wrong);

@@ -37,7 +37,7 @@ std::unordered_map<std::string, AreaId> index_subdivisions() {
 
 std::optional<AreaId> find_subdivision_area(Country country, std::string_view code) {
   static const std::unordered_map<std::string, AreaId> index = index_subdivisions();
-  std::string key = country.text() + "-";
+  std::string key = country.iso_code() + "-";
   key.append(code.starts_with(key) ? code.substr(key.size()) : code);
   const auto found = index.find(key);
   return found == index.end() ? std::nullopt : std::optional(found->second);

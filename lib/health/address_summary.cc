@@ -172,7 +172,7 @@ std::optional<wire::HealthObservation> summarize_region_probes(
   return seen;
 }
 
-bool is_state_contradicted(const RegionProbeResults& readings, RegionHealthState state) {
+bool do_probes_contradict_state(const RegionProbeResults& readings, RegionHealthState state) {
   const auto& all = readings.addresses;
   // A response from any address contradicts kDead. Any other `state` holds only if some address is in that
   // state or a healthier one, and that address's recent probes agree with its state.
@@ -182,7 +182,7 @@ bool is_state_contradicted(const RegionProbeResults& readings, RegionHealthState
     });
   return std::none_of(all.begin(), all.end(), [state](const AddressProbeResults& each) {
     return each.probes->is_state_known() && each.probes->state() <= state &&
-           !each.probes->has_contradicting_probes();
+           !each.probes->do_probes_contradict_state();
   });
 }
 

@@ -51,6 +51,6 @@ std::optional<wire::HealthObservation> summarize_region_probes(
     std::span<const wire::AddressFault> site_faults);
 
 // Returns true if recent probes contradict a region's `state`.
-bool is_state_contradicted(const RegionProbeResults& readings, wire::RegionHealthState state);
+bool do_probes_contradict_state(const RegionProbeResults& readings, wire::RegionHealthState state);
 
 }  // namespace meridian::health

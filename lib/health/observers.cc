@@ -8,8 +8,8 @@
 
 namespace meridian::health {
 
-ObserverAssignment::ObserverAssignment(std::span<const ObserverCandidate> members) {
-  for (const ObserverCandidate& member : members) {
+ObserverAssignment::ObserverAssignment(std::span<const HealthObserverCandidate> members) {
+  for (const HealthObserverCandidate& member : members) {
     if (!member.region.empty()) regions_[member.region].push_back(member.name);
   }
   for (auto& [region, names] : regions_) {

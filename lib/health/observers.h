@@ -10,10 +10,10 @@
 namespace meridian::health {
 
 // A node that may act as an observer of regions.
-struct ObserverCandidate {
+struct HealthObserverCandidate {
   std::string name;
   std::string region;
-  bool operator==(const ObserverCandidate&) const = default;
+  bool operator==(const HealthObserverCandidate&) const = default;
 };
 
 // Chooses the observers of each region: the nodes that send health probes to it. A region has at most
@@ -29,7 +29,7 @@ class ObserverAssignment {
  public:
   static constexpr std::size_t kMaxPerRegion = 5;
 
-  explicit ObserverAssignment(std::span<const ObserverCandidate> members);
+  explicit ObserverAssignment(std::span<const HealthObserverCandidate> members);
 
   // Returns the names of the nodes that probe `region`. The region need not contain any candidate nodes.
   std::vector<std::string> observers_for_region(std::string_view region) const;

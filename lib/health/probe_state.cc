@@ -77,7 +77,7 @@ RegionHealthState ProbeState::next_state() const {
   return count_recent_bits(silent_, rules_.rise) == 0 ? RegionHealthState::kIll : state_;
 }
 
-bool ProbeState::has_contradicting_probes() const {
+bool ProbeState::do_probes_contradict_state() const {
   switch (state_) {
     case RegionHealthState::kUp:
       return count_recent_bits(failed_, 2 * rules_.fall - 1) > 0;

@@ -63,10 +63,10 @@ class ProbeState {
     return state_ == wire::RegionHealthState::kUp ? std::string() : failure_reason_;
   }
   // Returns true if recent probes contradict the current state.
-  bool has_contradicting_probes() const;
+  bool do_probes_contradict_state() const;
   // Returns the time between probe starts: the interval, or a quarter of it while the state is in doubt.
   std::int64_t probe_interval_ms() const {
-    return has_contradicting_probes() ? rules_.interval_ms / 4 : rules_.interval_ms;
+    return do_probes_contradict_state() ? rules_.interval_ms / 4 : rules_.interval_ms;
   }
 
  private:

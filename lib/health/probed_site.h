@@ -7,7 +7,7 @@
 namespace meridian::health {
 
 // The settings that an observer needs to probe a site.
-struct ProbedSite {
+struct SiteProbeSettings {
   std::string name;
   std::string host;                        // sent as Host and SNI
   std::string path = "/";                  // may include a query

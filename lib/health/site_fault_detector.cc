@@ -13,12 +13,12 @@ unsigned failure_window_size(const HealthCheckRules& rules) { return 2 * rules.f
 
 }  // namespace
 
-void ResultHistory::add(bool is_good) {
+void ProbeResultHistory::add(bool is_good) {
   failed_ = (failed_ << 1) | (is_good ? 0 : 1);
   ++size_;
 }
 
-unsigned ResultHistory::count_recent_failures(unsigned among_last) const {
+unsigned ProbeResultHistory::count_recent_failures(unsigned among_last) const {
   return static_cast<unsigned>(
       std::popcount(failed_ & ((std::uint64_t{1} << std::min(among_last, 63U)) - 1)));
 }
@@ -28,7 +28,7 @@ void SiteFaultDetector::add_result(std::string failure) {
   if (!failure.empty()) failure_reason_ = std::move(failure);
 }
 
-void SiteFaultDetector::compare_with_reference(const ResultHistory& reference,
+void SiteFaultDetector::compare_with_reference(const ProbeResultHistory& reference,
                                                const HealthCheckRules& rules) {
   const unsigned window = failure_window_size(rules);
   if (is_faulty_) {
@@ -45,7 +45,7 @@ bool SiteFaultDetector::needs_reference_probe(const HealthCheckRules& rules) con
   return is_faulty_ || results_.count_recent_failures(failure_window_size(rules)) > 0;
 }
 
-std::int64_t SiteFaultDetector::probe_interval_ms(const ResultHistory& reference,
+std::int64_t SiteFaultDetector::probe_interval_ms(const ProbeResultHistory& reference,
                                                   const HealthCheckRules& rules) const {
   const std::int64_t quick_ms = rules.interval_ms / 4;
   if (is_faulty_) return results_.all_recent_succeeded(1) ? quick_ms : rules.interval_ms;

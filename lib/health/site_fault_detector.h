@@ -9,7 +9,7 @@
 namespace meridian::health {
 
 // The success or failure of each of the last 64 requests.
-class ResultHistory {
+class ProbeResultHistory {
  public:
   void add(bool is_good);
   std::size_t size() const { return size_; }
@@ -38,7 +38,7 @@ class SiteFaultDetector {
   // good response.
   void add_result(std::string failure);
   // Re-evaluates whether the address is faulty. Call after each result from the address or the reference.
-  void compare_with_reference(const ResultHistory& reference, const HealthCheckRules& rules);
+  void compare_with_reference(const ProbeResultHistory& reference, const HealthCheckRules& rules);
 
   bool is_faulty() const { return is_faulty_; }
   const std::string& failure_reason() const { return failure_reason_; }
@@ -47,10 +47,10 @@ class SiteFaultDetector {
   bool needs_reference_probe(const HealthCheckRules& rules) const;
   // Returns the delay between probes of the address: short while the result may be about to change, and long
   // otherwise, to spare a failing origin.
-  std::int64_t probe_interval_ms(const ResultHistory& reference, const HealthCheckRules& rules) const;
+  std::int64_t probe_interval_ms(const ProbeResultHistory& reference, const HealthCheckRules& rules) const;
 
  private:
-  ResultHistory results_;
+  ProbeResultHistory results_;
   std::string failure_reason_;  // reason for the last failure
   bool is_faulty_ = false;
 };

@@ -14,14 +14,15 @@ StartupHealthCheck::StartupHealthCheck(std::set<std::string> regions, const Heal
       end_at_ms_(answer_at_ms_ + rules.fall * rules.timeout_ms + (rules.fall + 3) * rules.interval_ms),
       may_answer_(pending_.empty()) {}
 
-void StartupHealthCheck::update(std::span<const wire::HealthObservation> observations,
-                                std::span<const wire::Verdict> verdicts, std::int64_t now_ms) {
+void StartupHealthCheck::apply_health_results(std::span<const wire::HealthObservation> observations,
+                                              std::span<const wire::RegionHealthVerdict> verdicts,
+                                              std::int64_t now_ms) {
   for (const wire::HealthObservation& each : observations) {
     if (each.state == wire::RegionHealthState::kDead) continue;
     pending_.erase(each.region);
     has_answer_ = true;
   }
-  for (const wire::Verdict& each : verdicts) {
+  for (const wire::RegionHealthVerdict& each : verdicts) {
     if (each.state == wire::RegionHealthState::kDead) pending_.erase(each.region);
   }
   if (now_ms >= end_at_ms_) pending_.clear();

@@ -23,8 +23,8 @@ class StartupHealthCheck {
   StartupHealthCheck(std::set<std::string> regions, const HealthCheckRules& rules, std::int64_t now_ms);
 
   // Applies the current observations of this node and its neighbours, and the current verdicts.
-  void update(std::span<const wire::HealthObservation> observations, std::span<const wire::Verdict> verdicts,
-              std::int64_t now_ms);
+  void apply_health_results(std::span<const wire::HealthObservation> observations,
+                            std::span<const wire::RegionHealthVerdict> verdicts, std::int64_t now_ms);
 
   // Returns true once the node may answer DNS queries.
   bool may_answer_queries() const { return may_answer_; }

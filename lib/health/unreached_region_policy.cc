@@ -4,7 +4,7 @@
 
 namespace meridian::health {
 
-std::vector<wire::HealthObservation> UnreachedRegionPolicy::observations_to_report(
+std::vector<wire::HealthObservation> UnreachedRegionReportFilter::observations_to_report(
     std::vector<wire::HealthObservation> reached, std::span<const wire::HealthObservation> unreached,
     std::span<const wire::HealthObservation> neighbours, std::int64_t now_ms) {
   const auto answers = [](const wire::HealthObservation& each) {

@@ -17,7 +17,7 @@ namespace meridian::health {
 // - this node gets responses from another region;
 // - no neighbouring node gets responses from the silent region.
 // Does no I/O; the caller passes monotonic time.
-class UnreachedRegionPolicy {
+class UnreachedRegionReportFilter {
  public:
   // A region counts as firewalled if a neighbour reaches it for this long while this node does not.
   static constexpr std::int64_t kFirewallMs = 10'000;

@@ -19,8 +19,8 @@ const Entry& entry(BadMessageReason reason) { return kEntries[static_cast<std::s
 
 }  // namespace
 
-std::string_view bad_message_name(BadMessageReason reason) { return entry(reason).token; }
-std::string_view bad_message_explanation(BadMessageReason reason) { return entry(reason).explanation; }
+std::string_view reason_token(BadMessageReason reason) { return entry(reason).token; }
+std::string_view reason_explanation(BadMessageReason reason) { return entry(reason).explanation; }
 int bad_message_status(BadMessageReason reason) { return entry(reason).status; }
 
 }  // namespace meridian::http

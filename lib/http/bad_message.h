@@ -19,8 +19,8 @@ inline constexpr std::size_t kBadMessageCount = 0
 #undef BAD
     ;
 
-std::string_view bad_message_name(BadMessageReason reason);
-std::string_view bad_message_explanation(BadMessageReason reason);
+std::string_view reason_token(BadMessageReason reason);
+std::string_view reason_explanation(BadMessageReason reason);
 int bad_message_status(
     // Returns the HTTP status to send when a request is rejected for `reason`. If an upstream response is
     // rejected instead, the client always gets 502.

@@ -82,18 +82,18 @@ void apply(const Directive& directive, std::string_view argument, bool has_argum
 
 // Applies one dictionary member of a targeted field. Returns false if its type is wrong (RFC 9213 section
 // 2.1).
-bool apply_member(const Directive& directive, const sf::Member& member, CacheControl& to) {
+bool apply_member(const Directive& directive, const sf::ItemOrInnerList& member, CacheControl& to) {
   if (member.is_inner_list) return false;
   const sf::BareItem& value = member.value;
-  if (directive.seconds != nullptr && value.is(sf::BareItem::Type::kInteger)) {
+  if (directive.seconds != nullptr && value.has_type(sf::BareItem::Type::kInteger)) {
     to.*directive.seconds = std::clamp(value.number(), std::int64_t{0}, kMaxDeltaSeconds);
     return true;
   }
-  if (directive.names != nullptr && value.is(sf::BareItem::Type::kString)) {
+  if (directive.names != nullptr && value.has_type(sf::BareItem::Type::kString)) {
     if (!add_names(value.text(), to.*directive.names)) to.*directive.flag = true;
     return true;
   }
-  if (directive.flag == nullptr || !value.is(sf::BareItem::Type::kBoolean)) return false;
+  if (directive.flag == nullptr || !value.has_type(sf::BareItem::Type::kBoolean)) return false;
   to.*directive.flag = value.is_true();
   return true;
 }
@@ -128,7 +128,7 @@ std::optional<CacheControl> parse_targeted_cache_control(std::string_view value)
   const std::optional<sf::Dictionary> dictionary = sf::parse_dictionary(value);
   if (!dictionary || dictionary->empty()) return std::nullopt;
   CacheControl directives;
-  for (const sf::Entry& entry : *dictionary) {
+  for (const sf::DictionaryEntry& entry : *dictionary) {
     const Directive* directive = find_directive(entry.key);
     if (directive != nullptr && !apply_member(*directive, entry.member, directives)) return std::nullopt;
   }

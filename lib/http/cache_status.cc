@@ -104,8 +104,8 @@ std::string_view write_cache_status(const CacheStatus& status, std::string_view 
   }
   std::string_view detail = status.detail;
   if (detail.empty() && forwarded &&
-      bad_message_name(status.forward_reason) != cache_status_fwd_token(status.forward_reason))
-    detail = bad_message_name(status.forward_reason);
+      reason_token(status.forward_reason) != cache_status_fwd_token(status.forward_reason))
+    detail = reason_token(status.forward_reason);
   if (!detail.empty()) write_detail(detail, writer);
   return writer.view();
 }

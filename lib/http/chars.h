@@ -111,7 +111,7 @@ inline const char* find_colon(const char* p, const char* end) {
   return p;
 }
 
-inline std::string_view view_between(const char* begin, const char* end) {
+inline std::string_view make_string_view(const char* begin, const char* end) {
   return {begin, static_cast<std::size_t>(end - begin)};
 }
 

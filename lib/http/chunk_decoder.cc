@@ -117,7 +117,7 @@ void ChunkDecoder::reset() {
 }
 
 ChunkDecoder::Step ChunkDecoder::make_error_result(BadMessageReason reason) {
-  return {ParseState::kBad, 0, {}, bad_message_name(reason)};
+  return {ParseState::kBad, 0, {}, reason_token(reason)};
 }
 
 // Parses the line "size [extensions] CRLF" and advances `p` past it, if the line is complete.

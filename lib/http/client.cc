@@ -59,9 +59,9 @@ Result<ServerEndpoint> parse_server_url(std::string_view url, std::shared_ptr<Tl
 // Runs one request: resolves the host, connects, then reads the response head and body. Owned by the caller
 // and runs on the client's loop. A callback may destroy the exchange, so no member is accessed after a
 // callback.
-class Client::Exchange final : public Operation, private StreamHandler {
+class HttpClient::Exchange final : public AsyncOperation, private StreamHandler {
  public:
-  Exchange(Client& client, ClientRequest request, StreamHandlers handlers, bool is_stream)
+  Exchange(HttpClient& client, ClientRequest request, StreamHandlers handlers, bool is_stream)
       : client_(client),
         handlers_(std::make_shared<StreamHandlers>(std::move(handlers))),
         out_(request_bytes(request, client.server_)),
@@ -261,7 +261,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
     on_end(std::move(result));
   }
 
-  Client& client_;
+  HttpClient& client_;
   // The caller's callbacks. Shared so that they outlive a callback that destroys this exchange.
   const std::shared_ptr<StreamHandlers> handlers_;
   std::string out_;
@@ -271,7 +271,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   const std::int64_t timeout_ms_;
   const std::int64_t silence_ms_;
   Phase phase_ = Phase::kConnecting;
-  std::unique_ptr<Operation> operation_;
+  std::unique_ptr<AsyncOperation> operation_;
   std::unique_ptr<Stream> stream_;
   std::uint64_t generation_ = 0;
   std::string in_;
@@ -285,16 +285,16 @@ class Client::Exchange final : public Operation, private StreamHandler {
   DestructionGuard life_;
 };
 
-Client::Client(EventLoop& loop, Resolver& resolver, ServerEndpoint server, const Limits& limits)
+HttpClient::HttpClient(EventLoop& loop, Resolver& resolver, ServerEndpoint server, const Limits& limits)
     : loop_(loop), resolver_(resolver), server_(std::move(server)), limits_(limits) {}
 
-Client::~Client() = default;
+HttpClient::~HttpClient() = default;
 
-std::unique_ptr<Operation> Client::send_streaming(ClientRequest request, StreamHandlers handlers) {
+std::unique_ptr<AsyncOperation> HttpClient::send_streaming(ClientRequest request, StreamHandlers handlers) {
   return std::make_unique<Exchange>(*this, std::move(request), std::move(handlers), true);
 }
 
-std::unique_ptr<Operation> Client::send(ClientRequest request, Done done) {
+std::unique_ptr<AsyncOperation> HttpClient::send(ClientRequest request, Done done) {
   auto response = std::make_shared<ClientResponse>();
   StreamHandlers handlers;
   handlers.on_head = [response](const ResponseHead& head) {
@@ -312,7 +312,7 @@ std::unique_ptr<Operation> Client::send(ClientRequest request, Done done) {
   return std::make_unique<Exchange>(*this, std::move(request), std::move(handlers), false);
 }
 
-std::unique_ptr<Stream> Client::pop_idle_connection() {
+std::unique_ptr<Stream> HttpClient::pop_idle_connection() {
   while (!idle_.empty()) {
     IdleConnection idle = std::move(idle_.back());
     idle_.pop_back();
@@ -321,7 +321,7 @@ std::unique_ptr<Stream> Client::pop_idle_connection() {
   return nullptr;
 }
 
-void Client::pool_idle_connection(std::unique_ptr<Stream> stream) {
+void HttpClient::pool_idle_connection(std::unique_ptr<Stream> stream) {
   stream->set_interest(false, false);
   stream->set_handler(nullptr);
   if (idle_.size() == kMaxIdle) idle_.erase(idle_.begin());

@@ -56,7 +56,7 @@ struct ClientResponse {
 //
 // An error is `retryable` only if no byte of the request was sent. kTls means that the server's certificate
 // was invalid, or that the server rejected the client's.
-class Client {
+class HttpClient {
  public:
   struct Limits {
     HeadLimits head;
@@ -66,12 +66,12 @@ class Client {
   static constexpr std::size_t kMaxIdle = 4;
   static constexpr std::int64_t kIdleMs = 30'000;
 
-  Client(EventLoop& loop, Resolver& resolver, ServerEndpoint server)
-      : Client(loop, resolver, server, Limits()) {}
-  Client(EventLoop& loop, Resolver& resolver, ServerEndpoint server, const Limits& limits);
-  ~Client();
-  Client(const Client&) = delete;
-  Client& operator=(const Client&) = delete;
+  HttpClient(EventLoop& loop, Resolver& resolver, ServerEndpoint server)
+      : HttpClient(loop, resolver, server, Limits()) {}
+  HttpClient(EventLoop& loop, Resolver& resolver, ServerEndpoint server, const Limits& limits);
+  ~HttpClient();
+  HttpClient(const HttpClient&) = delete;
+  HttpClient& operator=(const HttpClient&) = delete;
 
   const ServerEndpoint& server() const { return server_; }
   // Stops reusing existing connections, for use after the client certificate changes. Requests in flight may
@@ -81,7 +81,7 @@ class Client {
   using Done = std::function<void(Result<ClientResponse>)>;
   // Sends a request and buffers the response. Any HTTP status counts as success. `done` is called once, never
   // synchronously, and may destroy the operation. The operation must not outlive the client.
-  [[nodiscard]] std::unique_ptr<Operation> send(ClientRequest request, Done done);
+  [[nodiscard]] std::unique_ptr<AsyncOperation> send(ClientRequest request, Done done);
 
   // Callbacks for a streamed response. Each may destroy the operation.
   struct StreamHandlers {
@@ -89,7 +89,8 @@ class Client {
     std::function<void(std::string_view)> on_bytes;
     std::function<void(Result<void>)> on_end;  // called once, as the last callback
   };
-  [[nodiscard]] std::unique_ptr<Operation> send_streaming(ClientRequest request, StreamHandlers handlers);
+  [[nodiscard]] std::unique_ptr<AsyncOperation> send_streaming(ClientRequest request,
+                                                               StreamHandlers handlers);
 
  private:
   class Exchange;

@@ -37,7 +37,7 @@ struct Name {
 Name parse_name(const char* p, const char* end, SpaceBeforeColonPolicy space) {
   const char* colon = find_colon(p, end);
   if (colon != end) {
-    const std::string_view text = view_between(p, colon);
+    const std::string_view text = make_string_view(p, colon);
     const FieldId id = field_id(text);
     if (id != FieldId::kOther) return {ParseState::kDone, {}, colon, id, text};
   }
@@ -47,7 +47,7 @@ Name parse_name(const char* p, const char* end, SpaceBeforeColonPolicy space) {
   if (stop != colon) return {ParseState::kBad, name_fault(p, stop)};
   if (colon == end) return {ParseState::kNeedMore};
   if (token_end == p) return {ParseState::kBad, BadMessageReason::kEmptyName};
-  const std::string_view text = view_between(p, token_end);
+  const std::string_view text = make_string_view(p, token_end);
   return {ParseState::kDone, {}, colon, field_id(text), text};
 }
 
@@ -100,7 +100,7 @@ FieldParseResult parse_fields(const char* begin, const char* end, const HeadLimi
     if (too_large(p)) return bad(BadMessageReason::kHeaderTooLarge);
     if (++count > limits.header_count) return bad(BadMessageReason::kTooManyFields);
     while (line_end != value && is_blank(line_end[-1])) --line_end;
-    fields.add(name.id, name.text, view_between(value, line_end));
+    fields.add(name.id, name.text, make_string_view(value, line_end));
   }
 }
 

@@ -26,7 +26,7 @@ FieldParseResult parse_fields(const char* begin, const char* end, const HeadLimi
 FieldParseResult classify_unexpected_byte(const char* p, const char* end);
 
 inline ParseResult make_parse_error(BadMessageReason reason) {
-  return {ParseState::kBad, 0, bad_message_status(reason), bad_message_name(reason)};
+  return {ParseState::kBad, 0, bad_message_status(reason), reason_token(reason)};
 }
 
 }  // namespace meridian::http

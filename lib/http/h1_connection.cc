@@ -21,12 +21,13 @@ constexpr std::size_t kLingerBytes = 1024 * 1024;
 }  // namespace
 
 std::unique_ptr<ServerConnection> ServerConnection::create(EventLoop& loop, std::unique_ptr<Stream> stream,
-                                                           const ServerLimits& limits, ConnectionHost& host) {
+                                                           const ServerLimits& limits,
+                                                           ServerConnectionOwner& host) {
   return std::make_unique<H1Connection>(loop, std::move(stream), limits, host);
 }
 
 H1Connection::H1Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-                           ConnectionHost& host)
+                           ServerConnectionOwner& host)
     : loop_(loop),
       stream_(std::move(stream)),
       limits_(limits),
@@ -70,7 +71,7 @@ void H1Connection::on_writable() { run_state_machine(); }
 
 void H1Connection::on_sent(const IoResult& result) {
   const std::size_t before = out_.size();
-  static_cast<void>(record_write_result(before, out_.record_sent(result)));
+  static_cast<void>(record_write_result(before, out_.apply_batched_send_result(result)));
   run_state_machine();
 }
 
@@ -84,7 +85,7 @@ void H1Connection::run_state_machine() {
 }
 
 H1Connection::StepResult H1Connection::advance_state_machine() {
-  if (ending_ == EarlyTermination::kTunnel) return release_after_upgrade();
+  if (ending_ == EarlyTermination::kTunnel) return finish_tunnel_handover();
   if (failed_ || ending_ == EarlyTermination::kAbort) return close();
   if (read_expired_) {
     read_expired_ = false;
@@ -98,8 +99,8 @@ H1Connection::StepResult H1Connection::advance_state_machine() {
         const StepResult delivered = deliver_request_body();
         if (delivered != StepResult::kWait) return delivered;
       }
-      return response_.finished() || ending_ == EarlyTermination::kTruncate ? flush_finished_response()
-                                                                            : StepResult::kWait;
+      return response_.is_finished() || ending_ == EarlyTermination::kTruncate ? flush_finished_response()
+                                                                               : StepResult::kWait;
     case Phase::kLinger:
       return continue_lingering_close();
     case Phase::kClosed:
@@ -139,7 +140,7 @@ void H1Connection::update_half_close_deadline() {
 
 // Sends the host's error page, then starts a lingering close so that the client can read it.
 H1Connection::StepResult H1Connection::reject_request(int status, std::string_view reason) {
-  const std::string_view page = host_.on_bad_request({status, reason}, stream_->peer());
+  const std::string_view page = host_.on_bad_request({status, reason}, stream_->peer_address());
   char date[kHttpDateBytes];
   format_http_date(loop_.wall_ms() / 1000, date);
   std::string block;
@@ -180,7 +181,7 @@ H1Connection::StepResult H1Connection::continue_lingering_close() {
 // one (RFC 9112 section 8).
 H1Connection::StepResult H1Connection::close() {
   flush_batched_output();
-  const bool cut = !out_.empty() || (phase_ == Phase::kExchange && response_.started());
+  const bool cut = !out_.empty() || (phase_ == Phase::kExchange && response_.has_written_head());
   if (cut && ending_ != EarlyTermination::kTruncate) stream_->reset_on_close();
   const Phase phase = std::exchange(phase_, Phase::kClosed);
   ExchangeHandler* handler = std::exchange(handler_, nullptr);
@@ -197,7 +198,7 @@ H1Connection::StepResult H1Connection::close() {
 }
 
 // Releases the connection after its stream was handed to a tunnel.
-H1Connection::StepResult H1Connection::release_after_upgrade() {
+H1Connection::StepResult H1Connection::finish_tunnel_handover() {
   ending_ = EarlyTermination::kNone;
   soon_.cancel();
   host_.on_connection_closed(*this);
@@ -229,7 +230,8 @@ void H1Connection::on_timer() {
   if (passed(write_deadline_ms_) && is_client_acknowledging())
     set_deadline(write_deadline_ms_, limits_.write_timeout_ms / 2);
   if (passed(write_deadline_ms_) || passed(half_close_deadline_ms_)) failed_ = true;
-  if (passed(write_deadline_ms_)) host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kWrite);
+  if (passed(write_deadline_ms_))
+    host_.on_timeout_without_response(ServerConnectionOwner::TimeoutKind::kWrite);
   if (passed(read_deadline_ms_)) {
     read_deadline_ms_ = 0;
     read_expired_ = true;
@@ -248,7 +250,7 @@ void H1Connection::on_timer() {
 // batched send is not stalled, because no write has been attempted yet.
 void H1Connection::notify_if_stalled() {
   stall_ms_ = 0;
-  if (out_.empty() || batched_.scheduled() || phase_ != Phase::kExchange || handler_ == nullptr) return;
+  if (out_.empty() || batched_.is_scheduled() || phase_ != Phase::kExchange || handler_ == nullptr) return;
   const std::int64_t still_ms = loop_.now_ms() - last_progress_ms_;
   set_deadline(stall_ms_, still_ms);
   handler_->on_stalled(still_ms);
@@ -268,11 +270,11 @@ H1Connection::StepResult H1Connection::on_read_timeout() {
   switch (phase_) {
     case Phase::kHead:
       if (head_begun_) return reject_request(BadMessageReason::kHeaderTimeout);
-      if (!draining_) host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kIdle);
+      if (!draining_) host_.on_timeout_without_response(ServerConnectionOwner::TimeoutKind::kIdle);
       return close();
     case Phase::kExchange:
       return reject_request_body(bad_message_status(BadMessageReason::kBodyTimeout),
-                                 bad_message_name(BadMessageReason::kBodyTimeout));
+                                 reason_token(BadMessageReason::kBodyTimeout));
     case Phase::kLinger:
     case Phase::kClosed:
       break;

@@ -19,20 +19,21 @@
 namespace meridian::http {
 
 // The server side of an HTTP/1.1 connection (RFC 9112). It also serves as the Exchange, reused for every
-// request. Owned by its ConnectionHost and used on one event loop.
+// request. Owned by its ServerConnectionOwner and used on one event loop.
 //
 // All work happens in run_state_machine(). Only the event loop calls it: on stream readiness, on a deadline,
 // or through the deferred callback `soon_`. A call from a request handler only changes state for
 // run_state_machine() to act on later, so handlers are never re-entered.
 //
-// The ConnectionHost may destroy the connection in any callback, so check a DestructionGuard after each one.
+// The ServerConnectionOwner may destroy the connection in any callback, so check a DestructionGuard after
+// each one.
 class H1Connection final : public ServerConnection,
                            public Exchange,
                            private StreamHandler,
                            private BatchedSend::Owner {
  public:
   H1Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-               ConnectionHost& host);
+               ServerConnectionOwner& host);
   ~H1Connection() override;
   H1Connection(const H1Connection&) = delete;
   H1Connection& operator=(const H1Connection&) = delete;
@@ -42,9 +43,9 @@ class H1Connection final : public ServerConnection,
 
   // Implementation of ServerConnection.
   void drain() override;
-  bool idle() const override { return phase_ == Phase::kHead && in_.empty() && out_.empty(); }
+  bool is_idle() const override { return phase_ == Phase::kHead && in_.empty() && out_.empty(); }
   std::optional<std::int64_t> idle_since_ms() const override {
-    return idle() ? std::optional(read_deadline_ms_ - limits_.idle_timeout_ms) : std::nullopt;
+    return is_idle() ? std::optional(read_deadline_ms_ - limits_.idle_timeout_ms) : std::nullopt;
   }
 
   // Implementation of Exchange.
@@ -52,12 +53,12 @@ class H1Connection final : public ServerConnection,
   void set_handler(ExchangeHandler* handler) override { handler_ = handler; }
   EventLoop& loop() override { return loop_; }
   const SocketAddress& peer_address() const override {
-    return stream_ != nullptr ? stream_->peer() : saved_addresses_->peer;
+    return stream_ != nullptr ? stream_->peer_address() : saved_addresses_->peer;
   }
   const SocketAddress& local_address() const override {
-    return stream_ != nullptr ? stream_->local() : saved_addresses_->local;
+    return stream_ != nullptr ? stream_->local_address() : saved_addresses_->local;
   }
-  const TlsInfo* tls() const override { return stream_ != nullptr ? stream_->tls() : nullptr; }
+  const TlsInfo* tls() const override { return stream_ != nullptr ? stream_->tls_info() : nullptr; }
   std::unique_ptr<ConnectionData>& connection_data() override { return data_; }
   bool has_request_body() const override { return body_.has_body(); }
   std::optional<std::uint64_t> request_content_length() const override;
@@ -123,7 +124,7 @@ class H1Connection final : public ServerConnection,
   void on_readable() override;
   void on_writable() override;
   // Implementation of BatchedSend::Owner.
-  BatchedSend::Message pending_message() override { return out_.batched_message(); }
+  BatchedSend::Message pending_message() override { return out_.peek_data_for_batched_send(); }
   void on_sent(const IoResult& result) override;
   void on_timer();
 
@@ -139,17 +140,17 @@ class H1Connection final : public ServerConnection,
   bool reset_for_next_request(bool completed);
   StepResult reject_request(int status, std::string_view reason);
   StepResult reject_request(BadMessageReason reason) {
-    return reject_request(bad_message_status(reason), bad_message_name(reason));
+    return reject_request(bad_message_status(reason), reason_token(reason));
   }
   StepResult reject_request_body(int status, std::string_view reason);
   StepResult continue_lingering_close();
   StepResult close();
-  StepResult release_after_upgrade();
+  StepResult finish_tunnel_handover();
   StepResult on_read_timeout();
   void schedule_state_machine();
 
   bool is_response_writable() const {
-    return phase_ == Phase::kExchange && ending_ == EarlyTermination::kNone && !response_.finished();
+    return phase_ == Phase::kExchange && ending_ == EarlyTermination::kNone && !response_.is_finished();
   }
   bool should_parse_head() const;
   std::optional<BadMessageReason> validate_request(const MessageFraming& framing);
@@ -159,7 +160,7 @@ class H1Connection final : public ServerConnection,
 
   // Socket reads and writes.
   void read_input();
-  bool read_once();
+  bool read_from_stream_once();
   std::size_t max_buffered_input() const;
   bool wants_to_read() const;
   bool flush();
@@ -179,7 +180,7 @@ class H1Connection final : public ServerConnection,
   std::unique_ptr<Stream> stream_;
   std::unique_ptr<SavedAddresses> saved_addresses_;  // set once `stream_` is handed to a tunnel
   const ServerLimits limits_;
-  ConnectionHost& host_;
+  ServerConnectionOwner& host_;
   DestructionGuard* guard_ = nullptr;
   std::unique_ptr<ConnectionData> data_;
 

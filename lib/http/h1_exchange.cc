@@ -27,8 +27,8 @@ void H1Connection::read_body() {
 
 void H1Connection::send_1xx_response(int status, std::string_view block) {
   // HTTP/1.0 clients do not support 1xx responses (RFC 9110 section 15.2), and 101 is sent only by upgrade().
-  if (!is_response_writable() || response_.started() || head_.version == Version::kHttp10 || status < 100 ||
-      status > 199 || status == 101) {
+  if (!is_response_writable() || response_.has_written_head() || head_.version == Version::kHttp10 ||
+      status < 100 || status > 199 || status == 101) {
     return;
   }
   if (status == 100) expects_continue_ = false;
@@ -40,7 +40,7 @@ void H1Connection::send_1xx_response(int status, std::string_view block) {
 
 void H1Connection::send_head(const OutgoingResponseHead& start) {
   if (!is_response_writable()) return;
-  if (response_.started()) return BUG_COUNT();
+  if (response_.has_written_head()) return BUG_COUNT();
   const bool persists =
       keep_alive_ && !close_after_ && !draining_ && (body_read_ || is_body_fully_buffered());
   keep_alive_ = response_.write_head(start, persists, out_);
@@ -53,7 +53,7 @@ void H1Connection::send_head(const OutgoingResponseHead& start) {
 
 void H1Connection::send_body(SharedBytes bytes) {
   if (!is_response_writable()) return;
-  if (!response_.started()) return BUG_COUNT();
+  if (!response_.has_written_head()) return BUG_COUNT();
   response_.write_body(std::move(bytes), out_);
   if (out_.size() >= kHighWater) notify_when_drained_to(kLowWater);
   schedule_state_machine();
@@ -65,7 +65,8 @@ void H1Connection::notify_when_drained_to(std::size_t queued) {
 }
 
 std::size_t H1Connection::withdraw_unsent_body(std::size_t bytes) {
-  if (phase_ != Phase::kExchange || ending_ != EarlyTermination::kNone || !response_.started()) return 0;
+  if (phase_ != Phase::kExchange || ending_ != EarlyTermination::kNone || !response_.has_written_head())
+    return 0;
   const std::size_t taken = response_.withdraw_unsent_body(bytes, out_);
   notify_when_drained_to(out_.size() / 2);
   return taken;
@@ -73,7 +74,7 @@ std::size_t H1Connection::withdraw_unsent_body(std::size_t bytes) {
 
 void H1Connection::finish(std::string_view trailer_block) {
   if (!is_response_writable()) return;
-  if (!response_.started()) {
+  if (!response_.has_written_head()) {
     BUG_COUNT();
     return abort();
   }
@@ -96,21 +97,22 @@ void H1Connection::truncate_response() {
 }
 
 Exchange::Tunnel H1Connection::upgrade(const OutgoingResponseHead& start) {
-  CHECK(is_response_writable() && !response_.started());
+  CHECK(is_response_writable() && !response_.has_written_head());
   append_status_line(start.status, start.reason, out_);
   for (std::string_view block : start.blocks) out_.append(block);
   out_.append("\r\n");
   // Ignore write errors here: they surface when the tunnel uses the stream.
-  if (batched_.scheduled())
+  if (batched_.is_scheduled())
     flush_batched_output();
   else
     out_.flush(*stream_);
   Tunnel tunnel;
   if (!out_.empty()) tunnel.unsent = out_.drain_to_buffer();
-  if (!in_.empty()) tunnel.early = SharedBytes::copy_of(in_.unread());
+  if (!in_.empty()) tunnel.early = SharedBytes::copy_of(in_.unread_data());
   stream_->set_handler(nullptr);
   stream_->set_interest(false, false);
-  saved_addresses_ = std::make_unique<SavedAddresses>(SavedAddresses{stream_->peer(), stream_->local()});
+  saved_addresses_ =
+      std::make_unique<SavedAddresses>(SavedAddresses{stream_->peer_address(), stream_->local_address()});
   tunnel.stream = std::move(stream_);
   timer_.cancel();
   handler_ = nullptr;

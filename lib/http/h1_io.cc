@@ -23,13 +23,13 @@ constexpr std::int64_t kStallMs = 1000;
 void H1Connection::prefill_input(std::string_view bytes) {
   if (bytes.empty()) return;
   std::copy(bytes.begin(), bytes.end(), in_.writable_space(max_buffered_input()).data());
-  in_.commit(bytes.size());
+  in_.commit_written_bytes(bytes.size());
   received_bytes_ += bytes.size();
   schedule_state_machine();
 }
 
 void H1Connection::read_input() {
-  for (int i = 0; i < kMaxReadsPerIteration && wants_to_read() && read_once(); ++i) {
+  for (int i = 0; i < kMaxReadsPerIteration && wants_to_read() && read_from_stream_once(); ++i) {
   }
 }
 
@@ -55,7 +55,7 @@ std::size_t H1Connection::max_buffered_input() const {
 }
 
 // Reads once from the stream. Returns true if more data may be available.
-bool H1Connection::read_once() {
+bool H1Connection::read_from_stream_once() {
   const std::span<char> free_space = in_.writable_space(max_buffered_input());
   if (free_space.empty()) return false;
   const IoResult result = stream_->read(free_space.data(), free_space.size());
@@ -63,12 +63,13 @@ bool H1Connection::read_once() {
   if (result.kind == IoResult::Kind::kError) {
     // Still deliver a fully received request, even if the connection failed after it.
     const bool has_unparsed_request =
-        phase_ == Phase::kHead ? !in_.empty()
-                               : phase_ == Phase::kExchange && !body_.done() && is_body_fully_buffered();
+        phase_ == Phase::kHead
+            ? !in_.empty()
+            : phase_ == Phase::kExchange && !body_.is_complete() && is_body_fully_buffered();
     (has_unparsed_request ? client_ended_ : failed_) = true;
   }
   if (result.kind != IoResult::Kind::kOk) return false;
-  in_.commit(result.bytes);
+  in_.commit_written_bytes(result.bytes);
   received_bytes_ += result.bytes;
   if (phase_ == Phase::kLinger) {
     lingered_bytes_ += in_.size();
@@ -81,7 +82,7 @@ bool H1Connection::read_once() {
 
 // Writes the queued output, or adds it to the event loop's write batch. Returns false if the stream failed.
 bool H1Connection::flush() {
-  if (out_.empty() || batched_.scheduled()) return true;
+  if (out_.empty() || batched_.is_scheduled()) return true;
   if (batched_.can_batch() && !is_full_ && out_.fits_batched_send(stream_->min_sendfile_bytes())) {
     batched_.schedule();
     return true;
@@ -92,8 +93,8 @@ bool H1Connection::flush() {
 
 // Sends batched output immediately, for a connection that ends before the event loop iteration does.
 void H1Connection::flush_batched_output() {
-  if (!batched_.scheduled()) return;
-  if (out_.record_sent(batched_.cancel()) != IoResult::Kind::kError) out_.flush(*stream_);
+  if (!batched_.is_scheduled()) return;
+  if (out_.apply_batched_send_result(batched_.cancel()) != IoResult::Kind::kError) out_.flush(*stream_);
 }
 
 // Updates the write deadlines and rate after a write. `before` is the queue size before the write. Returns
@@ -118,7 +119,7 @@ bool H1Connection::record_write_result(std::size_t before, IoResult::Kind how) {
   const std::uint64_t min_bytes = is_event_stream_ ? 0 : limits_.write_rate_bytes;
   if (!download_rate_.record_transfer(before - out_.size(), now_ms, min_bytes, limits_.write_timeout_ms)) {
     failed_ = true;
-    host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kWriteRate);
+    host_.on_timeout_without_response(ServerConnectionOwner::TimeoutKind::kWriteRate);
     return false;
   }
   download_rate_.start_waiting(now_ms);
@@ -134,7 +135,7 @@ bool H1Connection::record_write_result(std::size_t before, IoResult::Kind how) {
 void H1Connection::update_poll_events() {
   if (phase_ == Phase::kClosed) return;
   const bool read = wants_to_read();
-  const bool write = !out_.empty() && !batched_.scheduled();
+  const bool write = !out_.empty() && !batched_.is_scheduled();
   if (read == want_read_ && write == want_write_) return;
   want_read_ = read;
   want_write_ = write;

@@ -17,7 +17,7 @@ constexpr std::size_t kParseAgainBytes = 1024;
 // Returns true if enough new input has arrived to parse the request head again. Avoids reparsing after every
 // byte from a very slow client.
 bool H1Connection::should_parse_head() const {
-  const std::string_view unread = in_.unread();
+  const std::string_view unread = in_.unread_data();
   return parsed_bytes_ == 0 || unread.size() >= limits_.header_bytes ||
          unread.size() - parsed_bytes_ >= kParseAgainBytes ||
          unread.find('\n', parsed_bytes_) != std::string_view::npos;
@@ -30,7 +30,7 @@ H1Connection::StepResult H1Connection::parse_next_request() {
   }
   if (!in_.empty() && should_parse_head()) {
     const HeadLimits limits{limits_.request_line_bytes, limits_.header_bytes, limits_.header_count};
-    const ParseResult result = parse_request_head(in_.unread(), limits, head_);
+    const ParseResult result = parse_request_head(in_.unread_data(), limits, head_);
     if (result.state == ParseState::kDone) return begin_exchange(result.consumed);
     if (result.state == ParseState::kBad) return reject_request(result.status, result.reason);
     parsed_bytes_ = in_.size();
@@ -64,8 +64,8 @@ H1Connection::StepResult H1Connection::begin_exchange(std::size_t head_bytes) {
     ConnectionOptions(head_.fields).remove_listed_fields(head_.fields);
 
   phase_ = Phase::kExchange;
-  body_.begin(framing);
-  response_.begin(head_.method, head_.version);
+  body_.reset_for_request(framing);
+  response_.reset_for_request(head_.method, head_.version);
   ending_ = EarlyTermination::kNone;
   client_closes_ = !framing.keep_alive;
   const bool last = limits_.requests_per_connection != 0 && requests_ >= limits_.requests_per_connection;
@@ -81,7 +81,7 @@ H1Connection::StepResult H1Connection::begin_exchange(std::size_t head_bytes) {
 // nullopt.
 std::optional<BadMessageReason> H1Connection::validate_request(const MessageFraming& framing) {
   const std::string_view scheme =
-      stream_->tls() != nullptr ? std::string_view("https") : std::string_view("http");
+      stream_->tls_info() != nullptr ? std::string_view("https") : std::string_view("http");
   if (!head_.scheme.empty() && head_.scheme != scheme) return BadMessageReason::kMisdirected;
   head_.scheme = scheme;
   if (limits_.body_bytes != 0 && framing.length > limits_.body_bytes) return BadMessageReason::kBodyTooLarge;
@@ -99,7 +99,7 @@ std::optional<BadMessageReason> H1Connection::validate_request(const MessageFram
 
 // Delivers one piece of the request body to the handler.
 H1Connection::StepResult H1Connection::deliver_request_body() {
-  const RequestBodyDecoder::DecodeResult piece = body_.decode_next(in_.unread());
+  const RequestBodyDecoder::DecodeResult piece = body_.decode_next(in_.unread_data());
   if (piece.state == ParseState::kBad) return reject_request_body(piece.status, piece.reason);
   in_.consume(piece.consumed);
   const bool last = piece.state == ParseState::kDone;
@@ -115,7 +115,7 @@ H1Connection::StepResult H1Connection::deliver_request_body() {
   const std::uint64_t min_bytes = body_.has_length() ? limits_.body_rate_bytes : 0;
   if (!upload_rate_.record_transfer(piece.data.size(), now_ms, min_bytes, limits_.body_timeout_ms) && !last)
     return reject_request_body(bad_message_status(BadMessageReason::kBodyRate),
-                               bad_message_name(BadMessageReason::kBodyRate));
+                               reason_token(BadMessageReason::kBodyRate));
   upload_rate_.stop_waiting(now_ms);
   body_wanted_ = false;
   read_deadline_ms_ = 0;
@@ -128,15 +128,15 @@ H1Connection::StepResult H1Connection::deliver_request_body() {
 
 // Ends the exchange because the request body is malformed, too large or too slow.
 H1Connection::StepResult H1Connection::reject_request_body(int status, std::string_view reason) {
-  if (response_.started()) return close();
+  if (response_.has_written_head()) return close();
   if (!reset_for_next_request(false)) return StepResult::kConnectionClosed;
   return reject_request(status, reason);
 }
 
 bool H1Connection::is_body_fully_buffered() const {
-  if (body_.done()) return true;
+  if (body_.is_complete()) return true;
   RequestBodyDecoder probe = body_;
-  std::string_view rest = in_.unread();
+  std::string_view rest = in_.unread_data();
   for (;;) {
     const RequestBodyDecoder::DecodeResult piece = probe.decode_next(rest);
     if (piece.state != ParseState::kNeedMore) return piece.state == ParseState::kDone;
@@ -148,10 +148,10 @@ bool H1Connection::is_body_fully_buffered() const {
 // Discards the received part of an unwanted body. If more is still to come, disables keep-alive, because the
 // start of the next request cannot be found.
 void H1Connection::discard_request_body() {
-  while (!body_.done()) {
-    const RequestBodyDecoder::DecodeResult piece = body_.decode_next(in_.unread());
+  while (!body_.is_complete()) {
+    const RequestBodyDecoder::DecodeResult piece = body_.decode_next(in_.unread_data());
     in_.consume(piece.consumed);
-    if (piece.state == ParseState::kBad || (piece.consumed == 0 && !body_.done())) {
+    if (piece.state == ParseState::kBad || (piece.consumed == 0 && !body_.is_complete())) {
       keep_alive_ = false;
       return;
     }
@@ -171,7 +171,7 @@ H1Connection::StepResult H1Connection::flush_finished_response() {
   if (!reset_for_next_request(!truncated)) return StepResult::kConnectionClosed;
   if (persists) return StepResult::kAgain;
   // Skip the lingering close: the client declared this its last request, so no further input can trigger RST.
-  if (client_closes_ && in_.empty() && body_.done()) return close();
+  if (client_closes_ && in_.empty() && body_.is_complete()) return close();
   begin_lingering_close();
   return StepResult::kAgain;
 }

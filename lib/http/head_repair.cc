@@ -14,7 +14,7 @@ bool is_repairable(std::string_view reason) {
                                           BadMessageReason::kControl, BadMessageReason::kEmptyName,
                                           BadMessageReason::kBadName, BadMessageReason::kNoColon};
   return std::any_of(std::begin(kFaults), std::end(kFaults),
-                     [&](BadMessageReason fault) { return bad_message_name(fault) == reason; });
+                     [&](BadMessageReason fault) { return reason_token(fault) == reason; });
 }
 
 bool frames_message(std::string_view name) {

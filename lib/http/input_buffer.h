@@ -13,7 +13,7 @@ namespace meridian::http {
 // views into a request head stay valid while the body is read.
 class InputBuffer {
  public:
-  std::string_view unread() const { return {data_.get() + begin_, end_ - begin_}; }
+  std::string_view unread_data() const { return {data_.get() + begin_, end_ - begin_}; }
   std::size_t size() const { return end_ - begin_; }
   bool empty() const { return begin_ == end_; }
   void consume(std::size_t bytes);
@@ -24,7 +24,7 @@ class InputBuffer {
   // Returns free space to read into, which is empty only if `capacity_max` bytes are unread. Compacts or
   // doubles the buffer when less than a quarter is free.
   std::span<char> writable_space(std::size_t capacity_max);
-  void commit(std::size_t bytes) { end_ += bytes; }
+  void commit_written_bytes(std::size_t bytes) { end_ += bytes; }
 
   // Frees a large buffer if it holds no unread or pinned bytes.
   void shrink();

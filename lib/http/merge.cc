@@ -19,7 +19,7 @@ bool same_date(std::string_view a, std::string_view b, std::int64_t now_s) {
 
 }  // namespace
 
-bool is_preserved_on_update(FieldId id) {
+bool is_preserved_on_revalidation(FieldId id) {
   return id == FieldId::kContentLength || id == FieldId::kContentEncoding || id == FieldId::kContentRange ||
          id == FieldId::kAge;
 }
@@ -28,8 +28,8 @@ void merge_updated_headers(const FieldList& stored, const FieldList& update,
                            std::span<const std::string> strip, std::string& block) {
   const ConnectionOptions options(update);
   const auto taken = [&](const Field& field) {
-    return !is_preserved_on_update(field.id) && !is_hop_by_hop(field.id) && !options.is_field_listed(field) &&
-           !is_field_name_in(field, strip);
+    return !is_preserved_on_revalidation(field.id) && !is_hop_by_hop(field.id) &&
+           !options.is_field_listed(field) && !is_field_name_in(field, strip);
   };
   for (const Field& field : stored) {
     const bool replaced = has_name(update, field) && taken(field);

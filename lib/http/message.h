@@ -36,8 +36,8 @@ class FieldIdSet {
   constexpr FieldIdSet(std::initializer_list<FieldId> ids) {
     for (FieldId id : ids) add(id);
   }
-  constexpr void add(FieldId id) { bits_[index(id)] |= bit(id); }
-  constexpr bool has(FieldId id) const { return (bits_[index(id)] & bit(id)) != 0; }
+  constexpr void add(FieldId id) { bits_[word_index(id)] |= bit_mask(id); }
+  constexpr bool has(FieldId id) const { return (bits_[word_index(id)] & bit_mask(id)) != 0; }
   constexpr bool intersects(const FieldIdSet& other) const {
     return ((bits_[0] & other.bits_[0]) | (bits_[1] & other.bits_[1])) != 0;
   }
@@ -45,8 +45,8 @@ class FieldIdSet {
   constexpr void add(const FieldIdSet& other) { bits_[0] |= other.bits_[0], bits_[1] |= other.bits_[1]; }
 
  private:
-  static constexpr std::size_t index(FieldId id) { return static_cast<std::size_t>(id) >> 6; }
-  static constexpr std::uint64_t bit(FieldId id) {
+  static constexpr std::size_t word_index(FieldId id) { return static_cast<std::size_t>(id) >> 6; }
+  static constexpr std::uint64_t bit_mask(FieldId id) {
     return std::uint64_t{1} << (static_cast<unsigned>(id) & 63U);
   }
   std::uint64_t bits_[2] = {0, 0};

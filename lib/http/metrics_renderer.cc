@@ -46,7 +46,7 @@ struct RenderedPage {
   MetricsPage page;
 };
 
-std::vector<RenderedPage> make_pages(stats::Registry& registry, stats::MetricsSnapshot reading,
+std::vector<RenderedPage> make_pages(stats::MetricsRegistry& registry, stats::MetricsSnapshot reading,
                                      const std::vector<MetricsFormat>& kinds) {
   registry.read_thread_counters(reading);
   std::vector<RenderedPage> pages;

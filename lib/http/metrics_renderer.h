@@ -38,7 +38,7 @@ class MetricsRenderer {
  public:
   using PageCallback = std::function<void(const MetricsPage&)>;
 
-  MetricsRenderer(EventLoop& loop, stats::Registry& registry) : loop_(loop), registry_(registry) {}
+  MetricsRenderer(EventLoop& loop, stats::MetricsRegistry& registry) : loop_(loop), registry_(registry) {}
   MetricsRenderer(const MetricsRenderer&) = delete;
   MetricsRenderer& operator=(const MetricsRenderer&) = delete;
 
@@ -54,7 +54,7 @@ class MetricsRenderer {
   void start_rendering();
 
   EventLoop& loop_;
-  stats::Registry& registry_;
+  stats::MetricsRegistry& registry_;
   std::vector<PendingScrape> waiting_;
   bool is_running_ = false;
   std::unique_ptr<BlockingThread> thread_;

@@ -94,7 +94,7 @@ bool OutputQueue::fits_batched_send(std::size_t min_file_bytes) const {
   return body.slice.size <= kMaxBatchedBufferBytes && (body.file.fd < 0 || body.slice.size < min_file_bytes);
 }
 
-BatchedSend::Message OutputQueue::batched_message() const {
+BatchedSend::Message OutputQueue::peek_data_for_batched_send() const {
   if (empty() || parts_[first_].slice.data != nullptr) return {};
   BatchedSend::Message message{std::string_view(text_).substr(text_sent_, parts_[first_].slice.size)};
   if (first_ + 1 < parts_.size() && parts_[first_ + 1].slice.data != nullptr)
@@ -102,7 +102,7 @@ BatchedSend::Message OutputQueue::batched_message() const {
   return message;
 }
 
-IoResult::Kind OutputQueue::record_sent(const IoResult& result) {
+IoResult::Kind OutputQueue::apply_batched_send_result(const IoResult& result) {
   if (result.kind != IoResult::Kind::kOk) return result.kind;
   discard_sent_bytes(result.bytes);
   return size_ == 0 ? IoResult::Kind::kOk : on_partial_write();

@@ -35,10 +35,10 @@ class OutputQueue {
   // such as a response head, followed by at most one shared buffer, such as a body. That buffer must not be
   // one that would be sent with sendfile().
   bool fits_batched_send(std::size_t min_file_bytes) const;
-  // batched_message() returns the bytes for a batched send. record_sent() applies the result of that send,
-  // and returns the same status as flush().
-  BatchedSend::Message batched_message() const;
-  IoResult::Kind record_sent(const IoResult& result);
+  // peek_data_for_batched_send() returns the bytes for a batched send. apply_batched_send_result() applies
+  // the result of that send, and returns the same status as flush().
+  BatchedSend::Message peek_data_for_batched_send() const;
+  IoResult::Kind apply_batched_send_result(const IoResult& result);
 
   // Moves the first `bytes` to the end of `to`.
   void move_front_to_string(std::string& to, std::size_t bytes);

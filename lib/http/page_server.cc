@@ -50,14 +50,14 @@ class PageServer::ActiveRequest final : public ExchangeHandler {
   bool is_cut_ = false;
 };
 
-BufferedResponse method_not_allowed(BufferedResponse page, std::string_view allowed) {
+BufferedResponse make_405_response(BufferedResponse page, std::string_view allowed) {
   page.status = 405;
   append_field(page.fields, "Allow", allowed);
   return page;
 }
 
-PageServer::PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& registry, RequestHandler answer,
-                       std::shared_ptr<TlsServerContext> tls)
+PageServer::PageServer(EventLoop& loop, ListenSocket socket, stats::MetricsRegistry& registry,
+                       RequestHandler answer, std::shared_ptr<TlsServerContext> tls)
     : loop_(loop),
       socket_(std::move(socket)),
       answer_(std::move(answer)),
@@ -114,7 +114,7 @@ void PageServer::abort_unread_responses(std::size_t bytes) {
 void PageServer::on_connection_closed(ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
-  loop_.at_end_of_iteration([dead = std::shared_ptr<ServerConnection>(std::move(found->second))] {});
+  loop_.defer_to_end_of_iteration([dead = std::shared_ptr<ServerConnection>(std::move(found->second))] {});
   connections_.erase(found);
 }
 

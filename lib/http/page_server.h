@@ -28,12 +28,12 @@ struct BufferedResponse {
   bool is_metrics = false;
 };
 // Turns the page into a 405 response whose Allow header is `allowed`.
-BufferedResponse method_not_allowed(BufferedResponse page, std::string_view allowed);
+BufferedResponse make_405_response(BufferedResponse page, std::string_view allowed);
 
 // A small HTTP server for a program's operator endpoints. Answers each request immediately with an
 // uncacheable response, and ignores request bodies. Use from one event loop only. The registry must outlive
 // this object.
-class PageServer final : ConnectionHost {
+class PageServer final : ServerConnectionOwner {
  public:
   // Maximum concurrent connections from operators and scrapers.
   static constexpr std::size_t kMaxConnections = 256;
@@ -42,7 +42,7 @@ class PageServer final : ConnectionHost {
   static constexpr std::size_t kMaxUnreadBytes = 32 * 1024 * 1024;
 
   using RequestHandler = std::function<BufferedResponse(const RequestHead&)>;
-  PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& registry, RequestHandler answer,
+  PageServer(EventLoop& loop, ListenSocket socket, stats::MetricsRegistry& registry, RequestHandler answer,
              std::shared_ptr<TlsServerContext> tls = nullptr);
   ~PageServer();
   PageServer(const PageServer&) = delete;

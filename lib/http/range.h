@@ -76,7 +76,7 @@ class MultipartRanges {
  public:
   MultipartRanges(std::vector<ByteRange> ranges, std::uint64_t length, std::string_view content_type,
                   std::string_view boundary);
-  std::size_t count() const { return ranges_.size(); }
+  std::size_t part_count() const { return ranges_.size(); }
   const ByteRange& range(std::size_t i) const { return ranges_[i]; }
   std::string part_header(std::size_t i) const;  // the boundary and headers that precede part i
   std::string closing_boundary() const;

@@ -59,7 +59,7 @@ RangeResponseValidator::Result RangeResponseValidator::check_200_without_range(c
   if (requested == RangeUnit::kNone) return Result::kConsistent;
   if (!head.fields.has(FieldId::kContentRange)) {
     if (has_prefix_ignoring_case(head.fields.value(FieldId::kContentType), "multipart/byteranges"))
-      make_correction(head, 206);
+      create_corrected_head(head, 206);
     return Result::kConsistent;
   }
   const std::string_view value = head.fields.value(FieldId::kContentRange);
@@ -76,14 +76,14 @@ RangeResponseValidator::Result RangeResponseValidator::check_200_with_range(
     return check_length_against_range(head, range, length);
   // The server echoed the range but sent the full body.
   if (has_other_length && length == range.complete_length) {
-    make_correction(head, head.status).head.fields.remove(FieldId::kContentRange);
+    create_corrected_head(head, head.status).head.fields.remove(FieldId::kContentRange);
     return Result::kInconsistent;
   }
   if (requested == RangeUnit::kNone) {
     const bool may_be_whole = has_other_length || (range.range.first == 0 && !range.complete_length);
     return may_be_whole ? Result::kInconsistent : Result::kInvalid;
   }
-  make_correction(head, 206);
+  create_corrected_head(head, 206);
   return check_length_against_range(head, range, length);
 }
 
@@ -100,7 +100,7 @@ RangeResponseValidator::Result RangeResponseValidator::check_length_against_rang
   }
   if (*length == 0 || *length > range.range.size() || !range.complete_length) return Result::kInvalid;
   // Correct Content-Range to the bytes actually sent, so that the client knows which are missing.
-  Correction& correction = make_correction(head, 206);
+  Correction& correction = create_corrected_head(head, 206);
   const ByteRange sent{range.range.first, range.range.first + *length - 1};
   correction.head.fields.remove(FieldId::kContentRange);
   correction.head.fields.add(FieldId::kContentRange,
@@ -108,8 +108,8 @@ RangeResponseValidator::Result RangeResponseValidator::check_length_against_rang
   return Result::kInconsistent;
 }
 
-RangeResponseValidator::Correction& RangeResponseValidator::make_correction(const ResponseHead& head,
-                                                                            int status) {
+RangeResponseValidator::Correction& RangeResponseValidator::create_corrected_head(const ResponseHead& head,
+                                                                                  int status) {
   correction_ = std::make_unique<Correction>();
   correction_->head = head;
   if (status != head.status) correction_->head.reason = reason_phrase(status);

@@ -39,7 +39,7 @@ class RangeResponseValidator {
 
   // Counts the bytes of a body without a declared length. Returns false once it is longer than its
   // Content-Range.
-  bool count_body_bytes(std::uint64_t bytes) {
+  bool add_body_bytes_and_check_limit(std::uint64_t bytes) {
     received_bytes_ += bytes;
     return received_bytes_ <= expected_bytes_.value_or(UINT64_MAX);
   }
@@ -57,7 +57,7 @@ class RangeResponseValidator {
                               std::optional<std::uint64_t> length);
   Result check_length_against_range(const ResponseHead& head, const ContentRange& range,
                                     std::optional<std::uint64_t> length);
-  Correction& make_correction(const ResponseHead& head, int status);
+  Correction& create_corrected_head(const ResponseHead& head, int status);
 
   std::unique_ptr<Correction> correction_;
   std::optional<std::uint64_t> expected_bytes_;

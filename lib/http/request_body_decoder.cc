@@ -4,7 +4,7 @@
 
 namespace meridian::http {
 
-void RequestBodyDecoder::begin(const MessageFraming& framing) {
+void RequestBodyDecoder::reset_for_request(const MessageFraming& framing) {
   framing_ = framing;
   left_ = framing.length;
   seen_ = 0;
@@ -30,7 +30,7 @@ RequestBodyDecoder::DecodeResult RequestBodyDecoder::decode_chunked(std::string_
   seen_ += step.data.size();
   if (limit_bytes_ != 0 && seen_ > limit_bytes_) {
     constexpr BadMessageReason kReason = BadMessageReason::kBodyTooLarge;
-    return {ParseState::kBad, 0, {}, bad_message_name(kReason), bad_message_status(kReason)};
+    return {ParseState::kBad, 0, {}, reason_token(kReason), bad_message_status(kReason)};
   }
   done_ = step.state == ParseState::kDone;
   return {step.state, step.consumed, step.data, {}};

@@ -15,9 +15,9 @@ class RequestBodyDecoder {
   RequestBodyDecoder(const HeadLimits& trailer_limits, std::uint64_t limit_bytes)
       : chunks_(trailer_limits), limit_bytes_(limit_bytes) {}
 
-  void begin(const MessageFraming& framing);
+  void reset_for_request(const MessageFraming& framing);
   bool has_body() const { return framing_.kind != MessageFraming::Kind::kNone; }
-  bool done() const { return done_; }
+  bool is_complete() const { return done_; }
   bool has_length() const { return framing_.kind == MessageFraming::Kind::kLength; }
   std::uint64_t length() const { return framing_.length; }
 

@@ -71,7 +71,7 @@ ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits,
   p = skip_token(line, end);
   if (p == end) return more_line(line, end, limits);
   if (*p != ' ' || p == line) return fault_in_line(p, line, end, limits, BadMessageReason::kBadMethod);
-  head.method_name = view_between(line, p);
+  head.method_name = make_string_view(line, p);
   head.method = method_at(head.method_name);
 
   const char* const target = ++p;
@@ -81,7 +81,7 @@ ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits,
   // Reject a request line without a version, as HTTP/0.9 sends.
   if (*p == '\r') return fault_in_line(p, line, end, limits, BadMessageReason::kBadVersion);
   if (*p != ' ' || p == target) return fault_in_line(p, line, end, limits, BadMessageReason::kBadTarget);
-  const std::string_view target_text = view_between(target, p);
+  const std::string_view target_text = make_string_view(target, p);
 
   ++p;
   if (static_cast<std::size_t>(end - p) < kVersionBytes + 2) {

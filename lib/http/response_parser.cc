@@ -51,7 +51,7 @@ StatusLine parse_status_line(const char* begin, const char* end, std::size_t lim
     const FieldParseResult fault = classify_unexpected_byte(p, end);
     return fault.state == ParseState::kBad ? refuse(fault.bad) : more();
   }
-  head.reason = view_between(reason, p);
+  head.reason = make_string_view(reason, p);
   if (static_cast<std::size_t>(p + 2 - begin) > limit) return refuse(BadMessageReason::kLineTooLong);
   return {ParseState::kDone, {}, p + 2};
 }

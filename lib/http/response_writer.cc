@@ -88,7 +88,7 @@ ResponseWriter::BodyFraming ResponseWriter::choose_framing(const OutgoingRespons
 }
 
 bool ResponseWriter::write_head(const OutgoingResponseHead& start, bool keep_alive, OutputQueue& out) {
-  DCHECK(!started());
+  DCHECK(!has_written_head());
   const std::size_t before = out.size();
   framing_ = choose_framing(start);
   left_ = framing_ == BodyFraming::kLength ? start.length : 0;
@@ -111,7 +111,7 @@ bool ResponseWriter::write_head(const OutgoingResponseHead& start, bool keep_ali
 }
 
 void ResponseWriter::write_body(SharedBytes bytes, OutputQueue& out) {
-  DCHECK(started() && !finished_);
+  DCHECK(has_written_head() && !finished_);
   if (bytes.size == 0 || framing_ == BodyFraming::kNone || framing_ == BodyFraming::kNotStarted) return;
   const std::size_t before = out.size();
   if (framing_ == BodyFraming::kLength) {
@@ -132,7 +132,7 @@ void ResponseWriter::write_body(SharedBytes bytes, OutputQueue& out) {
 }
 
 bool ResponseWriter::finish(std::string_view trailer_block, OutputQueue& out) {
-  DCHECK(started() && !finished_);
+  DCHECK(has_written_head() && !finished_);
   finished_ = true;
   if (framing_ == BodyFraming::kChunked) {
     const std::size_t before = out.size();

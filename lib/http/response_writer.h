@@ -13,7 +13,7 @@ namespace meridian::http {
 class ResponseWriter {
  public:
   // Resets the writer for a response to a request with this method and version.
-  void begin(Method method, Version version) {
+  void reset_for_request(Method method, Version version) {
     *this = ResponseWriter();
     to_head_ = method == Method::kHead;
     version_ = version;
@@ -32,8 +32,8 @@ class ResponseWriter {
   // again too.
   std::size_t withdraw_unsent_body(std::size_t bytes, OutputQueue& out);
 
-  bool started() const { return framing_ != BodyFraming::kNotStarted; }
-  bool finished() const { return finished_; }
+  bool has_written_head() const { return framing_ != BodyFraming::kNotStarted; }
+  bool is_finished() const { return finished_; }
   // Returns the total bytes that this response has queued.
   std::uint64_t total_bytes() const { return total_bytes_; }
   void record_informational_bytes(std::uint64_t bytes) { total_bytes_ += bytes; }

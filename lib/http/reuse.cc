@@ -19,15 +19,15 @@ const MissText& miss_reason_texts(MissReason reason) { return kMissTexts[static_
 
 // must-revalidate and no-cache forbid serving stale, regardless of other directives (RFC 9111 section 4.2.4).
 bool never_stale(const StoredFreshness& stored) {
-  return stored.has(kStoredMustRevalidate) || stored.has(kStoredNoCache);
+  return stored.has_flag(kStoredMustRevalidate) || stored.has_flag(kStoredNoCache);
 }
 
 // Returns the stale-while-revalidate window. s-maxage implies proxy-revalidate, which disables the default
 // window but not one that the origin sets explicitly.
 std::int64_t revalidate_window_s(const StoredFreshness& stored, const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
-  if (stored.has(kStoredHasStaleRevalidate)) return stored.stale_revalidate_s;
-  return stored.has(kStoredSMaxage) ? 0 : policy.stale_while_revalidate_s;
+  if (stored.has_flag(kStoredHasStaleRevalidate)) return stored.stale_revalidate_s;
+  return stored.has_flag(kStoredSMaxage) ? 0 : policy.stale_while_revalidate_s;
 }
 
 // Returns the stale-if-error window (RFC 5861 section 4). Directives from the origin or the client override
@@ -35,8 +35,8 @@ std::int64_t revalidate_window_s(const StoredFreshness& stored, const CacheReuse
 std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& request,
                             const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
-  const bool has_directive = stored.has(kStoredHasStaleIfError);
-  if (stored.has(kStoredSMaxage)) return has_directive ? stored.stale_error_s : 0;
+  const bool has_directive = stored.has_flag(kStoredHasStaleIfError);
+  if (stored.has_flag(kStoredSMaxage)) return has_directive ? stored.stale_error_s : 0;
   const bool is_client_requested = policy.honour_request && request.stale_if_error_s.has_value();
   if (!has_directive && !is_client_requested) return policy.stale_if_error_s;
   return std::max(has_directive ? std::int64_t{stored.stale_error_s} : 0,
@@ -54,7 +54,7 @@ bool client_refuses(const CacheControl& request, std::int64_t age_s, std::int64_
 
 bool client_accepts_stale(const StoredFreshness& stored, const CacheControl& request,
                           std::int64_t staleness_s) {
-  if (never_stale(stored) || stored.has(kStoredSMaxage)) return false;
+  if (never_stale(stored) || stored.has_flag(kStoredSMaxage)) return false;
   return request.max_stale_any || (request.max_stale_s && staleness_s <= *request.max_stale_s);
 }
 
@@ -87,7 +87,7 @@ CacheReuseDecision evaluate_reuse(const StoredFreshness& stored, const CacheCont
   };
   if (policy.honour_request && client_refuses(request, reuse.age_s, reuse.ttl_s)) {
     validate(MissReason::kRequest);
-  } else if (stored.has(kStoredNoCache)) {
+  } else if (stored.has_flag(kStoredNoCache)) {
     validate(MissReason::kNoCache);
   } else if (reuse.ttl_s <= 0) {
     evaluate_stale(stored, request, policy, reuse);
@@ -97,16 +97,16 @@ CacheReuseDecision evaluate_reuse(const StoredFreshness& stored, const CacheCont
 
 }  // namespace
 
-std::string_view bad_message_name(MissReason reason) { return miss_reason_texts(reason).token; }
+std::string_view reason_token(MissReason reason) { return miss_reason_texts(reason).token; }
 std::string_view cache_status_fwd_token(MissReason reason) { return miss_reason_texts(reason).fwd; }
-std::string_view bad_message_explanation(MissReason reason) { return miss_reason_texts(reason).explanation; }
+std::string_view reason_explanation(MissReason reason) { return miss_reason_texts(reason).explanation; }
 
 CacheReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const CacheControl& request,
                                                 std::int64_t now_s, const CacheReusePolicy& policy) {
   CacheReuseDecision reuse = evaluate_reuse(stored, request, now_s, policy);
   if (reuse.action != CacheReuseDecision::Action::kValidate) return reuse;
   const std::int64_t window_s = error_window_s(stored, request, policy);
-  const bool fresh = reuse.ttl_s > 0 && !stored.has(kStoredNoCache);
+  const bool fresh = reuse.ttl_s > 0 && !stored.has_flag(kStoredNoCache);
   reuse.stale_if_error = fresh || (window_s > 0 && -reuse.ttl_s <= window_s);
   if (policy.honour_request && request.only_if_cached)
     reuse.action = CacheReuseDecision::Action::kOnlyIfCached;
@@ -122,7 +122,7 @@ CacheReuseDecision decide_cache_reuse_slow_path(const StoredFreshness& stored, c
 }
 
 bool may_serve_stale_for_status(int status, const StoredFreshness& stored) {
-  return (status >= 502 && status <= 504) || (status == 500 && stored.has(kStoredHasStaleIfError));
+  return (status >= 502 && status <= 504) || (status == 500 && stored.has_flag(kStoredHasStaleIfError));
 }
 
 bool is_only_if_cached(const FieldList& request, const CacheReusePolicy& policy) {

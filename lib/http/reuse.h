@@ -15,10 +15,10 @@ enum class MissReason : std::uint8_t {
 #include "lib/http/miss_reason.def"
 #undef MISS
 };
-std::string_view bad_message_name(MissReason reason);
+std::string_view reason_token(MissReason reason);
 // Returns the "fwd" value of the Cache-Status header for a miss reason (RFC 9211 section 2.2).
 std::string_view cache_status_fwd_token(MissReason reason);
-std::string_view bad_message_explanation(MissReason reason);
+std::string_view reason_explanation(MissReason reason);
 
 struct CacheReusePolicy {
   // Whether to obey the request's no-cache, max-age, min-fresh, max-stale and only-if-cached.
@@ -42,7 +42,7 @@ struct CacheReuseDecision {
   std::int64_t age_s = 0;
   std::int64_t ttl_s = 0;  // remaining freshness; negative if stale
 
-  bool can_serve() const { return action <= Action::kStaleWhileRevalidate; }
+  bool can_serve_from_cache() const { return action <= Action::kStaleWhileRevalidate; }
 };
 
 CacheReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const CacheControl& request,
@@ -55,7 +55,7 @@ CacheReuseDecision decide_cache_reuse_slow_path(const StoredFreshness& stored, c
 inline CacheReuseDecision decide_cache_reuse(const StoredFreshness& stored, const FieldList& request,
                                              std::int64_t now_s, const CacheReusePolicy& policy) {
   const std::int64_t age = stored.current_age_s(now_s);
-  if (age < std::int64_t{stored.lifetime_s} && !stored.has(kStoredNoCache) &&
+  if (age < std::int64_t{stored.lifetime_s} && !stored.has_flag(kStoredNoCache) &&
       !request.present_ids().intersects(kRequestDirectiveFields)) {
     return {CacheReuseDecision::Action::kFresh, false, MissReason::kNone, age,
             std::int64_t{stored.lifetime_s} - age};

@@ -175,7 +175,7 @@ struct BadRequest {
   std::string_view reason;  // stable name of the error, such as "cl-with-te" or "obs-fold"
 };
 
-class ConnectionHost {
+class ServerConnectionOwner {
  public:
   // Called when a complete request head has arrived. The response may be sent synchronously.
   virtual void on_request(Exchange& exchange) = 0;
@@ -192,7 +192,7 @@ class ConnectionHost {
   virtual void on_connection_closed(class ServerConnection& connection) = 0;
 
  protected:
-  ~ConnectionHost() = default;
+  ~ServerConnectionOwner() = default;
 };
 
 // The server side of one client connection. Owned by its host and used on one event loop. Destroying it
@@ -203,7 +203,7 @@ class ServerConnection {
   [[nodiscard]] static std::unique_ptr<ServerConnection> create(EventLoop& loop,
                                                                 std::unique_ptr<Stream> stream,
                                                                 const ServerLimits& limits,
-                                                                ConnectionHost& host);
+                                                                ServerConnectionOwner& host);
   virtual ~ServerConnection() = default;
   // Closes the connection gracefully: immediately if idle, otherwise after the current response, with
   // Connection: close. A new client gets a short grace period for its first request.
@@ -213,7 +213,7 @@ class ServerConnection {
   virtual void announce_shutdown(std::int64_t left_ms) { static_cast<void>(left_ms); }
   // Returns the approximate memory held by the bodies of the connection's streams. Only HTTP/2 reports this.
   virtual std::size_t buffered_body_bytes() const { return 0; }
-  virtual bool idle() const = 0;
+  virtual bool is_idle() const = 0;
   // Returns the start of the idle period on the loop's monotonic clock, or nullopt if the connection is not
   // idle.
   virtual std::optional<std::int64_t> idle_since_ms() const = 0;

@@ -33,7 +33,7 @@ class BareItem {
   BareItem() : BareItem(Type::kBoolean, 1, {}) {}
 
   Type type() const { return type_; }
-  bool is(Type type) const { return type_ == type; }
+  bool has_type(Type type) const { return type_ == type; }
   // Returns the value of a kInteger, a kDecimal (in thousandths) or a kBoolean (0 or 1).
   std::int64_t number() const { return number_; }
   // Returns the value of a kString, a kToken or a kBytes (decoded).
@@ -60,42 +60,42 @@ using Parameters = std::vector<Parameter>;
 // Returns the parameter's value, or nullptr if it is absent.
 const BareItem* find(const Parameters& parameters, std::string_view key);
 
-struct Item {
+struct ParameterizedItem {
   BareItem value;
   Parameters parameters;
-  bool operator==(const Item&) const = default;
+  bool operator==(const ParameterizedItem&) const = default;
 };
 
 // A member of a list or dictionary: an item, or an inner list of items (section 3.1.1).
-struct Member {
+struct ItemOrInnerList {
   bool is_inner_list = false;
-  BareItem value;           // the item's value, unless `is_inner_list`
-  std::vector<Item> items;  // the inner list's items, if `is_inner_list`
+  BareItem value;                        // the item's value, unless `is_inner_list`
+  std::vector<ParameterizedItem> items;  // the inner list's items, if `is_inner_list`
   Parameters parameters;
-  bool operator==(const Member&) const = default;
+  bool operator==(const ItemOrInnerList&) const = default;
 };
-using List = std::vector<Member>;
+using List = std::vector<ItemOrInnerList>;
 
-struct Entry {
+struct DictionaryEntry {
   std::string key;
-  Member member;
-  bool operator==(const Entry&) const = default;
+  ItemOrInnerList member;
+  bool operator==(const DictionaryEntry&) const = default;
 };
 // Entries in order of first appearance. Keys are unique, and the last value of a repeated key wins (RFC 8941
 // section 3.2).
-using Dictionary = std::vector<Entry>;
-const Member* find(const Dictionary& dictionary, std::string_view key);
+using Dictionary = std::vector<DictionaryEntry>;
+const ItemOrInnerList* find(const Dictionary& dictionary, std::string_view key);
 
 // Parsers (RFC 8941 section 4.2). They return nullopt if the whole field must be ignored. An empty list or
 // dictionary is valid.
-std::optional<Item> parse_item(std::string_view text);
+std::optional<ParameterizedItem> parse_item(std::string_view text);
 std::optional<List> parse_list(std::string_view text);
 std::optional<Dictionary> parse_dictionary(std::string_view text);
 
 // Serialisers (RFC 8941 section 4.1). They return nullopt for an invalid key, token or string, or a number
 // out of range.
 std::optional<std::string> serialize(const BareItem& value);
-std::optional<std::string> serialize(const Item& item);
+std::optional<std::string> serialize(const ParameterizedItem& item);
 std::optional<std::string> serialize(const List& list);
 std::optional<std::string> serialize(const Dictionary& dictionary);
 

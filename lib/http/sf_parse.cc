@@ -45,7 +45,7 @@ class Parser {
     return at_end();
   }
 
-  bool item(Item& to) { return bare_item(to.value) && parameters(to.parameters); }
+  bool item(ParameterizedItem& to) { return bare_item(to.value) && parameters(to.parameters); }
 
   // Parses a list (RFC 8941 section 4.2.1).
   bool list(List& to) {
@@ -60,7 +60,7 @@ class Parser {
   bool dictionary(Dictionary& to) {
     while (!at_end()) {
       std::string key;
-      Member value;
+      ItemOrInnerList value;
       if (!parse_key(key)) return false;
       if (consume('=')) {
         if (!member(value)) return false;
@@ -95,8 +95,8 @@ class Parser {
     return !at_end();
   }
 
-  static bool put(Dictionary& to, std::string key, Member value) {
-    for (Entry& entry : to) {
+  static bool put(Dictionary& to, std::string key, ItemOrInnerList value) {
+    for (DictionaryEntry& entry : to) {
       if (entry.key != key) continue;
       entry.member = std::move(value);
       return true;
@@ -106,13 +106,13 @@ class Parser {
     return true;
   }
 
-  bool member(Member& to) {
+  bool member(ItemOrInnerList& to) {
     if (peek() == '(') return inner_list(to);
     return bare_item(to.value) && parameters(to.parameters);
   }
 
   // Parses an inner list (RFC 8941 section 4.2.1.2).
-  bool inner_list(Member& to) {
+  bool inner_list(ItemOrInnerList& to) {
     to.is_inner_list = true;
     ++pos_;
     while (!at_end()) {
@@ -253,16 +253,16 @@ const BareItem* find(const Parameters& parameters, std::string_view key) {
   return nullptr;
 }
 
-const Member* find(const Dictionary& dictionary, std::string_view key) {
-  for (const Entry& entry : dictionary) {
+const ItemOrInnerList* find(const Dictionary& dictionary, std::string_view key) {
+  for (const DictionaryEntry& entry : dictionary) {
     if (entry.key == key) return &entry.member;
   }
   return nullptr;
 }
 
-std::optional<Item> parse_item(std::string_view text) {
+std::optional<ParameterizedItem> parse_item(std::string_view text) {
   Parser parser(text);
-  Item item;
+  ParameterizedItem item;
   if (!parser.item(item) || !parser.at_end_after_spaces()) return std::nullopt;
   return item;
 }

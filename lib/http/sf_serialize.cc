@@ -96,9 +96,11 @@ bool put(const Parameters& parameters, std::string& to) {
   return true;
 }
 
-bool put(const Item& item, std::string& to) { return put(item.value, to) && put(item.parameters, to); }
+bool put(const ParameterizedItem& item, std::string& to) {
+  return put(item.value, to) && put(item.parameters, to);
+}
 
-bool put(const Member& member, std::string& to) {
+bool put(const ItemOrInnerList& member, std::string& to) {
   if (!member.is_inner_list) return put(member.value, to) && put(member.parameters, to);
   to += '(';
   for (std::size_t i = 0; i < member.items.size(); ++i) {
@@ -120,7 +122,7 @@ bool put(const List& list, std::string& to) {
 bool put(const Dictionary& dictionary, std::string& to) {
   for (std::size_t i = 0; i < dictionary.size(); ++i) {
     if (i > 0) to += ", ";
-    const Member& member = dictionary[i].member;
+    const ItemOrInnerList& member = dictionary[i].member;
     if (!put_key(dictionary[i].key, to)) return false;
     if (!member.is_inner_list && member.value.is_true()) {
       if (!put(member.parameters, to)) return false;
@@ -142,7 +144,7 @@ std::optional<std::string> serialize_value(const T& value) {
 }  // namespace
 
 std::optional<std::string> serialize(const BareItem& value) { return serialize_value(value); }
-std::optional<std::string> serialize(const Item& item) { return serialize_value(item); }
+std::optional<std::string> serialize(const ParameterizedItem& item) { return serialize_value(item); }
 std::optional<std::string> serialize(const List& list) { return serialize_value(list); }
 std::optional<std::string> serialize(const Dictionary& dictionary) { return serialize_value(dictionary); }
 

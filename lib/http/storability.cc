@@ -104,7 +104,7 @@ NotStoredReason check_status(const StoreContext& c) {
   }
   if (is_request_specific_status(status)) return NotStoredReason::kRequestRefused;
   if (status == 400 && !c.fresh.is_explicit()) return NotStoredReason::kRequestRefused;
-  if (status >= 400 && !is_free_of_suspect_headers(c.input.request, c.policy))
+  if (status >= 400 && !may_cache_error_for_request(c.input.request, c.policy))
     return NotStoredReason::kSuspectRequest;
   return NotStoredReason::kNone;
 }
@@ -212,8 +212,8 @@ StoredFreshness stored_freshness(const StoreContext& c) {
 // Returns true if a stored copy could never be served: it is stale on arrival or no-cache, has no validator,
 // and may not be served stale.
 bool is_useless(const StoredFreshness& times) {
-  if (times.has(kStoredHasValidator)) return false;
-  if (times.has(kStoredNoCache)) return true;
+  if (times.has_flag(kStoredHasValidator)) return false;
+  if (times.has_flag(kStoredNoCache)) return true;
   return times.lifetime_s <= times.initial_age_s && times.stale_revalidate_s == 0 && times.stale_error_s == 0;
 }
 
@@ -247,10 +247,10 @@ bool is_visible_ascii(std::string_view text) {
 
 }  // namespace
 
-std::string_view bad_message_name(NotStoredReason reason) {
+std::string_view reason_token(NotStoredReason reason) {
   return kReasonTexts[static_cast<std::size_t>(reason)].token;
 }
-std::string_view bad_message_explanation(NotStoredReason reason) {
+std::string_view reason_explanation(NotStoredReason reason) {
   return kReasonTexts[static_cast<std::size_t>(reason)].explanation;
 }
 
@@ -280,7 +280,7 @@ StorabilityDecision decide_storability(const StorabilityInput& input, const Stor
   return decision;
 }
 
-bool is_free_of_suspect_headers(const RequestHead& request, const StorePolicy& policy) {
+bool may_cache_error_for_request(const RequestHead& request, const StorePolicy& policy) {
   std::size_t total = 0;
   for (const Field& field : request.fields) {
     total += field.name.size() + field.value.size() + 4;

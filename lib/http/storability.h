@@ -17,8 +17,8 @@ enum class NotStoredReason : std::uint8_t {
 #include "lib/http/not_stored.def"
 #undef NOT_STORED
 };
-std::string_view bad_message_name(NotStoredReason reason);
-std::string_view bad_message_explanation(NotStoredReason reason);
+std::string_view reason_token(NotStoredReason reason);
+std::string_view reason_explanation(NotStoredReason reason);
 
 // The policy for caching a response with Set-Cookie. RFC 9111 section 7.3 allows storing it, but many
 // frameworks add a session cookie to every response, even to long-lived static files. Caching that would give
@@ -79,7 +79,7 @@ StorabilityDecision decide_storability(const StorabilityInput& input, const Stor
 // Returns true if the request has no overlong or non-ASCII header values and no method override. An error
 // response is cached only if this holds. Such a header may have caused the error but is not in the cache key,
 // so other clients would get the error too.
-bool is_free_of_suspect_headers(const RequestHead& request, const StorePolicy& policy);
+bool may_cache_error_for_request(const RequestHead& request, const StorePolicy& policy);
 
 // Returns true if this cache implements the caching rules of the status (RFC 9110 section 15), as
 // must-understand requires.

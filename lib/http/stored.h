@@ -32,7 +32,7 @@ struct StoredFreshness {
   std::uint32_t stale_error_s = 0;
   std::uint16_t flags = 0;
 
-  bool has(StoredFlag flag) const { return (flags & flag) != 0; }
+  bool has_flag(StoredFlag flag) const { return (flags & flag) != 0; }
   // Returns current_age (RFC 9111 section 4.2.3). Never negative, even if the clock was set back.
   std::int64_t current_age_s(std::int64_t now_s) const {
     const std::int64_t resident = now_s > response_time_s ? now_s - response_time_s : 0;

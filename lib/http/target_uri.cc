@@ -252,7 +252,7 @@ bool has_traversal_above_root(std::string_view target) {
   return depth < 0;
 }
 
-std::string_view bad_message_name(UriError error) {
+std::string_view reason_token(UriError error) {
   switch (error) {
     case UriError::kNone:
       return "none";

@@ -39,7 +39,7 @@ struct UriPolicy {
 };
 
 enum class UriError : std::uint8_t { kNone, kScheme, kHost, kNul, kControl, kFragment, kNotAPath };
-std::string_view bad_message_name(UriError error);
+std::string_view reason_token(UriError error);
 
 // Extracts the client's original path and query, which are sent to the origin, from
 // UrlCacheKey::key_with_raw_target.

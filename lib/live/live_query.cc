@@ -15,41 +15,41 @@ constexpr std::size_t kMaxWordBytes = 32;
 void write(const LiveQuery& query, wire::JsonWriter& writer) {
   writer.begin_object().key("id").string(query.id);
   writer.key("ask").string(query.top ? "top" : "requests");
-  if (query.top) writer.key("by").string(top_by_name(*query.top));
+  if (query.top) writer.key("by").string(ranking_dimension_name(*query.top));
   writer.key("filter").begin_object();
-  for (const RawFilter& text : query.filter) writer.key(text.name).string(text.value);
+  for (const UnparsedRequestFilter& text : query.filter) writer.key(text.name).string(text.value);
   writer.end_object().key("most").number(query.limit).end_object();
 }
 
-std::vector<RawFilter> read_filter(const wire::Json& json) {
-  std::vector<RawFilter> filter;
+std::vector<UnparsedRequestFilter> read_filter(const wire::Json& json) {
+  std::vector<UnparsedRequestFilter> filter;
   for (std::size_t i = 0; i < json.items().size(); ++i) {
     // Keep a non-string filter value, as a newer version might send, as JSON text. Compiling the filter then
     // rejects it.
     const wire::Json& value = json.items()[i];
     filter.push_back(
-        {json.member_names()[i], value.is(wire::Json::Kind::kString) ? value.text() : value.to_text()});
+        {json.member_names()[i], value.is_kind(wire::Json::Kind::kString) ? value.text() : value.to_text()});
   }
   return filter;
 }
 
 // Parses one live query. Rejects unknown JSON members, because a partly understood query would give wrong
 // results.
-ReceivedQuery read_live_query(const wire::Json& json) {
-  ReceivedQuery received;
+ParsedLiveQuery read_live_query(const wire::Json& json) {
+  ParsedLiveQuery received;
   LiveQuery& query = received.query;
   wire::JsonObjectReader fields(json, "question");
   query.id = fields.read_string("id", kIdBytes, kIdBytes);
   const std::string query_type = fields.read_string("ask", 1, kMaxWordBytes);
   if (query_type == "top") {
-    query.top = parse_top_by(fields.read_string("by", 1, kMaxWordBytes));
-    if (!query.top) fields.report_invalid("by", "must be one of " + top_by_names());
+    query.top = parse_ranking_dimension(fields.read_string("by", 1, kMaxWordBytes));
+    if (!query.top) fields.report_invalid("by", "must be one of " + list_ranking_dimensions());
   } else if (query_type != "requests") {
     fields.report_invalid("ask", "must be requests or top");
   }
   if (const wire::Json* const filter = fields.read_object("filter")) query.filter = read_filter(*filter);
   query.limit = std::min(fields.read_number("most"), query.top ? kMaxKeys : kMaxLines);
-  const auto finished = fields.finish();
+  const auto finished = fields.finish_validation();
   const auto filter = RequestFilter::compile(query.filter);
   if (!finished) {
     received.problem = finished.error().context;
@@ -61,15 +61,15 @@ ReceivedQuery read_live_query(const wire::Json& json) {
 
 }  // namespace
 
-std::string_view top_by_name(TopBy by) { return kTops[static_cast<std::size_t>(by)]; }
+std::string_view ranking_dimension_name(TopBy by) { return kTops[static_cast<std::size_t>(by)]; }
 
-std::optional<TopBy> parse_top_by(std::string_view text) {
+std::optional<TopBy> parse_ranking_dimension(std::string_view text) {
   const auto* const found = std::find(kTops.begin(), kTops.end(), text);
   if (found == kTops.end()) return std::nullopt;
   return static_cast<TopBy>(found - kTops.begin());
 }
 
-std::string top_by_names() {
+std::string list_ranking_dimensions() {
   std::string names;
   for (const std::string_view name : kTops) names.append(names.empty() ? "" : ", ").append(name);
   return names;
@@ -84,19 +84,19 @@ std::string serialize(std::span<const LiveQuery> queries) {
   return text;
 }
 
-Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text) {
+Result<std::vector<ParsedLiveQuery>> parse_live_queries(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  std::vector<ReceivedQuery> queries;
+  std::vector<ParsedLiveQuery> queries;
   const wire::Json* const list = fields.read_array("questions", kMaxQueriesPerEdge);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     queries.push_back(read_live_query(list->items()[i]));
     // Drop a query without a valid id, because its error could not be reported.
     if (queries.back().query.id.size() != kIdBytes) queries.pop_back();
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return queries;
 }
 

@@ -15,20 +15,20 @@
 //   {"questions":[{"id":"3f0a...","ask":"requests","filter":{"status":"5xx"},"most":100},
 //                 {"id":"81c2...","ask":"top","by":"url","filter":{},"most":512}]}
 //
-// The edge sends results to the same node (query_result.h) until a response no longer lists the query. A node
-// without live query support responds with 204, and an edge without it ignores the body.
+// The edge sends results to the same node (live_query_result.h) until a response no longer lists the query. A
+// node without live query support responds with 204, and an edge without it ignores the body.
 namespace meridian::live {
 
 enum class TopBy : std::uint8_t { kUrl, kMissedUrl, kError, kClient, kBytes };
-std::string_view top_by_name(TopBy by);
-std::optional<TopBy> parse_top_by(std::string_view text);
+std::string_view ranking_dimension_name(TopBy by);
+std::optional<TopBy> parse_ranking_dimension(std::string_view text);
 // Returns the names of all TopBy values as a comma-separated list.
-std::string top_by_names();
+std::string list_ranking_dimensions();
 
 struct LiveQuery {
   std::string id;            // query id, as 16 hex digits
   std::optional<TopBy> top;  // what to rank in a top-keys query; nullopt for a query that samples log lines
-  std::vector<RawFilter> filter;
+  std::vector<UnparsedRequestFilter> filter;
   std::uint64_t limit = 0;  // maximum number of keys if `top` is set; otherwise maximum log lines per second
   bool operator==(const LiveQuery&) const = default;
 };
@@ -40,15 +40,15 @@ inline constexpr std::uint64_t kMaxLines = 100;
 inline constexpr std::uint64_t kMaxKeys = 512;
 
 // A live query as parsed by an edge, with any validation error.
-struct ReceivedQuery {
+struct ParsedLiveQuery {
   LiveQuery query;
   std::string problem;  // why this edge cannot run the query; empty if it can
-  bool operator==(const ReceivedQuery&) const = default;
+  bool operator==(const ParsedLiveQuery&) const = default;
 };
 
 std::string serialize(std::span<const LiveQuery> queries);
 // Parses the query list, ignoring unknown top-level members. A query that needs a newer version is returned
 // with `problem` set.
-[[nodiscard]] Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text);
+[[nodiscard]] Result<std::vector<ParsedLiveQuery>> parse_live_queries(std::string_view text);
 
 }  // namespace meridian::live

@@ -32,7 +32,7 @@ class LogLineReservoir {
   // Merges another sample into this one.
   void merge(LogLineReservoir other);
 
-  std::uint64_t requests() const { return requests_; }
+  std::uint64_t request_count() const { return requests_; }
   std::size_t size() const { return lines_.size(); }
   // Returns the lines in time order. Their weights sum to the number of requests.
   std::vector<WeightedLogLine> weighted_lines() const;

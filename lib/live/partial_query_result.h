@@ -35,7 +35,7 @@ struct ActiveQuery {
 using ActiveQueries = std::vector<std::shared_ptr<const ActiveQuery>>;
 
 // The interface through which an edge's control plane connection runs live queries on the edge's requests.
-class LiveRequestSource {
+class LiveQueryRunner {
  public:
   // Sets the active queries. Queries that were already active keep their state.
   virtual void set_queries(const ActiveQueries& queries) = 0;
@@ -44,7 +44,7 @@ class LiveRequestSource {
   virtual void collect_results(EventLoop& loop, Done done) = 0;
 
  protected:
-  ~LiveRequestSource() = default;
+  ~LiveQueryRunner() = default;
 };
 
 }  // namespace meridian::live

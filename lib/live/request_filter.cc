@@ -75,7 +75,7 @@ std::optional<Set> read_list(std::string_view text, const Read& read) {
 
 }  // namespace
 
-std::string filter_names() {
+std::string join_filter_names() {
   std::string names;
   for (const FieldRow& row : kFields) names.append(names.empty() ? "" : ", ").append(row.name);
   return names;
@@ -85,20 +85,20 @@ bool is_filter_name(std::string_view name) {
   return std::any_of(kFields.begin(), kFields.end(), [&](const FieldRow& row) { return row.name == name; });
 }
 
-Result<RequestFilter> RequestFilter::compile(std::span<const RawFilter> texts) {
+Result<RequestFilter> RequestFilter::compile(std::span<const UnparsedRequestFilter> texts) {
   RequestFilter filter;
-  for (const RawFilter& text : texts) {
+  for (const UnparsedRequestFilter& text : texts) {
     if (auto added = filter.add_filter(text); !added) return Failure(added.error());
   }
   return filter;
 }
 
-Result<void> RequestFilter::add_filter(const RawFilter& text) {
+Result<void> RequestFilter::add_filter(const UnparsedRequestFilter& text) {
   const auto* const row = std::find_if(kFields.begin(), kFields.end(),
                                        [&](const FieldRow& each) { return each.name == text.name; });
   if (row == kFields.end())
     return fail(ErrorCode::kInvalid, ErrorSource::kClient,
-                "there is no filter '" + text.name + "'; allowed: " + filter_names());
+                "there is no filter '" + text.name + "'; allowed: " + join_filter_names());
   const auto field = static_cast<Field>(row - kFields.begin());
   const std::string& value = text.value;
   bool is_good = !value.empty() && value.size() <= kMaxValueBytes;
@@ -154,8 +154,8 @@ bool RequestFilter::matches_non_status_fields(const FinishedRequest& request) co
   return (results_ >> static_cast<unsigned>(request.result) & 1U) != 0 &&
          request.duration_ms >= min_duration_ms_ && (site_.empty() || site_ == request.site) &&
          (method_.empty() || method_ == request.method) &&
-         (path_.empty() ||
-          http::matches_pattern(path_, is_path_with_query_ ? request.path : without_query(request.path)));
+         (path_.empty() || http::matches_pattern(
+                               path_, is_path_with_query_ ? request.path : strip_query_string(request.path)));
 }
 
 }  // namespace meridian::live

@@ -19,10 +19,10 @@
 namespace meridian::live {
 
 // A filter as an operator writes it, such as the name "status" and the value "5xx".
-struct RawFilter {
+struct UnparsedRequestFilter {
   std::string name;
   std::string value;
-  bool operator==(const RawFilter&) const = default;
+  bool operator==(const UnparsedRequestFilter&) const = default;
 };
 
 // The properties of a finished request that filters test, except the client address.
@@ -43,20 +43,20 @@ class RequestFilter {
   using Statuses = std::bitset<kStatuses>;
 
   // Compiles the filters. An error names the invalid filter and its allowed values.
-  [[nodiscard]] static Result<RequestFilter> compile(std::span<const RawFilter> texts);
+  [[nodiscard]] static Result<RequestFilter> compile(std::span<const UnparsedRequestFilter> texts);
 
   bool matches(const FinishedRequest& request) const {
     return statuses_[static_cast<std::size_t>(request.status) % kStatuses] &&
            matches_non_status_fields(request);
   }
-  const Statuses& statuses() const { return statuses_; }
+  const Statuses& matching_status_codes() const { return statuses_; }
   // Returns true if the client address passes the filter. Call after matches(), because finding the address
   // costs more than all other checks.
   bool matches_client(const SocketAddress& client) const { return !client_ || client_->contains(client); }
 
  private:
   RequestFilter() { statuses_.set(); }
-  [[nodiscard]] Result<void> add_filter(const RawFilter& text);
+  [[nodiscard]] Result<void> add_filter(const UnparsedRequestFilter& text);
   bool matches_non_status_fields(const FinishedRequest& request) const;
 
   Statuses statuses_;
@@ -68,10 +68,10 @@ class RequestFilter {
 };
 
 // Returns the names of all filters as a comma-separated list.
-std::string filter_names();
+std::string join_filter_names();
 bool is_filter_name(std::string_view name);
 
 // Returns the path without its query string.
-inline std::string_view without_query(std::string_view path) { return path.substr(0, path.find('?')); }
+inline std::string_view strip_query_string(std::string_view path) { return path.substr(0, path.find('?')); }
 
 }  // namespace meridian::live

@@ -111,14 +111,14 @@ std::string v4_text(const in_addr& address) {
 }  // namespace
 
 std::string SocketAddress::ip() const {
-  if (!valid()) return {};
+  if (!is_valid()) return {};
   if (family() == AF_INET) return v4_text(storage_.v4.sin_addr);
   char text[INET6_ADDRSTRLEN];
   return inet_ntop(AF_INET6, &storage_.v6.sin6_addr, text, sizeof text);
 }
 
 std::string SocketAddress::to_string() const {
-  if (!valid()) return {};
+  if (!is_valid()) return {};
   const std::string port_text = std::to_string(port());
   return family() == AF_INET ? ip() + ":" + port_text : "[" + ip() + "]:" + port_text;
 }
@@ -212,7 +212,7 @@ Result<Cidr> Cidr::parse(std::string_view text) {
   return cidr;
 }
 
-Cidr Cidr::containing(const SocketAddress& address, unsigned bits) {
+Cidr Cidr::from_address_and_prefix(const SocketAddress& address, unsigned bits) {
   Cidr cidr;
   cidr.prefix_bits_ = static_cast<int>(bits);
   if (address.family() == AF_INET) {

@@ -18,7 +18,7 @@ class SocketAddress {
   SocketAddress() = default;
   // Parses "127.0.0.1:80", "[::1]:80" or ":80" (any address). Does not accept host names.
   [[nodiscard]] static Result<SocketAddress> parse(std::string_view text);
-  // Converts a sockaddr. The result is not valid() unless it is IPv4 or IPv6.
+  // Converts a sockaddr. The result is not is_valid() unless it is IPv4 or IPv6.
   static SocketAddress from_sockaddr(const sockaddr* address, socklen_t length);
   // Parses an IP literal without a port, such as "127.0.0.1" or "::1".
   [[nodiscard]] static Result<SocketAddress> from_ip(std::string_view ip, std::uint16_t port);
@@ -30,7 +30,7 @@ class SocketAddress {
   void set_port(std::uint16_t port);
   std::string ip() const;         // the address without the port, such as "127.0.0.1" or "::1"
   std::string to_string() const;  // address and port, in the format that parse() accepts
-  bool valid() const { return size_ != 0; }
+  bool is_valid() const { return size_ != 0; }
   bool is_unspecified() const;  // true for 0.0.0.0 and ::
   bool operator==(const SocketAddress& other) const;
 
@@ -54,7 +54,7 @@ class Cidr {
  public:
   [[nodiscard]] static Result<Cidr> parse(std::string_view text);
   // Returns the network of prefix length `bits` that contains the address. For IPv4, `bits` is out of 32.
-  static Cidr containing(const SocketAddress& address, unsigned bits);
+  static Cidr from_address_and_prefix(const SocketAddress& address, unsigned bits);
   bool contains(const SocketAddress& address) const;
   bool operator==(const Cidr&) const = default;
   // Formats the network as parse() accepts it, always with a prefix length: "10.0.0.0/8".

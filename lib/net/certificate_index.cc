@@ -71,7 +71,7 @@ CertificateIndex::CertificateIndex(const std::vector<CertificateFiles>& files,
                                    const CertificateIndex* previous) {
   std::unordered_map<std::string_view, std::shared_ptr<ServerCertificate>> before;
   if (previous != nullptr) {
-    for (const auto& certificate : previous->all_) before.emplace(certificate->source(), certificate);
+    for (const auto& certificate : previous->all_) before.emplace(certificate->source_name(), certificate);
   }
   std::set<std::string_view> seen;
   for (const CertificateFiles& each : files) {
@@ -97,7 +97,7 @@ std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse_certificate(
     now = std::make_shared<ServerCertificate>(files.certificate, *std::move(chain), *std::move(key));
     // If the files changed since the last load, parse them now rather than on first use. A half-written
     // renewal is then detected below, and the working certificate stays in use.
-    if (before != nullptr) now->load();
+    if (before != nullptr) now->decode_once();
   }
   if (now->state() != State::kBroken || before == nullptr || before->state() == State::kBroken) return now;
   reload_warnings_.push_back(now->error_message() + "; the certificate that was read before stays in use");

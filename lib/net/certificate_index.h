@@ -37,7 +37,7 @@ class CertificateIndex {
   CertificateIndex(const std::vector<CertificateFiles>& files, const CertificateIndex* previous);
 
   // Returns all certificates in file order, including invalid ones.
-  const Certificates& all() const { return all_; }
+  const Certificates& all_certificates() const { return all_; }
   // Returns a warning for each file that is now invalid and whose previous certificate stays in use.
   const std::vector<std::string>& reload_warnings() const { return reload_warnings_; }
   // Returns the certificates that match the host exactly, followed by those that match by wildcard.

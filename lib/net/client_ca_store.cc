@@ -118,7 +118,7 @@ PresentedClientCertificate::PresentedClientCertificate(const ssl_st* connection,
   }
   unsigned char* der = nullptr;
   const int size = i2d_X509(certificate, &der);
-  if (size > 0) der_base64_ = base64({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
+  if (size > 0) der_base64_ = to_base64({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
   OPENSSL_free(der);
   ERR_clear_error();
 }

@@ -31,7 +31,7 @@ ErrorCode error_code_for_errno(int error) {
 
 // One connection attempt: TCP, then TLS if requested. Immediate failures are reported asynchronously, never
 // inside connect().
-class Connecting final : public Operation, private FdHandler, private StreamHandler {
+class Connecting final : public AsyncOperation, private FdHandler, private StreamHandler {
  public:
   Connecting(EventLoop& loop, const SocketAddress& address, const ConnectOptions& options,
              ConnectCallback done)
@@ -58,7 +58,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     // Enable TCP keepalive, or an idle response such as an event stream would wait forever on a dead peer.
     static_cast<void>(enable_tcp_keepalive(fd_));
-    if (options_.source.valid() && options_.source.family() == address_.family()) bind_to_source();
+    if (options_.source.is_valid() && options_.source.family() == address_.family()) bind_to_source();
     if (::connect(fd_, address_.as_sockaddr(), address_.sockaddr_size()) != 0 && errno != EINPROGRESS) {
       return finish_soon(failure_of(errno));
     }
@@ -99,7 +99,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     stream_ = std::make_unique<TlsStream>(loop_, fd, address_, std::move(ssl), options_.tls);
     stream_->set_handler(this);
     stream_->set_interest(false, true);
-    stream_->start();
+    stream_->start_handshake();
   }
 
   void on_readable() override {}
@@ -157,23 +157,23 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
   DeferredCall soon_;
 };
 
-class SystemNetwork final : public Network {
+class SystemNetwork final : public StreamConnector {
  public:
-  std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, ConnectCallback done) override {
+  std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
+                                          const ConnectOptions& options, ConnectCallback done) override {
     return std::make_unique<Connecting>(loop, address, options, std::move(done));
   }
 };
 
 }  // namespace
 
-Network& system_network() {
+StreamConnector& system_network() {
   static SystemNetwork network;
   return network;
 }
 
-std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                   const ConnectOptions& options, ConnectCallback done) {
+std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
+                                        const ConnectOptions& options, ConnectCallback done) {
   return loop.network().connect(loop, address, options, std::move(done));
 }
 

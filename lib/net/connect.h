@@ -15,9 +15,9 @@
 namespace meridian {
 
 // Handle of an asynchronous operation. Destroying it cancels the operation, and its callback is not called.
-class Operation {
+class AsyncOperation {
  public:
-  virtual ~Operation() = default;
+  virtual ~AsyncOperation() = default;
 };
 
 struct ConnectOptions {
@@ -35,19 +35,19 @@ using ConnectCallback = std::function<void(Result<std::unique_ptr<Stream>>)>;
 
 // Opens outgoing streams. Connects, completes any TLS handshake, and calls back once on the event loop, never
 // synchronously. Thread-safe, because all state belongs to the operations.
-class Network {
+class StreamConnector {
  public:
-  virtual ~Network() = default;
-  [[nodiscard]] virtual std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                                           const ConnectOptions& options,
-                                                           ConnectCallback done) = 0;
+  virtual ~StreamConnector() = default;
+  [[nodiscard]] virtual std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
+                                                                const ConnectOptions& options,
+                                                                ConnectCallback done) = 0;
 };
-// Returns the Network that uses real kernel TCP sockets.
-Network& system_network();
+// Returns the StreamConnector that uses real kernel TCP sockets.
+StreamConnector& system_network();
 
-// Connects using the event loop's Network.
-[[nodiscard]] std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                                 const ConnectOptions& options, ConnectCallback done);
+// Connects using the event loop's StreamConnector.
+[[nodiscard]] std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
+                                                      const ConnectOptions& options, ConnectCallback done);
 
 // Non-blocking DNS resolver for one event loop.
 //
@@ -103,8 +103,8 @@ class Resolver {
   static std::unique_ptr<Resolver> create(EventLoop& loop, const Options& options);
   virtual ~Resolver() = default;
   // Resolves a host. If the answer is already known, may call `done` synchronously and return nullptr.
-  [[nodiscard]] virtual std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
-                                                           Done done) = 0;
+  [[nodiscard]] virtual std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port,
+                                                                Done done) = 0;
 };
 
 }  // namespace meridian

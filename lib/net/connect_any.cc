@@ -14,7 +14,7 @@ int connect_error_rank(ErrorCode code) {
   return code == ErrorCode::kTls ? 2 : code == ErrorCode::kIo ? 0 : 1;
 }
 
-class ConnectingToAny final : public Operation {
+class ConnectingToAny final : public AsyncOperation {
  public:
   ConnectingToAny(EventLoop& loop, std::vector<SocketAddress> addresses, const ConnectOptions& options,
                   UnresponsiveAddresses& unanswered, ConnectCallback done)
@@ -54,7 +54,7 @@ class ConnectingToAny final : public Operation {
   }
 
   void on_connected(std::size_t index, Result<std::unique_ptr<Stream>> stream) {
-    const std::unique_ptr<Operation> ended = std::move(running_[index]);
+    const std::unique_ptr<AsyncOperation> ended = std::move(running_[index]);
     if (stream) {
       record_unresponsive_before(index);
       return finish(std::move(stream));
@@ -91,7 +91,7 @@ class ConnectingToAny final : public Operation {
   UnresponsiveAddresses& unanswered_;
   ConnectCallback done_;
   // Connection attempts in progress, indexed like `addresses_`; nullptr if not started or finished.
-  std::vector<std::unique_ptr<Operation>> running_;
+  std::vector<std::unique_ptr<AsyncOperation>> running_;
   std::size_t tried_ = 0;
   Error error_{};
   Timer next_;
@@ -126,9 +126,10 @@ void UnresponsiveAddresses::move_unresponsive_last(std::vector<SocketAddress>& a
   });
 }
 
-std::unique_ptr<Operation> connect_to_any_address(EventLoop& loop, std::vector<SocketAddress> addresses,
-                                                  const ConnectOptions& options,
-                                                  UnresponsiveAddresses& unanswered, ConnectCallback done) {
+std::unique_ptr<AsyncOperation> connect_to_any_address(EventLoop& loop, std::vector<SocketAddress> addresses,
+                                                       const ConnectOptions& options,
+                                                       UnresponsiveAddresses& unanswered,
+                                                       ConnectCallback done) {
   return std::make_unique<ConnectingToAny>(loop, std::move(addresses), options, unanswered, std::move(done));
 }
 

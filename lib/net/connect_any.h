@@ -38,10 +38,10 @@ inline constexpr std::size_t kMaxParallelAttempts = 4;
 // Connects to whichever of a server's addresses accepts first. `options.timeout_ms` covers all attempts. On
 // failure, reports the most informative error. `addresses` must not be empty, and `unanswered` must outlive
 // the operation.
-[[nodiscard]] std::unique_ptr<Operation> connect_to_any_address(EventLoop& loop,
-                                                                std::vector<SocketAddress> addresses,
-                                                                const ConnectOptions& options,
-                                                                UnresponsiveAddresses& unanswered,
-                                                                ConnectCallback done);
+[[nodiscard]] std::unique_ptr<AsyncOperation> connect_to_any_address(EventLoop& loop,
+                                                                     std::vector<SocketAddress> addresses,
+                                                                     const ConnectOptions& options,
+                                                                     UnresponsiveAddresses& unanswered,
+                                                                     ConnectCallback done);
 
 }  // namespace meridian

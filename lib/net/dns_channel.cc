@@ -148,7 +148,7 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
       static_cast<int>(std::max<std::int64_t>(options.timeout_ms / (kSharesOfAllRounds * servers), 1));
   settings.lookups = lookups;
   settings.resolvconf_path = no_file;
-  settings.sock_state_cb = on_socket;
+  settings.sock_state_cb = on_socket_state_change;
   settings.sock_state_cb_data = this;
   int given = ARES_OPT_FLAGS | ARES_OPT_EDNSPSZ | ARES_OPT_TRIES | ARES_OPT_TIMEOUTMS | ARES_OPT_LOOKUPS |
               ARES_OPT_RESOLVCONF | ARES_OPT_SOCK_STATE_CB | ARES_OPT_NOROTATE;
@@ -204,7 +204,7 @@ void DnsChannel::send(PendingQuery& question) {
   ares_query(channel_, question.name.c_str(), ns_c_in, dns_type_code(question.type), on_answer, &question);
 }
 
-void DnsChannel::on_socket(void* self, int fd, int readable, int writable) {
+void DnsChannel::on_socket_state_change(void* self, int fd, int readable, int writable) {
   auto& sockets = static_cast<DnsChannel*>(self)->sockets_;
   if (readable == 0 && writable == 0) {
     sockets.erase(fd);

@@ -58,7 +58,7 @@ class DnsChannel {
   using Done = std::function<void(DnsAnswer)>;
   // Starts a query. `done` is called once, never from inside query(), and may destroy the channel.
   void query(const std::string& name, DnsType type, Done done);
-  bool idle() const { return pending_queries_.empty() && answered_.empty(); }
+  bool is_idle() const { return pending_queries_.empty() && answered_.empty(); }
   // Returns true if the first server timed out and a later server answered.
   bool has_first_server_timed_out() const { return has_first_server_timed_out_; }
 
@@ -66,7 +66,7 @@ class DnsChannel {
   struct PendingQuery;
   class Socket;
   static void on_answer(void* question, int status, int timeouts, unsigned char* packet, int size);
-  static void on_socket(void* channel, int fd, int readable, int writable);
+  static void on_socket_state_change(void* channel, int fd, int readable, int writable);
 
   void send_queued_queries();
   void send(PendingQuery& question);

@@ -21,7 +21,7 @@ void DnsClient::read_configuration() {
 }
 
 void DnsClient::refresh_channel() {
-  std::erase_if(outdated_, [](const auto& channel) { return channel->idle(); });
+  std::erase_if(outdated_, [](const auto& channel) { return channel->is_idle(); });
   const std::int64_t now_ms = loop_.now_ms();
   const bool changed = options_.nameserver.empty() && watch_.has_changed(now_ms);
   if (channel_ == nullptr || changed) read_configuration();

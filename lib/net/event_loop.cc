@@ -44,24 +44,26 @@ DeferredCall::DeferredCall(EventLoop& loop, std::function<void()> work)
     : loop_(loop), work_(std::move(work)) {}
 
 void DeferredCall::schedule() {
-  if (!scheduled()) insert_before(loop_.deferred_calls_);
+  if (!is_scheduled()) insert_before(loop_.deferred_calls_);
 }
 
-EventLoop::EventLoop(const Clock& clock, Network& network, Random& random)
+EventLoop::EventLoop(const Clock& clock, StreamConnector& network, Random& random)
     : clock_(clock),
       network_(network),
       random_(random),
       timer_wheel_(std::make_unique<TimerWheel>(clock.mono_ms())),
       scratch_buffer_(std::make_unique<char[]>(kScratchBytes)) {}
 
-Result<std::unique_ptr<EventLoop>> EventLoop::create(const Clock& clock, Network& network, Random& random) {
+Result<std::unique_ptr<EventLoop>> EventLoop::create(const Clock& clock, StreamConnector& network,
+                                                     Random& random) {
   ignore_sigpipe();
   std::unique_ptr<EventLoop> loop(new EventLoop(clock, network, random));
-  if (Result<void> opened = loop->open(); !opened) return Failure(std::move(opened.error()));
+  if (Result<void> opened = loop->init_base_and_wakeup_fds(); !opened)
+    return Failure(std::move(opened.error()));
   return loop;
 }
 
-Result<void> EventLoop::open() {
+Result<void> EventLoop::init_base_and_wakeup_fds() {
   base_ = new_base();
   if (base_ == nullptr) return fail(ErrorCode::kIo, ErrorSource::kEdge, "cannot create an event loop");
   posted_fd_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
@@ -104,7 +106,7 @@ void EventLoop::run_once_simulated() {
   run_timers_and_callbacks();
 }
 
-bool EventLoop::has_local_work() const {
+bool EventLoop::has_deferred_work() const {
   return deferred_calls_.next != &deferred_calls_ || !end_of_iteration_.empty() ||
          (send_batch_ && !send_batch_->empty());
 }
@@ -114,10 +116,10 @@ bool EventLoop::has_posted_work() const {
   return !posted_.empty();
 }
 
-bool EventLoop::has_queued_work() const { return has_local_work() || has_posted_work(); }
+bool EventLoop::has_queued_work() const { return has_deferred_work() || has_posted_work(); }
 
 void EventLoop::run_iteration(bool may_wait) {
-  may_wait = may_wait && !has_local_work();
+  may_wait = may_wait && !has_deferred_work();
   if (may_wait) set_wake_timer();
   event_base_loop(base_, may_wait ? EVLOOP_ONCE : EVLOOP_ONCE | EVLOOP_NONBLOCK);
   run_timers_and_callbacks();
@@ -164,7 +166,7 @@ void EventLoop::on_wake_timer() {
 // stream with endless input cannot starve the loop.
 void EventLoop::run_deferred_calls() {
   if (deferred_calls_.next == &deferred_calls_) return;
-  DeferredCallLink running;
+  IntrusiveListNode running;
   running.insert_before(deferred_calls_);
   deferred_calls_.unlink();
   while (running.next != &running) {
@@ -182,7 +184,7 @@ void EventLoop::run_end_of_iteration() {
   end_of_iteration_running_.clear();
 }
 
-void EventLoop::at_end_of_iteration(std::function<void()> work) {
+void EventLoop::defer_to_end_of_iteration(std::function<void()> work) {
   end_of_iteration_.push_back(std::move(work));
 }
 

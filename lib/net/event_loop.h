@@ -19,19 +19,19 @@ namespace meridian {
 class TimerWheel;
 class SendBatch;
 class EventLoop;
-class Network;
-Network& system_network();  // the Network that uses real sockets; see lib/net/connect.h
+class StreamConnector;
+StreamConnector& system_network();  // the StreamConnector that uses real sockets; see lib/net/connect.h
 
 // A node of the circular doubly linked list of deferred callbacks.
-struct DeferredCallLink {
-  DeferredCallLink* prev = this;
-  DeferredCallLink* next = this;
+struct IntrusiveListNode {
+  IntrusiveListNode* prev = this;
+  IntrusiveListNode* next = this;
   void unlink() {
     prev->next = next;
     next->prev = prev;
     prev = next = this;
   }
-  void insert_before(DeferredCallLink& end) {
+  void insert_before(IntrusiveListNode& end) {
     prev = end.prev;
     next = &end;
     prev->next = end.prev = this;
@@ -42,7 +42,7 @@ struct DeferredCallLink {
 // if scheduled outside one; never inside schedule(). Used by streams with buffered input, and for results
 // that must not be delivered re-entrantly. Destroying the object cancels the callback. Use only on the loop's
 // thread. The callback may destroy the object.
-class DeferredCall : private DeferredCallLink {
+class DeferredCall : private IntrusiveListNode {
  public:
   DeferredCall(EventLoop& loop, std::function<void()> work);
   ~DeferredCall() { cancel(); }
@@ -51,7 +51,7 @@ class DeferredCall : private DeferredCallLink {
   // Does nothing if the work is already scheduled.
   void schedule();
   void cancel() { unlink(); }
-  bool scheduled() const { return next != this; }
+  bool is_scheduled() const { return next != this; }
 
  private:
   friend class EventLoop;
@@ -64,14 +64,14 @@ class DeferredCall : private DeferredCallLink {
 // (watches, timers, streams) must be destroyed before it.
 //
 // Each iteration waits, then runs: ready descriptors, due timers, DeferredCall callbacks, batched sends,
-// at_end_of_iteration() callbacks.
+// defer_to_end_of_iteration() callbacks.
 class EventLoop {
  public:
   // Creates a loop. Also ignores SIGPIPE unless the program handles it, so that a write to a closed socket
   // returns an error. The clock, network and random source are shared by everything on the loop, and must
   // outlive it.
   [[nodiscard]] static Result<std::unique_ptr<EventLoop>> create(const Clock& clock = system_clock(),
-                                                                 Network& network = system_network(),
+                                                                 StreamConnector& network = system_network(),
                                                                  Random& random = system_random());
   ~EventLoop();
   EventLoop(const EventLoop&) = delete;
@@ -95,14 +95,14 @@ class EventLoop {
   void post(std::function<void()> work);
   // Runs `work` once at the end of this loop iteration (used to flush its responses together). Work added by
   // such a callback runs at the end of the next iteration. Call only on the loop's thread.
-  void at_end_of_iteration(std::function<void()> work);
+  void defer_to_end_of_iteration(std::function<void()> work);
 
   // Returns the monotonic time, which is cached once per loop iteration.
   std::int64_t now_ms() const { return now_ms_; }
   std::int64_t now_us() const { return now_us_; }
   std::int64_t wall_ms() const { return wall_ms_; }
   const Clock& clock() const { return clock_; }
-  Network& network() const { return network_; }
+  StreamConnector& network() const { return network_; }
   Random& random() const { return random_; }
 
   event_base* libevent_base() const { return base_; }
@@ -111,7 +111,7 @@ class EventLoop {
   // Enables batching of the small sends of each loop iteration; see BatchedSend.
   void enable_send_batching();
   // Returns the loop's batch of pending sends, or nullptr if send batching is disabled.
-  SendBatch* send_batch() const { return send_batch_.get(); }
+  SendBatch* pending_send_batch() const { return send_batch_.get(); }
   // Bodies of at least this size are sent with sendfile(); smaller bodies are copied. See
   // measure_sendfile_threshold().
   static constexpr std::size_t kMinFileBytes = 16 * 1024;
@@ -134,11 +134,11 @@ class EventLoop {
  private:
   friend class DeferredCall;
   friend class Timer;
-  EventLoop(const Clock& clock, Network& network, Random& random);
-  Result<void> open();
+  EventLoop(const Clock& clock, StreamConnector& network, Random& random);
+  Result<void> init_base_and_wakeup_fds();
   void run_iteration(bool may_wait);
   void run_timers_and_callbacks();
-  bool has_local_work() const;  // true if this thread has queued callbacks or sends; ignores posted work
+  bool has_deferred_work() const;  // true if this thread has queued callbacks or sends; ignores posted work
   bool has_posted_work() const EXCLUDES(posted_mutex_);
   void update_cached_time();
   void run_end_of_iteration();
@@ -151,7 +151,7 @@ class EventLoop {
   std::int64_t timer_start_time_ms() const { return time_is_fresh_ ? now_ms_ : clock_.mono_ms(); }
 
   const Clock& clock_;
-  Network& network_;
+  StreamConnector& network_;
   Random& random_;
   event_base* base_ = nullptr;
   event* posted_event_ = nullptr;
@@ -167,7 +167,7 @@ class EventLoop {
   std::unique_ptr<SendBatch> send_batch_;
   std::size_t min_sendfile_bytes_ = kMinFileBytes;
   std::unique_ptr<char[]> scratch_buffer_;
-  DeferredCallLink deferred_calls_;  // sentinel of the circular list of deferred callbacks
+  IntrusiveListNode deferred_calls_;  // sentinel of the circular list of deferred callbacks
   std::vector<std::function<void()>> end_of_iteration_;
   std::vector<std::function<void()>> end_of_iteration_running_;
   std::atomic<bool> stopping_{false};
@@ -193,7 +193,7 @@ class Timer {
   Timer& operator=(const Timer&) = delete;
   void arm(std::int64_t delay_ms);
   void cancel() { deadline_ms_ = 0; }
-  bool armed() const { return deadline_ms_ != 0; }
+  bool is_armed() const { return deadline_ms_ != 0; }
 
  private:
   friend class TimerWheel;

@@ -9,7 +9,7 @@ constexpr std::int64_t kCheckIntervalMs = 1000;
 
 }  // namespace
 
-FileStamp FileStamp::from_path(const std::string& path) {
+FileStatSnapshot FileStatSnapshot::from_path(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) return {};
   return {std::int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec, info.st_ino,
@@ -19,7 +19,7 @@ FileStamp FileStamp::from_path(const std::string& path) {
 bool FileWatch::has_changed(std::int64_t now_ms) {
   if (now_ms < next_check_ms_) return false;
   next_check_ms_ = now_ms + kCheckIntervalMs;
-  const FileStamp now = FileStamp::from_path(path_);
+  const FileStatSnapshot now = FileStatSnapshot::from_path(path_);
   if (now == stamp_) return false;
   stamp_ = now;
   return true;

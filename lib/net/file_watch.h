@@ -6,13 +6,13 @@
 namespace meridian {
 
 // The attributes that differ after a file was changed, replaced, created or removed.
-struct FileStamp {
+struct FileStatSnapshot {
   std::int64_t changed_ns = 0;
   std::uint64_t inode = 0;
   std::int64_t size = -1;  // file size in bytes; -1 if the file does not exist
-  bool operator==(const FileStamp&) const = default;
+  bool operator==(const FileStatSnapshot&) const = default;
 
-  static FileStamp from_path(const std::string& path);
+  static FileStatSnapshot from_path(const std::string& path);
 };
 
 // Detects by polling that a file was changed, replaced, created or removed. Not thread-safe.
@@ -27,7 +27,7 @@ class FileWatch {
 
  private:
   const std::string path_;
-  FileStamp stamp_;
+  FileStatSnapshot stamp_;
   std::int64_t next_check_ms_ = 0;
 };
 

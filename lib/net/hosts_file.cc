@@ -27,10 +27,10 @@ std::string lowercase_dns_name(std::string_view name) {
 }
 
 void HostsFile::refresh(std::int64_t now_ms) {
-  if (watch_.has_changed(now_ms)) read();
+  if (watch_.has_changed(now_ms)) reload_from_disk();
 }
 
-void HostsFile::read() {
+void HostsFile::reload_from_disk() {
   names_.clear();
   // Allow a large file, because hosts files used as block lists can be tens of megabytes.
   constexpr std::size_t kMaxBytes = std::size_t{256} * 1024 * 1024;

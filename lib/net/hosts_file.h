@@ -23,7 +23,7 @@ class HostsFile {
   const std::vector<SocketAddress>* find(const std::string& name) const;
 
  private:
-  void read();
+  void reload_from_disk();
   void add_line(std::string_view line);
 
   FileWatch watch_;

@@ -44,11 +44,12 @@ void store(unsigned* word, unsigned value) { __atomic_store_n(word, value, __ATO
 
 Result<std::unique_ptr<IoRing>> IoRing::create(int file, unsigned entries) {
   std::unique_ptr<IoRing> ring(new IoRing);
-  if (Result<void> opened = ring->open(file, entries); !opened) return Failure(std::move(opened.error()));
+  if (Result<void> opened = ring->set_up_ring(file, entries); !opened)
+    return Failure(std::move(opened.error()));
   return ring;
 }
 
-Result<void> IoRing::open(int file, unsigned entries) {
+Result<void> IoRing::set_up_ring(int file, unsigned entries) {
   io_uring_params params{};
   // Process completions when this thread next enters the kernel, instead of interrupting it.
   params.flags = IORING_SETUP_COOP_TASKRUN;

@@ -55,7 +55,7 @@ class IoRing {
 
  private:
   IoRing() = default;
-  Result<void> open(int file, unsigned entries);
+  Result<void> set_up_ring(int file, unsigned entries);
   Result<void> map_rings(const io_uring_params& params);
   io_uring_sqe* next_submission_entry(std::uint8_t operation, std::uint64_t tag);
   void queue_submission_entry();

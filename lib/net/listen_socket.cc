@@ -79,7 +79,7 @@ Result<ListenSocket> ListenSocket::adopt(int fd) {
   socklen_t size = sizeof listening;
   if (::getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listening, &size) != 0) return io_failure(what, errno);
   const SocketAddress address = bound_address(fd);
-  if (listening == 0 || !address.valid()) return fail(ErrorCode::kInvalid, ErrorSource::kEdge, what);
+  if (listening == 0 || !address.is_valid()) return fail(ErrorCode::kInvalid, ErrorSource::kEdge, what);
   const int flags = ::fcntl(fd, F_GETFL);
   if (flags < 0 || ::fcntl(fd, F_SETFL, flags | O_NONBLOCK) != 0 || ::fcntl(fd, F_SETFD, FD_CLOEXEC) != 0 ||
       !set_inherited_options(fd)) {

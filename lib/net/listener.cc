@@ -44,7 +44,7 @@ bool is_per_connection_error(int error) {
 
 class Listener::Impl final : private FdHandler {
  public:
-  Impl(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorReserve* reserve)
+  Impl(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, FdExhaustionPolicy* reserve)
       : fd_(socket.fd()),
         on_socket_(std::make_shared<OnSocket>(std::move(on_socket))),
         descriptor_reserve_(reserve),
@@ -118,7 +118,7 @@ class Listener::Impl final : private FdHandler {
 
   const int fd_;
   std::shared_ptr<OnSocket> on_socket_;
-  DescriptorReserve* const descriptor_reserve_;
+  FdExhaustionPolicy* const descriptor_reserve_;
   int reserve_fd_;
   std::uint64_t errors_ = 0;
   DestructionGuard destruction_guard_;
@@ -127,7 +127,7 @@ class Listener::Impl final : private FdHandler {
 };
 
 Listener::Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
-                   OnStream on_stream, DescriptorReserve* reserve)
+                   OnStream on_stream, FdExhaustionPolicy* reserve)
     : Listener(
           loop, socket,
           [&loop, tls = std::move(tls), on_stream = std::move(on_stream)](int fd, const SocketAddress& peer) {
@@ -140,11 +140,11 @@ Listener::Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<
           reserve) {}
 
 Listener::Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket,
-                   DescriptorReserve* reserve)
+                   FdExhaustionPolicy* reserve)
     : impl_(std::make_unique<Impl>(loop, socket, std::move(on_socket), reserve)) {}
 
 Listener::~Listener() = default;
 
-std::uint64_t Listener::accept_errors() const { return impl_->errors(); }
+std::uint64_t Listener::accept_error_count() const { return impl_->errors(); }
 
 }  // namespace meridian

@@ -40,7 +40,7 @@ class ListenSocket {
 };
 
 // Reserves file descriptors so that a listener's clients cannot use them all. Called on the listener's loop.
-class DescriptorReserve {
+class FdExhaustionPolicy {
  public:
   // Returns the lowest reserved descriptor number; see lib/net/descriptors.h.
   virtual int first_reserved_fd() const = 0;
@@ -52,7 +52,7 @@ class DescriptorReserve {
   virtual void on_client_rejected() = 0;
 
  protected:
-  ~DescriptorReserve() = default;
+  ~FdExhaustionPolicy() = default;
 };
 
 // Accepts connections on one loop and passes them to a callback as streams (TLS streams if there is a TLS
@@ -64,13 +64,13 @@ class Listener {
   // `tls` may be nullptr; it is consulted on each accept, so reloaded certificates take effect at once.
   // `reserve` must outlive the listener; if it is nullptr, clients may use all descriptors.
   Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
-           OnStream on_stream, DescriptorReserve* reserve = nullptr);
+           OnStream on_stream, FdExhaustionPolicy* reserve = nullptr);
   // Receives each accepted, non-blocking descriptor. Returns false if no stream could be created. The
   // callback may destroy the listener only if it returns true.
   using OnSocket = std::function<bool(int fd, const SocketAddress& peer)>;
-  Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorReserve* reserve);
+  Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, FdExhaustionPolicy* reserve);
   ~Listener();
-  std::uint64_t accept_errors() const;
+  std::uint64_t accept_error_count() const;
 
  private:
   class Impl;

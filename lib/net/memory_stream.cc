@@ -46,9 +46,9 @@ class MemoryStream final : public Stream {
   IoResult write(const iovec* parts, int count) override;
   void shutdown_write() override;
   void reset_on_close() override { reset_on_close_ = true; }
-  const TlsInfo* tls() const override { return nullptr; }
-  const SocketAddress& peer() const override { return peer_; }
-  const SocketAddress& local() const override { return local_; }
+  const TlsInfo* tls_info() const override { return nullptr; }
+  const SocketAddress& peer_address() const override { return peer_; }
+  const SocketAddress& local_address() const override { return local_; }
   bool is_unfit_for_reuse() const override { return can_read(); }
   int fd() const override { return -1; }
 

@@ -38,24 +38,27 @@ void ProxyHeaderReader::on_fd_ready(bool, bool) {
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
   // A connection that closes without sending data is a load balancer's health check, not an error.
   if (got <= 0)
-    return partial_header_.empty() ? finish(-1, balancer_) : reject_connection("proxy-header-broken");
+    return partial_header_.empty() ? invoke_done_callback(-1, balancer_)
+                                   : reject_connection("proxy-header-broken");
   const std::string_view seen(bytes, before + static_cast<std::size_t>(got));
   const ProxyHeader header = parse_proxy_header(seen);
   if (header.kind == ProxyHeader::Kind::kMissing) return reject_connection("proxy-header-missing");
   if (header.kind == ProxyHeader::Kind::kMalformed) return reject_connection("proxy-header-broken");
   const bool is_whole = header.kind == ProxyHeader::Kind::kComplete;
   const std::size_t more = (is_whole ? header.size : seen.size()) - before;
-  if (::recv(fd_, bytes + before, more, 0) != static_cast<ssize_t>(more)) return finish(-1, balancer_);
-  if (is_whole) return finish(std::exchange(fd_, -1), header.client.valid() ? header.client : balancer_);
+  if (::recv(fd_, bytes + before, more, 0) != static_cast<ssize_t>(more))
+    return invoke_done_callback(-1, balancer_);
+  if (is_whole)
+    return invoke_done_callback(std::exchange(fd_, -1), header.client.is_valid() ? header.client : balancer_);
   partial_header_ = seen;
 }
 
 void ProxyHeaderReader::reject_connection(std::string_view reason) {
   watcher_.on_rejected(reason, balancer_);
-  finish(-1, balancer_);
+  invoke_done_callback(-1, balancer_);
 }
 
-void ProxyHeaderReader::finish(int fd, SocketAddress client) {
+void ProxyHeaderReader::invoke_done_callback(int fd, SocketAddress client) {
   watch_.reset();
   timer_.cancel();
   std::exchange(done_, nullptr)(*this, fd, client);

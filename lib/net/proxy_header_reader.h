@@ -27,7 +27,7 @@ class ProxyHeaderReader final : private FdHandler {
  private:
   void on_fd_ready(bool readable, bool writable) override;
   void reject_connection(std::string_view reason);
-  void finish(int fd, SocketAddress client);
+  void invoke_done_callback(int fd, SocketAddress client);
 
   EventLoop& loop_;
   int fd_;

@@ -18,14 +18,14 @@ constexpr std::int64_t kOtherFamilyMs = 50;
 
 using Addresses = std::vector<SocketAddress>;
 
-// A caller waiting for a lookup. Shared by the cache entry and the caller's Operation, whose destructor
+// A caller waiting for a lookup. Shared by the cache entry and the caller's AsyncOperation, whose destructor
 // clears `done`.
 struct Waiter {
   Resolver::Done done;
   std::uint16_t port = 0;
 };
 
-class Waiting final : public Operation {
+class Waiting final : public AsyncOperation {
  public:
   explicit Waiting(std::shared_ptr<Waiter> waiter) : waiter_(std::move(waiter)) {}
   ~Waiting() override { waiter_->done = nullptr; }
@@ -92,7 +92,7 @@ class DnsResolver final : public Resolver {
         dns_(loop, {options.nameserver, options.resolv_conf, options.timeout_ms}),
         services_(loop, dns_, *this, options_) {}
 
-  std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port, Done done) override;
+  std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port, Done done) override;
 
  private:
   Entry& find_or_create_entry(const std::string& name);
@@ -119,7 +119,7 @@ class DnsResolver final : public Resolver {
   SrvResolver services_;
 };
 
-std::unique_ptr<Operation> DnsResolver::resolve(const std::string& host, std::uint16_t port, Done done) {
+std::unique_ptr<AsyncOperation> DnsResolver::resolve(const std::string& host, std::uint16_t port, Done done) {
   if (const auto literal = SocketAddress::from_ip(host, port)) {
     done(Addresses{*literal});
     return nullptr;

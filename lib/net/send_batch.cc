@@ -27,13 +27,13 @@ IoResult send_alone(int socket, const BatchedSend::Message& message) {
 }  // namespace
 
 BatchedSend::BatchedSend(EventLoop& loop, const Stream& stream, Owner& owner) : owner_(owner) {
-  if (stream.tls() != nullptr || stream.fd() < 0) return;
+  if (stream.tls_info() != nullptr || stream.fd() < 0) return;
   socket_ = stream.fd();
-  batch_ = loop.send_batch();
+  batch_ = loop.pending_send_batch();
 }
 
 void BatchedSend::schedule() {
-  if (scheduled()) return;
+  if (is_scheduled()) return;
   result_ = {IoResult::Kind::kWouldBlock, 0, 0};
   insert_before(batch_->waiting_);
 }
@@ -48,11 +48,11 @@ SendBatch::~SendBatch() = default;
 
 void SendBatch::flush() {
   if (empty()) return;
-  DeferredCallLink sends;
+  IntrusiveListNode sends;
   sends.insert_before(waiting_);
   waiting_.unlink();
   if (const bool is_one = sends.next == sends.prev; is_one || !open_io_uring()) {
-    for (DeferredCallLink* at = sends.next; at != &sends; at = at->next) {
+    for (IntrusiveListNode* at = sends.next; at != &sends; at = at->next) {
       auto& send = static_cast<BatchedSend&>(*at);
       send.result_ = send_alone(send.socket_, send.owner_.pending_message());
     }
@@ -79,8 +79,8 @@ bool SendBatch::open_io_uring() {
   return !ring_unavailable_;
 }
 
-void SendBatch::send_via_io_uring(DeferredCallLink& sends) {
-  DeferredCallLink* at = sends.next;
+void SendBatch::send_via_io_uring(IntrusiveListNode& sends) {
+  IntrusiveListNode* at = sends.next;
   while (at != &sends) {
     submitted_.clear();
     for (; at != &sends && submitted_.size() < kMaxSendsAtOnce; at = at->next) {

@@ -14,7 +14,7 @@ class SendBatch;
 
 // One connection's pending write, sent with those of all other connections at the end of the loop iteration.
 // Meant for messages of up to about 64 KiB; write larger messages directly. Use only on the loop's thread.
-class BatchedSend : private DeferredCallLink {
+class BatchedSend : private IntrusiveListNode {
  public:
   // Two consecutive buffers, such as a response head and its body. The second may be empty.
   struct Message {
@@ -41,7 +41,7 @@ class BatchedSend : private DeferredCallLink {
   // to the stream directly.
   bool can_batch() const { return batch_ != nullptr; }
   void schedule();
-  bool scheduled() const { return next != this; }
+  bool is_scheduled() const { return next != this; }
   // Cancels the send, and returns the result so far: kWouldBlock if nothing was sent.
   IoResult cancel();
 
@@ -68,9 +68,9 @@ class SendBatch {
  private:
   friend class BatchedSend;
   bool open_io_uring();
-  void send_via_io_uring(DeferredCallLink& sends);
+  void send_via_io_uring(IntrusiveListNode& sends);
 
-  DeferredCallLink waiting_;                     // sentinel of the circular list of scheduled sends
+  IntrusiveListNode waiting_;                    // sentinel of the circular list of scheduled sends
   std::vector<BatchedSend*> submitted_;          // sends submitted to io_uring, indexed by tag
   std::vector<IoRing::VectoredMessage> pieces_;  // iovecs of the submitted sends, indexed by tag
   std::unique_ptr<IoRing> ring_;

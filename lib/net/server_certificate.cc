@@ -44,7 +44,7 @@ void ServerCertificate::mark_invalid(const std::string& why) {
   state_.store(State::kBroken, std::memory_order_release);
 }
 
-bool ServerCertificate::load() {
+bool ServerCertificate::decode_once() {
   if (state() != State::kUnused) return false;
   const MutexLock lock(mutex_);
   if (state() != State::kUnused) return false;

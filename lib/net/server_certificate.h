@@ -29,12 +29,12 @@ class ServerCertificate {
   ServerCertificate(const ServerCertificate&) = delete;
   ServerCertificate& operator=(const ServerCertificate&) = delete;
 
-  const std::string& source() const { return source_; }
+  const std::string& source_name() const { return source_; }
   const CertificateSummary& summary() const { return summary_; }
   bool has_same_pem(std::string_view chain_pem, std::string_view key_pem) const;
   State state() const { return state_.load(std::memory_order_acquire); }
   // Decodes the chain and key unless already done. Returns true if this call found them to be invalid.
-  bool load();
+  bool decode_once();
   // Returns the error message for operators if the state is kBroken.
   const std::string& error_message() const { return error_message_; }
 

@@ -78,7 +78,7 @@ void SessionTicketKeys::derive_keys() {
   }
 }
 
-void SessionTicketKeys::install(SSL_CTX* context) {
+void SessionTicketKeys::install_ticket_callback(SSL_CTX* context) {
   SSL_CTX_set_app_data(context, this);
   SSL_CTX_set_tlsext_ticket_key_evp_cb(context, ticket_key_callback);
   SSL_CTX_set_timeout(context, static_cast<long>(life_ms_ / 1000));

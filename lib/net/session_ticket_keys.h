@@ -24,7 +24,7 @@ class SessionTicketKeys {
   SessionTicketKeys& operator=(const SessionTicketKeys&) = delete;
 
   // Makes `context` encrypt its tickets with these keys, which must outlive it and its connections.
-  void install(SSL_CTX* context);
+  void install_ticket_callback(SSL_CTX* context);
   // Derives keys from `secret`, or uses random keys if it is empty. Tickets issued under the previous secret
   // become invalid.
   void set_secret(std::string secret);

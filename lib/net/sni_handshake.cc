@@ -164,7 +164,7 @@ bool SniHandshake::select_host_certificates(const SniSettings& sni_settings, con
 }
 
 bool SniHandshake::select_default_certificate(const SniSettings& sni_settings, bool names_host) {
-  const CertificateIndex::Certificates& files = sni_settings.files->all();
+  const CertificateIndex::Certificates& files = sni_settings.files->all_certificates();
   if (names_host) return sni_settings.has_default && select_certificates({files.front()});
   const auto is_taken = [this](const auto& each) { return select_certificates({each}); };
   const auto is_valid_and_taken = [&, now_ms = context_.store_->clock().wall_ms()](const auto& each) {
@@ -187,7 +187,7 @@ bool SniHandshake::select_certificates(CertificateIndex::Certificates candidates
   chosen_.clear();
   for (std::shared_ptr<ServerCertificate>& each : candidates) {
     if (!chosen_.empty() && is_valid(chosen_.front()) && !is_valid(each)) break;
-    if (each->load()) context_.logger_.error(each->error_message());
+    if (each->decode_once()) context_.logger_.error(each->error_message());
     if (each->state() != ServerCertificate::State::kLoaded) continue;
     const auto has_its_type = [&](const auto& other) { return other->key_type() == each->key_type(); };
     if (std::none_of(chosen_.begin(), chosen_.end(), has_its_type)) chosen_.push_back(std::move(each));
@@ -234,7 +234,7 @@ int SniHandshake::reject_handshake(std::string_view reason, int& alert) {
   return SSL_CLIENT_HELLO_ERROR;
 }
 
-void SniHandshake::finish() {
+void SniHandshake::on_handshake_complete() {
   if (client_ca_store_ != nullptr)
     client_certificate_ = std::make_unique<PresentedClientCertificate>(ssl_, *client_ca_store_);
   client_ca_store_.reset();

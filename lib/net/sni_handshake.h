@@ -30,7 +30,7 @@ class SniHandshake {
   // Stops waiting for a certificate. Call when the suspended handshake resumes or is abandoned.
   void end_certificate_wait();
   // Records the client certificate and releases handshake state. Call after a successful handshake.
-  void finish();
+  void on_handshake_complete();
 
   // Returns true if the client is a CA performing TLS-ALPN-01 validation (RFC 8737). Such a connection
   // carries no application data.

@@ -37,7 +37,7 @@ Result<std::shared_ptr<SniTlsContext>> SniTlsContext::create(const Options& opti
   SSL_CTX_set_cert_verify_callback(context, client_verify_callback, nullptr);
   SSL_CTX_set_session_ticket_cb(context, nullptr, check_session_resumption, nullptr);
   SniHandshake::install_callbacks(context);
-  made->store_->ticket_keys().install(context);
+  made->store_->ticket_keys().install_ticket_callback(context);
   return made;
 }
 
@@ -62,7 +62,7 @@ std::unique_ptr<Stream> SniTlsContext::accept(EventLoop& loop, int fd, const Soc
   SSL_set_accept_state(ssl.get());
   auto stream = std::make_unique<TlsStream>(loop, fd, peer, std::move(ssl), shared_from_this());
   stream->set_handshake_counters(handshakes_);
-  stream->set_sni_handshake(std::make_unique<SniHandshake>(loop, *this, stream->peer(), watcher));
+  stream->set_sni_handshake(std::make_unique<SniHandshake>(loop, *this, stream->peer_address(), watcher));
   return stream;
 }
 

@@ -36,7 +36,7 @@ struct SrvResolver::CachedService {
 };
 
 // One caller's lookup: waits for the SRV records, then for the addresses of their targets.
-class SrvResolver::Lookup final : public Operation {
+class SrvResolver::Lookup final : public AsyncOperation {
  public:
   Lookup(SrvResolver& resolver, Resolver::Done done)
       : resolver_(resolver),
@@ -83,7 +83,7 @@ class SrvResolver::Lookup final : public Operation {
     --open_;
     if (addresses) {
       found_[i] = *std::move(addresses);
-      if (!others_.armed()) others_.arm(kOtherTargetsWaitMs);
+      if (!others_.is_armed()) others_.arm(kOtherTargetsWaitMs);
     } else {
       error_ = std::move(addresses.error());
     }
@@ -106,7 +106,7 @@ class SrvResolver::Lookup final : public Operation {
   CachedService* service_ = nullptr;  // set while waiting for this service's records
   std::vector<ServiceRecord> records_;
   std::vector<std::vector<SocketAddress>> found_;  // resolved addresses, indexed like `records_`
-  std::vector<std::unique_ptr<Operation>>
+  std::vector<std::unique_ptr<AsyncOperation>>
       address_lookups_;  // pending address lookups, indexed like `records_`
   std::size_t open_ = 0;
   bool is_resolving_targets_ = false;  // true once the targets' addresses are being resolved
@@ -124,7 +124,7 @@ SrvResolver::~SrvResolver() {
   }
 }
 
-std::unique_ptr<Operation> SrvResolver::resolve(const std::string& name, Resolver::Done done) {
+std::unique_ptr<AsyncOperation> SrvResolver::resolve(const std::string& name, Resolver::Done done) {
   CachedService& service = find_or_add_service(name);
   if (!service.is_open && service.refresh_at_ms <= loop_.now_ms()) send_query(service);
   auto lookup = std::make_unique<Lookup>(*this, std::move(done));
@@ -186,7 +186,7 @@ void SrvResolver::on_answer(const std::string& name, std::uint64_t round, DnsAns
   }
   service.is_open = false;
   service.grace_timer.cancel();
-  if (options_.on_lookup) report_lookup(service, answer);
+  if (options_.on_lookup) notify_lookup_callback(service, answer);
   store_answer(service, std::move(answer));
   notify_waiters(service);
 }
@@ -208,7 +208,7 @@ void SrvResolver::store_answer(CachedService& service, DnsAnswer answer) {
   if (!has_usable_records(service)) service.records.clear();
 }
 
-void SrvResolver::report_lookup(const CachedService& service, const DnsAnswer& answer) const {
+void SrvResolver::notify_lookup_callback(const CachedService& service, const DnsAnswer& answer) const {
   using End = Resolver::LookupOutcome::Status;
   Resolver::LookupOutcome lookup;
   lookup.name = service.name;

@@ -30,7 +30,7 @@ class SrvResolver {
 
   // Resolves `name` to addresses with ports, ordered anew on each call by priority and weighted random
   // choice. `done` is as in Resolver::resolve(), but is never called synchronously.
-  [[nodiscard]] std::unique_ptr<Operation> resolve(const std::string& name, Resolver::Done done);
+  [[nodiscard]] std::unique_ptr<AsyncOperation> resolve(const std::string& name, Resolver::Done done);
 
  private:
   struct CachedService;
@@ -42,7 +42,7 @@ class SrvResolver {
   bool should_try_next_name(const CachedService& service, const DnsAnswer& answer) const;
   void on_answer(const std::string& name, std::uint64_t round, DnsAnswer answer);
   void store_answer(CachedService& service, DnsAnswer answer);
-  void report_lookup(const CachedService& service, const DnsAnswer& answer) const;
+  void notify_lookup_callback(const CachedService& service, const DnsAnswer& answer) const;
   static void notify_waiters(CachedService& service);
 
   EventLoop& loop_;

@@ -90,9 +90,9 @@ class Stream {
   // complete.
   virtual void reset_on_close() = 0;
   // Returns the TLS details, or nullptr for plain TCP. The string views are valid as long as the stream.
-  virtual const TlsInfo* tls() const = 0;
-  virtual const SocketAddress& peer() const = 0;
-  virtual const SocketAddress& local() const = 0;
+  virtual const TlsInfo* tls_info() const = 0;
+  virtual const SocketAddress& peer_address() const = 0;
+  virtual const SocketAddress& local_address() const = 0;
   // Returns the number of written bytes that the peer has not acknowledged, or 0 if unknown. Costs a system
   // call.
   virtual std::size_t unacked_bytes() const { return 0; }

@@ -41,9 +41,9 @@ class TcpStream final : public Stream, private FdHandler {
   }
   void shutdown_write() override { socket_.shutdown_write(); }
   void reset_on_close() override { socket_.reset_on_close(); }
-  const TlsInfo* tls() const override { return nullptr; }
-  const SocketAddress& peer() const override { return socket_.peer(); }
-  const SocketAddress& local() const override { return socket_.local(); }
+  const TlsInfo* tls_info() const override { return nullptr; }
+  const SocketAddress& peer_address() const override { return socket_.peer_address(); }
+  const SocketAddress& local_address() const override { return socket_.local_address(); }
   std::size_t unacked_bytes() const override { return socket_.unacked_bytes(); }
   bool is_unfit_for_reuse() const override { return socket_.is_readable(); }
   int fd() const override { return socket_.fd(); }
@@ -76,8 +76,8 @@ TcpSocket::~TcpSocket() {
   ::close(fd_);
 }
 
-const SocketAddress& TcpSocket::local() const {
-  if (!local_.valid()) {
+const SocketAddress& TcpSocket::local_address() const {
+  if (!local_.is_valid()) {
     sockaddr_storage storage{};
     socklen_t size = sizeof storage;
     auto* raw = reinterpret_cast<sockaddr*>(&storage);

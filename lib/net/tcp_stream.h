@@ -17,9 +17,9 @@ class TcpSocket {
   TcpSocket& operator=(const TcpSocket&) = delete;
 
   int fd() const { return fd_; }
-  const SocketAddress& peer() const { return peer_; }
+  const SocketAddress& peer_address() const { return peer_; }
   // Returns the local address, which is fetched from the kernel on the first call and then cached.
-  const SocketAddress& local() const;
+  const SocketAddress& local_address() const;
   IoResult read(char* to, std::size_t size);
   IoResult write(const iovec* parts, int count);
   IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size);

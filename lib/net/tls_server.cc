@@ -90,7 +90,7 @@ class ServerContext final : public TlsServerContext {
     if (!alpn_.empty())
       SSL_CTX_set_alpn_select_cb(context, select_alpn_protocol,
                                  const_cast<std::vector<unsigned char>*>(&alpn_));
-    keys_.install(context);
+    keys_.install_ticket_callback(context);
     return {};
   }
 

@@ -113,7 +113,7 @@ void TlsStream::continue_handshake() {
     phase_ = Phase::kOpen;
     info_.handshake_us = loop_.now_us() - began_us_;
     if (sni_ != nullptr) {
-      sni_->finish();
+      sni_->on_handshake_complete();
       ended_ = sni_->is_acme_challenge();
     }
     if (handshakes_ != nullptr)
@@ -268,7 +268,7 @@ bool TlsStream::is_unfit_for_reuse() const {
   return !idle;
 }
 
-const TlsInfo* TlsStream::tls() const {
+const TlsInfo* TlsStream::tls_info() const {
   if (phase_ == Phase::kOpen && info_.version.empty()) fill_tls_info();
   return &info_;
 }

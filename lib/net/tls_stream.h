@@ -32,7 +32,7 @@ class TlsStream final : public Stream, private FdHandler {
   // SniTlsContext connections.
   void set_sni_handshake(std::unique_ptr<SniHandshake> handshake);
   // Starts the handshake without waiting for data from the peer. Used on the client side.
-  void start() { continue_handshake(); }
+  void start_handshake() { continue_handshake(); }
   bool is_handshake_done() const { return phase_ == Phase::kOpen; }
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
@@ -42,9 +42,9 @@ class TlsStream final : public Stream, private FdHandler {
   void shutdown_write() override;
   void reset_on_close() override { socket_.reset_on_close(); }
   std::size_t unacked_bytes() const override { return socket_.unacked_bytes(); }
-  const TlsInfo* tls() const override;
-  const SocketAddress& peer() const override { return socket_.peer(); }
-  const SocketAddress& local() const override { return socket_.local(); }
+  const TlsInfo* tls_info() const override;
+  const SocketAddress& peer_address() const override { return socket_.peer_address(); }
+  const SocketAddress& local_address() const override { return socket_.local_address(); }
   bool is_unfit_for_reuse() const override;
   int fd() const override { return socket_.fd(); }
   std::string_view error_detail() const override { return failure_; }

@@ -5,8 +5,8 @@
 
 namespace meridian::probe {
 
-std::unique_ptr<Operation> FilteringResolver::resolve(const std::string& host, std::uint16_t port,
-                                                      Done done) {
+std::unique_ptr<AsyncOperation> FilteringResolver::resolve(const std::string& host, std::uint16_t port,
+                                                           Done done) {
   return resolver_.resolve(
       host, port, [rules = rules_, host, done = std::move(done)](Result<std::vector<SocketAddress>> found) {
         if (!found || found->empty()) return done(std::move(found));

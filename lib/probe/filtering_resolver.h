@@ -17,8 +17,8 @@ class FilteringResolver final : public Resolver {
   FilteringResolver(Resolver& resolver, std::shared_ptr<const OutboundAddressRules> rules)
       : resolver_(resolver), rules_(std::move(rules)) {}
   // Fails with kRefused if none of the resolved addresses is allowed.
-  [[nodiscard]] std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
-                                                   Done done) override;
+  [[nodiscard]] std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port,
+                                                        Done done) override;
 
  private:
   Resolver& resolver_;

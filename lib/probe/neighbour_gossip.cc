@@ -93,7 +93,7 @@ void NeighbourGossip::broadcast_observations() {
 }
 
 void NeighbourGossip::on_fd_ready(bool, bool) {
-  std::array<char, MessageCipher::kMaxFragmentedBytes> buffer;
+  std::array<char, GossipMessageCipher::kMaxFragmentedBytes> buffer;
   for (int i = 0; i < kMaxAtOnce; ++i) {
     sockaddr_in6 from{};
     socklen_t size = sizeof from;

@@ -29,15 +29,15 @@ class NeighbourGossip final : FdHandler {
   static constexpr std::int64_t kMaxClockSkewMs = 30'000;
 
   struct Options {
-    health::ObserverCandidate self;
+    health::HealthObserverCandidate self;
     SocketAddress listen;
     std::vector<SocketAddress> addresses;  // neighbours' addresses; may include this node's own
-    MessageCipher cipher;
+    GossipMessageCipher cipher;
   };
   struct Dependencies {
     EventLoop& loop;
-    std::function<wire::HealthView()> local_view;  // returns this node's current observations
-    std::function<void()> on_message;              // called after each accepted message
+    std::function<wire::ObserverHealthReport()> local_view;  // returns this node's current observations
+    std::function<void()> on_message;                        // called after each accepted message
     Logger logger;
   };
   [[nodiscard]] static Result<std::unique_ptr<NeighbourGossip>> open(Options options, Dependencies parts);
@@ -51,8 +51,8 @@ class NeighbourGossip final : FdHandler {
   void set_neighbour_addresses(const std::vector<SocketAddress>& addresses);
 
   struct NeighbourReport {
-    health::ObserverCandidate member;
-    wire::HealthView view;
+    health::HealthObserverCandidate member;
+    wire::ObserverHealthReport view;
     std::int64_t age_ms = 0;  // time since the neighbour's last message
   };
   // Returns the latest report of every neighbour that has ever sent one, in the order of the configured

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kVersion = "MNB1";
 constexpr std::size_t kNonceBytes = sizeof(Aes256Gcm::Nonce);
 constexpr std::size_t kHeadBytes = kVersion.size() + kNonceBytes;
-constexpr std::size_t kMaxTextBytes = MessageCipher::kMaxBytes - kHeadBytes - Aes256Gcm::kTagBytes;
+constexpr std::size_t kMaxTextBytes = GossipMessageCipher::kMaxBytes - kHeadBytes - Aes256Gcm::kTagBytes;
 constexpr std::size_t kSecretDigits = 32;
 constexpr std::size_t kMaxSecrets = 8;
 // Maximum length of a failure reason in a gossip message. The full text is in the observer's own metrics and
@@ -58,17 +58,17 @@ Result<NeighbourMessage> parse_message(std::string_view text) {
   message.run_id = fields.read_number("run");
   message.sent_us = static_cast<std::int64_t>(fields.read_number("sent_us", INT64_MAX));
   if (const wire::Json* const view_json = fields.read_object("sight")) {
-    Result<wire::HealthView> seen = wire::parse_health_view(*view_json);
+    Result<wire::ObserverHealthReport> seen = wire::parse_health_view(*view_json);
     if (!seen) return Failure(seen.error());
     message.view = *std::move(seen);
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return message;
 }
 
 }  // namespace
 
-Result<MessageCipher> MessageCipher::parse(std::string_view text) {
+Result<GossipMessageCipher> GossipMessageCipher::parse(std::string_view text) {
   std::vector<Aes256Gcm::Key> keys;
   for (int number = 1; !text.empty(); ++number) {
     std::string_view line = text.substr(0, text.find('\n'));
@@ -84,10 +84,10 @@ Result<MessageCipher> MessageCipher::parse(std::string_view text) {
   }
   if (keys.empty()) return bad("the file is empty");
   keys.resize(std::min(keys.size(), kMaxSecrets));
-  return MessageCipher(std::move(keys));
+  return GossipMessageCipher(std::move(keys));
 }
 
-std::string MessageCipher::encrypt_datagram(std::string text) const {
+std::string GossipMessageCipher::encrypt_datagram(std::string text) const {
   Aes256Gcm::Nonce nonce;
   fill_random(nonce.data(), nonce.size());
   std::string datagram(kVersion);
@@ -99,7 +99,7 @@ std::string MessageCipher::encrypt_datagram(std::string text) const {
   return is_sealed ? datagram : std::string();
 }
 
-std::vector<std::string> MessageCipher::encrypt(const NeighbourMessage& message) const {
+std::vector<std::string> GossipMessageCipher::encrypt(const NeighbourMessage& message) const {
   NeighbourMessage part = message;
   part.view.regions.clear();
   std::vector<std::string> datagrams;
@@ -121,7 +121,7 @@ std::vector<std::string> MessageCipher::encrypt(const NeighbourMessage& message)
   return datagrams;
 }
 
-Result<NeighbourMessage> MessageCipher::decrypt(std::string_view datagram) const {
+Result<NeighbourMessage> GossipMessageCipher::decrypt(std::string_view datagram) const {
   if (datagram.size() < kHeadBytes + Aes256Gcm::kTagBytes || !datagram.starts_with(kVersion))
     return bad("the datagram is not a neighbour's message, or has another version");
   Aes256Gcm::Nonce nonce;

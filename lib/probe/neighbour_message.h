@@ -15,17 +15,17 @@
 namespace meridian::probe {
 
 struct NeighbourMessage {
-  health::ObserverCandidate from;
+  health::HealthObserverCandidate from;
   std::uint64_t run_id = 0;  // random ID of the sending process, constant until it exits
 
   // Unix time on the sender's clock. Increases with each message, so that replays can be rejected.
   std::int64_t sent_us = 0;
-  wire::HealthView view;
+  wire::ObserverHealthReport view;
   bool operator==(const NeighbourMessage&) const = default;
 };
 
 // Encrypts and authenticates neighbour messages with a shared secret (AES-256-GCM). Immutable.
-class MessageCipher {
+class GossipMessageCipher {
  public:
   // The largest datagram that avoids IP fragmentation on any network.
   static constexpr std::size_t kMaxBytes = 1232;
@@ -35,7 +35,7 @@ class MessageCipher {
 
   // Parses a secrets file with one secret of 32 hex digits per line, as for DNS cookies
   // (lib/dns/server_cookies.h). The first secret encrypts; all can decrypt.
-  [[nodiscard]] static Result<MessageCipher> parse(std::string_view text);
+  [[nodiscard]] static Result<GossipMessageCipher> parse(std::string_view text);
 
   // Serializes and encrypts `message`. If it is too large, splits the regions across several datagrams, each
   // with its own timestamp.
@@ -45,7 +45,7 @@ class MessageCipher {
   [[nodiscard]] Result<NeighbourMessage> decrypt(std::string_view datagram) const;
 
  private:
-  explicit MessageCipher(std::vector<Aes256Gcm::Key> keys) : keys_(std::move(keys)) {}
+  explicit GossipMessageCipher(std::vector<Aes256Gcm::Key> keys) : keys_(std::move(keys)) {}
   std::string encrypt_datagram(std::string text) const;
 
   std::vector<Aes256Gcm::Key> keys_;  // keys derived from the secrets; never empty, and the first encrypts

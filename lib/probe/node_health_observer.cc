@@ -12,17 +12,19 @@ constexpr std::int64_t kNeighbourExpiryMs = 60'000;
 // A neighbour counts as reachable if its last message is at most this old.
 constexpr std::int64_t kReachableWithinMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
 
-bool has_failure(const std::vector<RegionObserver::RegionStatus>& seen) {
-  return std::any_of(seen.begin(), seen.end(), [](const RegionObserver::RegionStatus& each) {
+bool has_failure(const std::vector<RegionHealthObserver::RegionStatus>& seen) {
+  return std::any_of(seen.begin(), seen.end(), [](const RegionHealthObserver::RegionStatus& each) {
     return each.is_in_doubt || each.observation.state == wire::RegionHealthState::kDead;
   });
 }
 
 }  // namespace
 
-Result<std::unique_ptr<NodeObserver>> NodeObserver::create(Options options, Dependencies parts) {
-  std::unique_ptr<NodeObserver> observer(new NodeObserver(std::move(options), std::move(parts)));
-  NodeObserver* const self = observer.get();
+Result<std::unique_ptr<GossipingHealthObserver>> GossipingHealthObserver::create(Options options,
+                                                                                 Dependencies parts) {
+  std::unique_ptr<GossipingHealthObserver> observer(
+      new GossipingHealthObserver(std::move(options), std::move(parts)));
+  GossipingHealthObserver* const self = observer.get();
   self->rebalance_probes();
   if (!self->options_.neighbours) return observer;
   const NeighbourGossip::Options& given = *self->options_.neighbours;
@@ -32,7 +34,8 @@ Result<std::unique_ptr<NodeObserver>> NodeObserver::create(Options options, Depe
   return observer;
 }
 
-Result<void> NodeObserver::open_gossip_socket(const SocketAddress& listen, const MessageCipher& cipher) {
+Result<void> GossipingHealthObserver::open_gossip_socket(const SocketAddress& listen,
+                                                         const GossipMessageCipher& cipher) {
   gossip_.reset();
   const auto local_view = [this] {
     rebalance_probes();
@@ -48,20 +51,20 @@ Result<void> NodeObserver::open_gossip_socket(const SocketAddress& listen, const
   return {};
 }
 
-void NodeObserver::set_neighbours(const std::vector<SocketAddress>& addresses) {
+void GossipingHealthObserver::set_neighbours(const std::vector<SocketAddress>& addresses) {
   if (gossip_ != nullptr) gossip_->set_neighbour_addresses(addresses);
 }
 
-std::set<std::string> NodeObserver::reached_regions() const {
+std::set<std::string> GossipingHealthObserver::reached_regions() const {
   std::set<std::string> regions;
-  for (const RegionObserver::RegionStatus& each :
-       thread_.region_statuses().value_or(std::vector<RegionObserver::RegionStatus>())) {
+  for (const RegionHealthObserver::RegionStatus& each :
+       thread_.region_statuses().value_or(std::vector<RegionHealthObserver::RegionStatus>())) {
     if (each.was_reached) regions.insert(each.observation.region);
   }
   return regions;
 }
 
-NodeObserver::NodeObserver(Options options, Dependencies parts)
+GossipingHealthObserver::GossipingHealthObserver(Options options, Dependencies parts)
     : options_(std::move(options)),
       parts_(std::move(parts)),
       origins_(parts_.loop, [this] { parts_.on_update(); }),
@@ -78,15 +81,15 @@ NodeObserver::NodeObserver(Options options, Dependencies parts)
                    },
                .logger = parts_.logger}) {}
 
-NodeObserver::~NodeObserver() { thread_.stop(); }
+GossipingHealthObserver::~GossipingHealthObserver() { thread_.stop(); }
 
-void NodeObserver::on_neighbour_update() {
+void GossipingHealthObserver::on_neighbour_update() {
   rebalance_probes();
   parts_.on_update();
 }
 
-void NodeObserver::rebalance_probes() {
-  std::vector<health::ObserverCandidate> nodes = {options_.self};
+void GossipingHealthObserver::rebalance_probes() {
+  std::vector<health::HealthObserverCandidate> nodes = {options_.self};
   if (gossip_ != nullptr) {
     for (const NeighbourGossip::NeighbourReport& each : gossip_->latest_reports()) {
       if (each.age_ms <= kNeighbourExpiryMs) nodes.push_back(each.member);
@@ -97,14 +100,14 @@ void NodeObserver::rebalance_probes() {
   thread_.set_observer_nodes(nodes_);
 }
 
-void NodeObserver::configure(std::optional<ObserverThread::Settings> settings,
-                             std::vector<std::string> origins) {
+void GossipingHealthObserver::configure(std::optional<ObserverThread::Settings> settings,
+                                        std::vector<std::string> origins) {
   if (settings) origins_.set_origins(std::move(origins), settings->address_rules);
   thread_.configure(std::move(settings));
 }
 
-wire::HealthView NodeObserver::build_local_health_view() {
-  wire::HealthView local_view;
+wire::ObserverHealthReport GossipingHealthObserver::build_local_health_view() {
+  wire::ObserverHealthReport local_view;
   local_view.next_report_within_ms = NeighbourGossip::kBroadcastIntervalMs;
   local_view.nodes = 1;
   std::vector<wire::HealthObservation> of_neighbours;
@@ -119,7 +122,7 @@ wire::HealthView NodeObserver::build_local_health_view() {
   if (!seen) return local_view;
   std::vector<wire::HealthObservation> reached, unreached;
   bool reaches_region = false;
-  for (const RegionObserver::RegionStatus& each : *seen) {
+  for (const RegionHealthObserver::RegionStatus& each : *seen) {
     (each.was_reached ? reached : unreached).push_back(each.observation);
     // Count another region as proof of connectivity only if it is up and no recent probe contradicts that. A
     // node that is cut off marks regions dead one by one, so a region with failing probes may just not be
@@ -136,7 +139,7 @@ wire::HealthView NodeObserver::build_local_health_view() {
   return local_view;
 }
 
-std::vector<NodeObserver::NodeReport> NodeObserver::collect_health_reports() {
+std::vector<GossipingHealthObserver::NodeReport> GossipingHealthObserver::collect_health_reports() {
   std::vector<NodeReport> reports = {{options_.self, build_local_health_view(), 0}};
   if (gossip_ == nullptr) return reports;
   for (NeighbourGossip::NeighbourReport& each : gossip_->latest_reports())

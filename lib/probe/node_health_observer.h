@@ -19,11 +19,11 @@ namespace meridian::probe {
 
 // Runs the health observer of a control node or name server: probes regions as edges do, and exchanges the
 // results with neighbouring nodes. Runs on the program's main loop.
-class NodeObserver {
+class GossipingHealthObserver {
  public:
   struct Options {
     std::string program;  // program name, such as "meridian-dns"
-    health::ObserverCandidate self;
+    health::HealthObserverCandidate self;
     std::optional<NeighbourGossip::Options> neighbours;  // nullopt if the node observes without neighbours
 
     // This node normally proves that it is not cut off from the network by reaching an origin server. If
@@ -35,10 +35,11 @@ class NodeObserver {
     std::function<void()> on_update;  // called when this node or a neighbour has new observations
     Logger logger;
   };
-  [[nodiscard]] static Result<std::unique_ptr<NodeObserver>> create(Options options, Dependencies parts);
-  ~NodeObserver();
-  NodeObserver(const NodeObserver&) = delete;
-  NodeObserver& operator=(const NodeObserver&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<GossipingHealthObserver>> create(Options options,
+                                                                               Dependencies parts);
+  ~GossipingHealthObserver();
+  GossipingHealthObserver(const GossipingHealthObserver&) = delete;
+  GossipingHealthObserver& operator=(const GossipingHealthObserver&) = delete;
 
   // Applies new probe settings (see ObserverThread) and the origins used for connectivity checks (see
   // OriginReachabilityCheck).
@@ -47,11 +48,12 @@ class NodeObserver {
 
   // Replaces the gossip socket with a new socket that has no neighbours yet. On failure, no socket remains
   // open.
-  [[nodiscard]] Result<void> open_gossip_socket(const SocketAddress& listen, const MessageCipher& cipher);
+  [[nodiscard]] Result<void> open_gossip_socket(const SocketAddress& listen,
+                                                const GossipMessageCipher& cipher);
   void set_neighbours(const std::vector<SocketAddress>& addresses);
   void close_gossip_socket() { gossip_.reset(); }
 
-  // Sets the regions that are expected to respond; see health::UnreachedRegionPolicy.
+  // Sets the regions that are expected to respond; see health::UnreachedRegionReportFilter.
   void set_expected_regions(std::set<std::string> regions) {
     unreached_.set_expected_regions(std::move(regions));
   }
@@ -60,8 +62,8 @@ class NodeObserver {
 
   // The observations of one node.
   struct NodeReport {
-    health::ObserverCandidate member;
-    wire::HealthView view;
+    health::HealthObserverCandidate member;
+    wire::ObserverHealthReport view;
     std::int64_t age_ms = 0;  // time since this node's last message
   };
   // Returns the health observations of this node (first) and of its neighbours.
@@ -73,16 +75,16 @@ class NodeObserver {
   const NeighbourGossip* gossip() const { return gossip_.get(); }
 
  private:
-  NodeObserver(Options options, Dependencies parts);
-  wire::HealthView build_local_health_view();
+  GossipingHealthObserver(Options options, Dependencies parts);
+  wire::ObserverHealthReport build_local_health_view();
   void on_neighbour_update();
   void rebalance_probes();
 
   const Options options_;
   const Dependencies parts_;
-  std::vector<health::ObserverCandidate> nodes_;  // nodes among which the probing is divided
+  std::vector<health::HealthObserverCandidate> nodes_;  // nodes among which the probing is divided
   CancellationSource cancellation_;
-  health::UnreachedRegionPolicy unreached_;
+  health::UnreachedRegionReportFilter unreached_;
   OriginReachabilityCheck origins_;
   ObserverThread thread_;
   std::unique_ptr<NeighbourGossip> gossip_;

@@ -5,7 +5,7 @@
 
 namespace meridian::probe {
 
-std::string serialize(const ObserverGroup& group) {
+std::string serialize(const ObserverDiscoveryResponse& group) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("self").string(group.self.to_string());
@@ -17,21 +17,22 @@ std::string serialize(const ObserverGroup& group) {
   return text;
 }
 
-Result<ObserverGroup> parse_observer_group(std::string_view text) {
+Result<ObserverDiscoveryResponse> parse_observer_group(std::string_view text) {
   constexpr std::size_t kMaxBytes = 1000;
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  ObserverGroup group;
+  ObserverDiscoveryResponse group;
   group.self = SocketAddress::parse(fields.read_string("self", 1, kMaxBytes)).value_or(SocketAddress());
-  if (!group.self.valid()) fields.report_invalid("self", "must be an address and port");
+  if (!group.self.is_valid()) fields.report_invalid("self", "must be an address and port");
   group.secret = fields.read_string_or("secret", "", kMaxBytes);
-  if (!group.secret.empty() && !MessageCipher::parse(group.secret))
+  if (!group.secret.empty() && !GossipMessageCipher::parse(group.secret))
     fields.report_invalid("secret", "must have 32 hex digits");
   group.refusal = fields.read_string_or("refusal", "", kMaxBytes);
   group.is_complete = fields.read_bool("complete");
-  if (const wire::Json* const members = fields.read_array("members", ObserverGroup::kMaxMembers)) {
+  if (const wire::Json* const members =
+          fields.read_array("members", ObserverDiscoveryResponse::kMaxMembers)) {
     for (const wire::Json& each : members->items()) {
       const Result<SocketAddress> member = SocketAddress::parse(each.text());
       if (member && member->port() != 0 && !member->is_unspecified())
@@ -40,7 +41,7 @@ Result<ObserverGroup> parse_observer_group(std::string_view text) {
         fields.report_invalid("members", "must have addresses with ports");
     }
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return group;
 }
 
@@ -54,7 +55,7 @@ Result<std::uint16_t> parse_observer_registration(std::string_view text) {
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   const auto port = static_cast<std::uint16_t>(fields.read_number("port", UINT16_MAX));
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return port;
 }
 

@@ -32,7 +32,7 @@ void ObserverThread::set_edges(std::vector<ObservedEdge> edges) {
   post_config_update();
 }
 
-void ObserverThread::set_observer_nodes(std::vector<health::ObserverCandidate> nodes) {
+void ObserverThread::set_observer_nodes(std::vector<health::HealthObserverCandidate> nodes) {
   {
     MutexLock lock(mutex_);
     config_.nodes = std::move(nodes);
@@ -76,8 +76,8 @@ void ObserverThread::apply_pending_config() {
     return publish_results();
   }
   if (observer_ == nullptr) {
-    auto made = RegionObserver::create({*loop_, parts_.program, parts_.self, parts_.lost_requests,
-                                        [this] { publish_results(); }, parts_.logger});
+    auto made = RegionHealthObserver::create({*loop_, parts_.program, parts_.self, parts_.lost_requests,
+                                              [this] { publish_results(); }, parts_.logger});
     if (!made) return parts_.logger.error("cannot observe other regions: " + made.error().context);
     observer_ = *std::move(made);
   }
@@ -86,8 +86,8 @@ void ObserverThread::apply_pending_config() {
 }
 
 void ObserverThread::publish_results() {
-  std::vector<RegionObserver::RegionStatus> seen =
-      observer_ == nullptr ? std::vector<RegionObserver::RegionStatus>() : observer_->region_statuses();
+  std::vector<RegionHealthObserver::RegionStatus> seen =
+      observer_ == nullptr ? std::vector<RegionHealthObserver::RegionStatus>() : observer_->region_statuses();
   if (parts_.on_results) parts_.on_results(seen);
   bool has_changed = false;
   {
@@ -100,7 +100,7 @@ void ObserverThread::publish_results() {
   if (has_changed) parts_.changed();
 }
 
-std::optional<std::vector<RegionObserver::RegionStatus>> ObserverThread::region_statuses() const {
+std::optional<std::vector<RegionHealthObserver::RegionStatus>> ObserverThread::region_statuses() const {
   MutexLock lock(mutex_);
   return is_on_ ? std::optional(region_statuses_) : std::nullopt;
 }
@@ -117,10 +117,10 @@ void ObserverThread::stop() {
 }
 
 std::vector<wire::HealthObservation> extract_observations(
-    const std::vector<RegionObserver::RegionStatus>& seen) {
+    const std::vector<RegionHealthObserver::RegionStatus>& seen) {
   std::vector<wire::HealthObservation> all;
   all.reserve(seen.size());
-  for (const RegionObserver::RegionStatus& each : seen) all.push_back(each.observation);
+  for (const RegionHealthObserver::RegionStatus& each : seen) all.push_back(each.observation);
   return all;
 }
 

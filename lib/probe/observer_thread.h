@@ -14,7 +14,7 @@
 
 namespace meridian::probe {
 
-// Runs a RegionObserver on a dedicated thread, so that request load or a slow disk cannot distort probe
+// Runs a RegionHealthObserver on a dedicated thread, so that request load or a slow disk cannot distort probe
 // latencies. The thread starts when the fleet configuration first contains `health`. Create and destroy this
 // object on the main thread.
 class ObserverThread {
@@ -27,7 +27,7 @@ class ObserverThread {
     std::function<void()> changed;  // called on the observer thread when a region's state or faults change
     Logger logger;
     // Receives the results after each probe, on the observer thread. Optional.
-    std::function<void(const std::vector<RegionObserver::RegionStatus>&)> on_results = {};
+    std::function<void(const std::vector<RegionHealthObserver::RegionStatus>&)> on_results = {};
   };
   explicit ObserverThread(Dependencies parts) : parts_(std::move(parts)) {}
   ~ObserverThread() { stop(); }
@@ -40,15 +40,15 @@ class ObserverThread {
     std::shared_ptr<const OutboundAddressRules> address_rules;
     std::map<std::string, std::vector<SocketAddress>> region_addresses;
     std::map<std::string, std::vector<std::string>> region_host_names = {};
-    std::shared_ptr<const SiteDirectory::Sites> sites = {};
+    std::shared_ptr<const ProbedSiteIndex::Sites> sites = {};
   };
   // Applies new settings; nullopt disables probing. Call on the main thread.
   void configure(std::optional<Settings> settings) EXCLUDES(mutex_);
   // Replaces the list of the fleet's edges. Thread-safe.
   void set_edges(std::vector<ObservedEdge> edges) EXCLUDES(mutex_);
-  void set_observer_nodes(std::vector<health::ObserverCandidate> nodes) EXCLUDES(mutex_);
+  void set_observer_nodes(std::vector<health::HealthObserverCandidate> nodes) EXCLUDES(mutex_);
   // Returns the latest results, or nullopt while probing is disabled. Thread-safe.
-  std::optional<std::vector<RegionObserver::RegionStatus>> region_statuses() const EXCLUDES(mutex_);
+  std::optional<std::vector<RegionHealthObserver::RegionStatus>> region_statuses() const EXCLUDES(mutex_);
   // Joins the thread; no callbacks run afterwards. Call on the main thread.
   void stop();
 
@@ -60,13 +60,13 @@ class ObserverThread {
 
   const Dependencies parts_;
   std::unique_ptr<EventLoop> loop_;
-  std::unique_ptr<RegionObserver> observer_;  // nullptr while probing is disabled
+  std::unique_ptr<RegionHealthObserver> observer_;  // nullptr while probing is disabled
 
   // Guards the thread's configuration and results. Held while they are copied.
   mutable Mutex mutex_;
   ObserverConfig config_ GUARDED_BY(mutex_);
   bool is_on_ GUARDED_BY(mutex_) = false;
-  std::vector<RegionObserver::RegionStatus> region_statuses_ GUARDED_BY(mutex_);
+  std::vector<RegionHealthObserver::RegionStatus> region_statuses_ GUARDED_BY(mutex_);
   bool has_loop_ GUARDED_BY(mutex_) = false;
   // True if a configuration update has been posted to the thread but not yet applied.
   bool has_pending_config_ GUARDED_BY(mutex_) = false;
@@ -75,6 +75,6 @@ class ObserverThread {
 
 // Extracts the HealthObservation from each region's status.
 std::vector<wire::HealthObservation> extract_observations(
-    const std::vector<RegionObserver::RegionStatus>& seen);
+    const std::vector<RegionHealthObserver::RegionStatus>& seen);
 
 }  // namespace meridian::probe

@@ -43,8 +43,8 @@ class OriginReachabilityCheck {
 
  private:
   struct Attempt {
-    std::unique_ptr<Operation> resolving;
-    std::unique_ptr<Operation> connecting;
+    std::unique_ptr<AsyncOperation> resolving;
+    std::unique_ptr<AsyncOperation> connecting;
   };
   void try_connect(const std::string& origin);
 

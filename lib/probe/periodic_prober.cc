@@ -24,7 +24,7 @@ std::string url_host(const std::string& url) {
   return address ? address->ip() : std::string(host);
 }
 
-PeriodicProber::PeriodicProber(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms)
+PeriodicProber::PeriodicProber(const SharedProbeSettings& context, Callbacks callbacks, std::int64_t first_ms)
     : context_(context),
       callbacks_(std::move(callbacks)),
       finish_(context.loop, [this] { finish_probe(); }),
@@ -47,24 +47,24 @@ void PeriodicProber::start_probe() {
   if (!request) return schedule_next_probe(callbacks_.pause_ms());
   is_running_ = true;
   timeout_ms_ = context_.rules.timeout_ms + request->extra_ms;
-  send(*request);
+  send_probe_request(*request);
 }
 
-void PeriodicProber::send(const Request& request) {
+void PeriodicProber::send_probe_request(const Request& request) {
   Result<http::ServerEndpoint> server = http::parse_server_url(
       request.url, request.server_name.empty() ? context_.tls : context_.date_checking_tls);
   if (!server) return on_failure(server.error());
   server->host_header = request.host;
   server->server_name = request.server_name;
   resolver_ = context_.resolver;
-  client_ = std::make_unique<http::Client>(context_.loop, *resolver_, *std::move(server));
+  client_ = std::make_unique<http::HttpClient>(context_.loop, *resolver_, *std::move(server));
   http::ClientRequest sent;
   sent.target = request.target;
   http::append_field(sent.fields, "Connection", "close");
   http::append_field(sent.fields, "User-Agent", context_.agent);
   if (request.is_direct) http::append_field(sent.fields, "If-Match", "*");
   sent.timeout_ms = timeout_ms_;
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
   handlers.on_bytes = [](std::string_view) {};
   handlers.on_end = [this](const Result<void>& end) {
@@ -76,7 +76,7 @@ void PeriodicProber::send(const Request& request) {
 void PeriodicProber::on_response_head(const http::ResponseHead& head) {
   Response& response = response_.emplace(Response());
   response.probe.status = head.status;
-  if (const http::Field* const field = head.fields.find(wire::EdgeCondition::kField))
+  if (const http::Field* const field = head.fields.find(wire::EdgeHealthHeader::kField))
     response.condition = wire::parse_edge_condition(field->value);
   const http::Field* const age = head.fields.find("Age");
   const http::Field* const status = head.fields.find("Cache-Status");

@@ -15,7 +15,7 @@
 namespace meridian::probe {
 
 // The settings that all probes of one observer share.
-struct ProbeContext {
+struct SharedProbeSettings {
   EventLoop& loop;
   std::string agent;                      // User-Agent value, which identifies probes in the logs of proxies
   std::shared_ptr<TlsClientContext> tls;  // TLS context that accepts every certificate
@@ -50,7 +50,7 @@ class PeriodicProber {
     bool is_allowed = true;  // false if the observer may not connect to the address
     bool is_cached = false;
     bool is_local = false;  // true if the edge generated the response itself, such as a redirect
-    wire::EdgeCondition condition;
+    wire::EdgeHealthHeader condition;
   };
   // Callbacks that supply the probe requests and receive the results. They must not destroy the prober.
   struct Callbacks {
@@ -59,7 +59,7 @@ class PeriodicProber {
     // Returns the interval between the starts of consecutive requests.
     std::function<std::int64_t()> pause_ms;
   };
-  PeriodicProber(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms);
+  PeriodicProber(const SharedProbeSettings& context, Callbacks callbacks, std::int64_t first_ms);
   PeriodicProber(const PeriodicProber&) = delete;
   PeriodicProber& operator=(const PeriodicProber&) = delete;
 
@@ -68,19 +68,19 @@ class PeriodicProber {
 
  private:
   void start_probe();
-  void send(const Request& request);
+  void send_probe_request(const Request& request);
   void on_response_head(const http::ResponseHead& head);
   void on_failure(const Error& error);
   void finish_probe();
   void schedule_next_probe(std::int64_t pause_ms);
 
-  const ProbeContext& context_;
+  const SharedProbeSettings& context_;
   const Callbacks callbacks_;
   // The resolver, client and request of the running probe. Declared in this order so that each is destroyed
   // before the object it uses.
   std::shared_ptr<Resolver> resolver_;
-  std::unique_ptr<http::Client> client_;
-  std::unique_ptr<Operation> operation_;
+  std::unique_ptr<http::HttpClient> client_;
+  std::unique_ptr<AsyncOperation> operation_;
   bool is_running_ = false;
   std::optional<Response> response_;
   std::optional<std::int64_t> began_ms_;

@@ -18,14 +18,14 @@ using Addresses = std::map<std::string, std::vector<std::string>>;  // URLs by r
 
 // Returns the regions that node `self` probes: its own and those assigned to it.
 std::vector<std::string> regions_probed_by_node(const std::string& self,
-                                                const std::vector<health::ObserverCandidate>& nodes,
+                                                const std::vector<health::HealthObserverCandidate>& nodes,
                                                 const Addresses& regions) {
   const health::ObserverAssignment observers(nodes);
   std::vector<std::string> seen;
   for (const auto& [region, addresses] : regions) {
     const std::vector<std::string> chosen = observers.observers_for_region(region);
     const bool is_own =
-        std::find(nodes.begin(), nodes.end(), health::ObserverCandidate{self, region}) != nodes.end();
+        std::find(nodes.begin(), nodes.end(), health::HealthObserverCandidate{self, region}) != nodes.end();
     if (is_own || std::find(chosen.begin(), chosen.end(), self) != chosen.end()) seen.push_back(region);
   }
   return seen;
@@ -33,13 +33,14 @@ std::vector<std::string> regions_probed_by_node(const std::string& self,
 
 }  // namespace
 
-RegionObserver::RegionObserver(Dependencies parts)
+RegionHealthObserver::RegionHealthObserver(Dependencies parts)
     : parts_(std::move(parts)),
-      context_{parts_.loop, user_agent(parts_.program) + " (observer " + parts_.self + ")", nullptr, nullptr},
+      context_{parts_.loop, make_user_agent(parts_.program) + " (observer " + parts_.self + ")", nullptr,
+               nullptr},
       requests_timer_(parts_.loop, [this] { probe_early_if_requests_failed(); }) {}
 
-Result<std::unique_ptr<RegionObserver>> RegionObserver::create(Dependencies parts) {
-  std::unique_ptr<RegionObserver> observer(new RegionObserver(std::move(parts)));
+Result<std::unique_ptr<RegionHealthObserver>> RegionHealthObserver::create(Dependencies parts) {
+  std::unique_ptr<RegionHealthObserver> observer(new RegionHealthObserver(std::move(parts)));
   // Skip certificate verification: a region serves many names from arbitrary CAs, and the probe only checks
   // that TLS works.
   TlsClientOptions options;
@@ -55,7 +56,7 @@ Result<std::unique_ptr<RegionObserver>> RegionObserver::create(Dependencies part
   return observer;
 }
 
-RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& region) {
+RegionHealthObserver::RegionProbers RegionHealthObserver::create_probers(const std::string& region) {
   const auto not_allowed = [this, region, logged = std::set<std::string>()](const std::string& why) mutable {
     if (logged.size() < RegionProber::kMaxProbed && logged.insert(why).second)
       parts_.logger.warning("cannot observe region " + region + ": " + why +
@@ -66,7 +67,7 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
     parts_.probed();
   };
   auto sites = std::make_unique<SiteFaultMonitor>(context_, region, parts_.probed);
-  const auto answered = [&sites = *sites](const std::string& url, const wire::EdgeCondition& condition) {
+  const auto answered = [&sites = *sites](const std::string& url, const wire::EdgeHealthHeader& condition) {
     sites.on_probe_response(url, condition);
   };
   return {std::move(sites),
@@ -76,15 +77,15 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
 // Logs a warning for a region that has never answered this node's probes. The cause may be a firewall that
 // blocks them. This node then cannot detect when the region really fails, and only this warning reveals the
 // problem.
-void RegionObserver::warn_if_never_reached(const std::string& region) const {
+void RegionHealthObserver::warn_if_never_reached(const std::string& region) const {
   const RegionProber& watch = *probers_by_region_.find(region)->second.addresses;
-  if (!is_node_ || watch.has_ever_succeeded() || watch.counts().silent != kProbesBeforeWarning) return;
+  if (!is_node_ || watch.has_ever_succeeded() || watch.probe_counts().silent != kProbesBeforeWarning) return;
   parts_.logger.warning("region " + region + " has never answered this node: " +
                         "unless the region is dead, let the node reach its addresses");
 }
 
-void RegionObserver::configure(const ObserverConfig& config) {
-  std::vector<health::ObserverCandidate> members;
+void RegionHealthObserver::configure(const ObserverConfig& config) {
+  std::vector<health::HealthObserverCandidate> members;
   Addresses addresses;
   for (const ObservedEdge& edge : config.edges) {
     members.push_back({edge.name, edge.region});
@@ -99,12 +100,12 @@ void RegionObserver::configure(const ObserverConfig& config) {
   const std::vector<std::string> regions =
       is_node_ ? regions_probed_by_node(parts_.self, config.nodes, addresses)
                : health::ObserverAssignment(members).regions_observed_by(parts_.self);
-  for (const health::ObserverCandidate& node : config.nodes) {
+  for (const health::HealthObserverCandidate& node : config.nodes) {
     if (node.name == parts_.self) own_region_ = node.region;
   }
   context_.resolver = std::make_shared<FilteringResolver>(*resolver_, config.address_rules);
   context_.rules = config.rules;
-  const auto directory = std::make_shared<const SiteDirectory>(config.sites, addresses);
+  const auto directory = std::make_shared<const ProbedSiteIndex>(config.sites, addresses);
   std::set<std::string> watched;
   for (const std::string& region : regions) {
     if (addresses[region].empty() || watched.size() == wire::kMaxObservations) continue;
@@ -118,17 +119,18 @@ void RegionObserver::configure(const ObserverConfig& config) {
     if (is_new && is_node_) watches.addresses->expedite_all_probes();
   }
   std::erase_if(probers_by_region_, [&](const auto& each) { return !watched.contains(each.first); });
-  if (parts_.lost_requests && !requests_timer_.armed()) requests_timer_.arm(context_.rules.interval_ms / 4);
+  if (parts_.lost_requests && !requests_timer_.is_armed())
+    requests_timer_.arm(context_.rules.interval_ms / 4);
 }
 
-void RegionObserver::probe_early_if_requests_failed() {
+void RegionHealthObserver::probe_early_if_requests_failed() {
   requests_timer_.arm(context_.rules.interval_ms / 4);
   const std::uint64_t lost = parts_.lost_requests();
   if (std::exchange(lost_requests_, lost) == lost) return;
   for (const auto& [region, watches] : probers_by_region_) watches.addresses->expedite_all_probes();
 }
 
-std::vector<RegionObserver::RegionStatus> RegionObserver::region_statuses() const {
+std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_statuses() const {
   std::vector<health::RegionProbeResults> regions;
   regions.reserve(probers_by_region_.size());
   const bool needs_history = is_node_ && !probers_by_region_.contains(own_region_);
@@ -142,8 +144,8 @@ std::vector<RegionObserver::RegionStatus> RegionObserver::region_statuses() cons
     std::optional<wire::HealthObservation> observation =
         health::summarize_region_probes(readings, unusable, watches.sites->faults());
     if (!observation) continue;
-    const bool is_in_doubt = health::is_state_contradicted(readings, observation->state);
-    seen.push_back({*std::move(observation), watches.addresses->counts(), is_in_doubt,
+    const bool is_in_doubt = health::do_probes_contradict_state(readings, observation->state);
+    seen.push_back({*std::move(observation), watches.addresses->probe_counts(), is_in_doubt,
                     watches.addresses->has_ever_succeeded()});
   }
   return seen;

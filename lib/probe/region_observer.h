@@ -18,7 +18,7 @@
 
 namespace meridian::probe {
 
-// The configuration of a RegionObserver: health check rules, and the regions and sites to probe.
+// The configuration of a RegionHealthObserver: health check rules, and the regions and sites to probe.
 struct ObserverConfig {
   health::HealthCheckRules rules;
   std::shared_ptr<const OutboundAddressRules> address_rules;  // the addresses that probes may connect to
@@ -28,16 +28,16 @@ struct ObserverConfig {
   std::map<std::string, std::vector<SocketAddress>> region_addresses;
   // The control nodes and name servers among which probing is divided, including this node. Empty on an edge,
   // because edges divide probing among themselves.
-  std::vector<health::ObserverCandidate> nodes;
+  std::vector<health::HealthObserverCandidate> nodes;
   // client-facing host names by region, probed like `region_addresses`.
   std::map<std::string, std::vector<std::string>> region_host_names = {};
-  std::shared_ptr<const SiteDirectory::Sites> sites = {};
+  std::shared_ptr<const ProbedSiteIndex::Sites> sites = {};
 };
 
 // Probes the health of the regions assigned to this program (lib/health/observers.h). A control node or name
 // server also probes its own region. That result does not count in the vote on the region's health, but it
 // helps to tell a dead region from a broken network path. Runs on one event loop.
-class RegionObserver {
+class RegionHealthObserver {
  public:
   struct Dependencies {
     EventLoop& loop;
@@ -49,9 +49,9 @@ class RegionObserver {
     std::function<void()> probed;
     Logger logger;
   };
-  [[nodiscard]] static Result<std::unique_ptr<RegionObserver>> create(Dependencies parts);
-  RegionObserver(const RegionObserver&) = delete;
-  RegionObserver& operator=(const RegionObserver&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<RegionHealthObserver>> create(Dependencies parts);
+  RegionHealthObserver(const RegionHealthObserver&) = delete;
+  RegionHealthObserver& operator=(const RegionHealthObserver&) = delete;
 
   void configure(const ObserverConfig& config);
   struct RegionStatus {
@@ -68,14 +68,14 @@ class RegionObserver {
     std::unique_ptr<SiteFaultMonitor> sites;
     std::unique_ptr<RegionProber> addresses;
   };
-  explicit RegionObserver(Dependencies parts);
+  explicit RegionHealthObserver(Dependencies parts);
   void probe_early_if_requests_failed();
   RegionProbers create_probers(const std::string& region);
   void warn_if_never_reached(const std::string& region) const;
 
   const Dependencies parts_;
   std::unique_ptr<Resolver> resolver_;
-  ProbeContext context_;
+  SharedProbeSettings context_;
   std::map<std::string, RegionProbers> probers_by_region_;
   // The region of this control node or name server. Empty on an edge, which does not probe its own region.
   std::string own_region_;

@@ -19,7 +19,7 @@ struct RegionProber::Target {
   std::unique_ptr<PeriodicProber> loop = {};
 };
 
-RegionProber::RegionProber(const ProbeContext& context, Callbacks callbacks)
+RegionProber::RegionProber(const SharedProbeSettings& context, Callbacks callbacks)
     : context_(context), callbacks_(std::move(callbacks)) {}
 
 RegionProber::~RegionProber() = default;
@@ -74,12 +74,12 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   target.is_allowed = response.is_allowed;
   if (!response.is_allowed) return callbacks_.not_allowed(probe.why);
   ++(is_good ? counts_.answered : probe.status == 0 ? counts_.silent : counts_.failed);
-  const bool was_in_doubt = target.probes.has_contradicting_probes();
+  const bool was_in_doubt = target.probes.do_probes_contradict_state();
   target.probes.record_probe(probe);
   has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded();
   if (probe.status != 0) target.is_draining = response.condition.is_draining;
   // Probe the other addresses early, to see whether the change affects the whole region.
-  if (!was_in_doubt && target.probes.has_contradicting_probes()) expedite_all_probes();
+  if (!was_in_doubt && target.probes.do_probes_contradict_state()) expedite_all_probes();
   if (is_good) callbacks_.answered(url, response.condition);
   callbacks_.probed();
 }

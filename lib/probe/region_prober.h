@@ -24,7 +24,7 @@ class RegionProber {
 
     // Called when the address rules forbid connecting to an address.
     std::function<void(const std::string& why)> not_allowed;
-    std::function<void(const std::string& url, const wire::EdgeCondition&)> answered;
+    std::function<void(const std::string& url, const wire::EdgeHealthHeader&)> answered;
   };
   struct ProbeCounts {
     std::uint64_t answered = 0;
@@ -32,7 +32,7 @@ class RegionProber {
     std::uint64_t silent = 0;
   };
   // `context` must outlive this object.
-  RegionProber(const ProbeContext& context, Callbacks callbacks);
+  RegionProber(const SharedProbeSettings& context, Callbacks callbacks);
   ~RegionProber();
   RegionProber(const RegionProber&) = delete;
   RegionProber& operator=(const RegionProber&) = delete;
@@ -46,14 +46,14 @@ class RegionProber {
   std::vector<health::AddressProbeResults> address_probe_results() const;
   // Returns true if a probe of the region has ever succeeded.
   bool has_ever_succeeded() const { return has_ever_succeeded_; }
-  const ProbeCounts& counts() const { return counts_; }
+  const ProbeCounts& probe_counts() const { return counts_; }
 
  private:
   struct Target;
   std::unique_ptr<Target> make_probe_target(std::vector<std::string> urls);
   void on_response(Target& target, const PeriodicProber::Response& response);
 
-  const ProbeContext& context_;
+  const SharedProbeSettings& context_;
   const Callbacks callbacks_;
   std::vector<std::unique_ptr<Target>> targets_;
   bool has_ever_succeeded_ = false;

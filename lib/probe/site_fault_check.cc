@@ -14,7 +14,7 @@ constexpr std::int64_t kSlowPageMs = 5000;
 
 }  // namespace
 
-SiteFaultCheck::SiteFaultCheck(const ProbeContext& context, health::ProbedSite site,
+SiteFaultCheck::SiteFaultCheck(const SharedProbeSettings& context, health::SiteProbeSettings site,
                                std::vector<std::string> references, std::function<void()> changed)
     : context_(context),
       site_(std::move(site)),
@@ -22,13 +22,13 @@ SiteFaultCheck::SiteFaultCheck(const ProbeContext& context, health::ProbedSite s
       references_(std::move(references)),
       reference_loop_(
           context,
-          {.next = [this] { return next_reference_request(); },
+          {.next = [this] { return next_comparison_probe_request(); },
            .done =
                [this](const PeriodicProber::Response& response) { on_reference_probe_response(response); },
            .pause_ms = [this] { return reference_probe_interval_ms(); }},
           context.rules.interval_ms / 4) {}
 
-void SiteFaultCheck::reconfigure(health::ProbedSite site, std::vector<std::string> references) {
+void SiteFaultCheck::reconfigure(health::SiteProbeSettings site, std::vector<std::string> references) {
   site_ = std::move(site);
   references_ = std::move(references);
   std::erase_if(suspects_, [this](const auto& each) {
@@ -91,7 +91,7 @@ std::optional<std::string> SiteFaultCheck::failure_reason(const PeriodicProber::
   return response.is_cached ? std::nullopt : std::optional<std::string>("");
 }
 
-bool SiteFaultCheck::has_failing_suspect() const {
+bool SiteFaultCheck::is_any_suspect_url_failing() const {
   return std::any_of(suspects_.begin(), suspects_.end(), [this](const auto& each) {
     return each.second.comparison.needs_reference_probe(context_.rules);
   });
@@ -100,12 +100,12 @@ bool SiteFaultCheck::has_failing_suspect() const {
 void SiteFaultCheck::on_suspect_probe_response(Suspect& suspect, const PeriodicProber::Response& response) {
   std::optional<std::string> failure = failure_reason(response);
   if (!failure) return;
-  if (!has_failing_suspect()) is_direct_ = failure->empty() ? !suspect.was_direct : suspect.was_direct;
+  if (!is_any_suspect_url_failing()) is_direct_ = failure->empty() ? !suspect.was_direct : suspect.was_direct;
   suspect.comparison.add_result(*std::move(failure));
   update_fault_states();
 }
 
-std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() {
+std::optional<PeriodicProber::Request> SiteFaultCheck::next_comparison_probe_request() {
   const auto fails = [this](const auto& each) {
     return each.second.comparison.needs_reference_probe(context_.rules);
   };

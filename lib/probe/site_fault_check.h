@@ -24,14 +24,14 @@ class SiteFaultCheck {
   static constexpr std::int64_t kSuspicionIntervals = 10;
 
   // `references` are the URLs that may serve the site, best first. `context` must outlive the check.
-  SiteFaultCheck(const ProbeContext& context, health::ProbedSite site, std::vector<std::string> references,
-                 std::function<void()> changed);
+  SiteFaultCheck(const SharedProbeSettings& context, health::SiteProbeSettings site,
+                 std::vector<std::string> references, std::function<void()> changed);
   SiteFaultCheck(const SiteFaultCheck&) = delete;
   SiteFaultCheck& operator=(const SiteFaultCheck&) = delete;
 
   // Applies a new configuration. `references` are the edge URLs that may now serve the site. Stops testing
   // any URL marked by mark_url_suspect() that is not in this list.
-  void reconfigure(health::ProbedSite site, std::vector<std::string> references);
+  void reconfigure(health::SiteProbeSettings site, std::vector<std::string> references);
   // Marks `url` as suspected of failing for this site, or renews the mark.
   void mark_url_suspect(const std::string& url);
   // Stops testing URLs that were marked more than kSuspicionIntervals ago and are not faulty. Returns false
@@ -58,15 +58,15 @@ class SiteFaultCheck {
   bool should_use_random_path() const { return cached_in_a_row_ >= 3; }
   PeriodicProber::Request build_probe_request(const std::string& url, std::int64_t extra_ms) const;
   std::optional<std::string> failure_reason(const PeriodicProber::Response& response);
-  bool has_failing_suspect() const;
+  bool is_any_suspect_url_failing() const;
   void on_suspect_probe_response(Suspect& suspect, const PeriodicProber::Response& response);
-  std::optional<PeriodicProber::Request> next_reference_request();
+  std::optional<PeriodicProber::Request> next_comparison_probe_request();
   void on_reference_probe_response(const PeriodicProber::Response& response);
   std::int64_t reference_probe_interval_ms() const;
   void update_fault_states();
 
-  const ProbeContext& context_;
-  health::ProbedSite site_;
+  const SharedProbeSettings& context_;
+  health::SiteProbeSettings site_;
   const std::function<void()> changed_;
   // The route of the next probe. If true, the edge fetches directly from the origin. If false, it fetches
   // through peers and the shield, as for a cache miss. Either route can fail alone, so probes alternate
@@ -76,7 +76,7 @@ class SiteFaultCheck {
   std::map<std::string, Suspect> suspects_;
   std::vector<std::string> references_;
   std::size_t reference_ = 0;
-  health::ResultHistory reference_results_;
+  health::ProbeResultHistory reference_results_;
   std::int64_t reference_ms_ = 0;  // duration of the last successful reference request
   PeriodicProber reference_loop_;
 };

@@ -11,7 +11,7 @@ namespace {
 // After a site's check is evicted, the site is not checked again for this many probe intervals.
 constexpr std::int64_t kEvictedIntervals = 60;
 
-bool may_serve(const health::ProbedSite& site, const std::string& region) {
+bool may_serve(const health::SiteProbeSettings& site, const std::string& region) {
   return site.regions.empty() ||
          std::find(site.regions.begin(), site.regions.end(), region) != site.regions.end();
 }
@@ -25,20 +25,20 @@ bool is_out_of_date(const health::ProbeResult& probe) {
 
 }  // namespace
 
-SiteDirectory::SiteDirectory(std::shared_ptr<const Sites> sites, Urls urls)
+ProbedSiteIndex::ProbedSiteIndex(std::shared_ptr<const Sites> sites, Urls urls)
     : sites_(sites != nullptr ? std::move(sites) : std::make_shared<const Sites>()), urls_(std::move(urls)) {
-  for (const health::ProbedSite& site : *sites_) {
+  for (const health::SiteProbeSettings& site : *sites_) {
     for (const std::uint64_t host_hash : site.host_hashes) by_host_hash_.emplace(host_hash, &site);
   }
 }
 
-const health::ProbedSite* SiteDirectory::find_by_host_hash(std::uint64_t host_hash) const {
+const health::SiteProbeSettings* ProbedSiteIndex::find_by_host_hash(std::uint64_t host_hash) const {
   const auto found = by_host_hash_.find(host_hash);
   return found == by_host_hash_.end() ? nullptr : found->second;
 }
 
-std::vector<std::string> SiteDirectory::urls_serving_site(const health::ProbedSite& site,
-                                                          const std::string& last) const {
+std::vector<std::string> ProbedSiteIndex::urls_serving_site(const health::SiteProbeSettings& site,
+                                                            const std::string& last) const {
   std::vector<std::string> all;
   for (std::size_t round = 0, before = SIZE_MAX; all.size() != before; ++round) {
     before = all.size();
@@ -51,11 +51,11 @@ std::vector<std::string> SiteDirectory::urls_serving_site(const health::ProbedSi
   return all;
 }
 
-SiteFaultMonitor::SiteFaultMonitor(const ProbeContext& context, std::string region,
+SiteFaultMonitor::SiteFaultMonitor(const SharedProbeSettings& context, std::string region,
                                    std::function<void()> changed)
     : context_(context), region_(std::move(region)), changed_(std::move(changed)) {}
 
-void SiteFaultMonitor::configure(std::shared_ptr<const SiteDirectory> directory,
+void SiteFaultMonitor::configure(std::shared_ptr<const ProbedSiteIndex> directory,
                                  const std::vector<std::string>& urls) {
   directory_ = std::move(directory);
   std::erase_if(endpoints_, [&](const auto& each) {
@@ -64,12 +64,12 @@ void SiteFaultMonitor::configure(std::shared_ptr<const SiteDirectory> directory,
   std::erase_if(checks_,
                 [this](const auto& each) { return directory_->find_by_host_hash(each.first) == nullptr; });
   for (const auto& [host_hash, check] : checks_) {
-    const health::ProbedSite& site = *directory_->find_by_host_hash(host_hash);
+    const health::SiteProbeSettings& site = *directory_->find_by_host_hash(host_hash);
     check->reconfigure(site, directory_->urls_serving_site(site, region_));
   }
 }
 
-void SiteFaultMonitor::on_probe_response(const std::string& url, const wire::EdgeCondition& condition) {
+void SiteFaultMonitor::on_probe_response(const std::string& url, const wire::EdgeHealthHeader& condition) {
   const auto [found, is_new] = endpoints_.try_emplace(url);
   if (is_new && url.starts_with("https:")) start_certificate_probes(url, found->second);
   std::erase_if(checks_, [](const auto& each) { return !each.second->expire_suspect_urls(); });
@@ -80,9 +80,9 @@ void SiteFaultMonitor::on_probe_response(const std::string& url, const wire::Edg
 // to the site.
 void SiteFaultMonitor::start_certificate_probes(const std::string& url, Endpoint& endpoint) {
   const auto next = [this, url, &endpoint]() -> std::optional<PeriodicProber::Request> {
-    const SiteDirectory::Sites& sites = directory_->sites();
+    const ProbedSiteIndex::Sites& sites = directory_->sites();
     if (sites.empty()) return std::nullopt;
-    const health::ProbedSite& site = sites[endpoint.next_site++ % sites.size()];
+    const health::SiteProbeSettings& site = sites[endpoint.next_site++ % sites.size()];
     if (!may_serve(site, region_)) return std::nullopt;
     endpoint.checked_token = site.host_hashes.front();
     return PeriodicProber::Request{url, std::string(kHealthProbeHost), site.host};
@@ -98,7 +98,7 @@ void SiteFaultMonitor::start_certificate_probes(const std::string& url, Endpoint
 // Makes room for another site check. Returns false if there is none. At the limit of kMaxChecked, removes a
 // check whose site fails at every edge. Such a site has a dead origin, and must not keep other sites from
 // being checked.
-bool SiteFaultMonitor::ensure_capacity_for_check() {
+bool SiteFaultMonitor::try_free_site_check_slot() {
   if (checks_.size() < kMaxChecked) return true;
   const auto evicted = std::find_if(checks_.begin(), checks_.end(),
                                     [](const auto& each) { return each.second->is_failing_everywhere(); });
@@ -109,14 +109,14 @@ bool SiteFaultMonitor::ensure_capacity_for_check() {
 }
 
 void SiteFaultMonitor::mark_site_suspect(std::uint64_t host_hash, const std::string& url) {
-  const health::ProbedSite* const site = directory_->find_by_host_hash(host_hash);
+  const health::SiteProbeSettings* const site = directory_->find_by_host_hash(host_hash);
   if (site == nullptr || !may_serve(*site, region_)) return;
   auto check = checks_.find(site->host_hashes.front());
   if (check == checks_.end()) {
     const std::int64_t oldest_ms =
         context_.loop.clock().mono_ms() - kEvictedIntervals * context_.rules.interval_ms;
     std::erase_if(evicted_ms_, [oldest_ms](const auto& each) { return each.second < oldest_ms; });
-    if (evicted_ms_.contains(site->host_hashes.front()) || !ensure_capacity_for_check()) return;
+    if (evicted_ms_.contains(site->host_hashes.front()) || !try_free_site_check_slot()) return;
     auto made = std::make_unique<SiteFaultCheck>(context_, *site,
                                                  directory_->urls_serving_site(*site, region_), changed_);
     check = checks_.emplace(site->host_hashes.front(), std::move(made)).first;

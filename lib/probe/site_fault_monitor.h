@@ -14,25 +14,26 @@
 namespace meridian::probe {
 
 // The sites of a fleet and the URLs of its regions. Immutable.
-class SiteDirectory {
+class ProbedSiteIndex {
  public:
-  using Sites = std::vector<health::ProbedSite>;
+  using Sites = std::vector<health::SiteProbeSettings>;
   using Urls = std::map<std::string, std::vector<std::string>>;  // URLs by region
 
   // `sites` may be nullptr.
-  SiteDirectory(std::shared_ptr<const Sites> sites, Urls urls);
+  ProbedSiteIndex(std::shared_ptr<const Sites> sites, Urls urls);
 
   const Sites& sites() const { return *sites_; }
   // Returns the site that has a host with this config::site_host_hash(), or nullptr.
-  const health::ProbedSite* find_by_host_hash(std::uint64_t host_hash) const;
+  const health::SiteProbeSettings* find_by_host_hash(std::uint64_t host_hash) const;
   // Returns the URLs of the regions that may serve the site, interleaved by region. The URLs of region `last`
   // are at the end.
-  std::vector<std::string> urls_serving_site(const health::ProbedSite& site, const std::string& last) const;
+  std::vector<std::string> urls_serving_site(const health::SiteProbeSettings& site,
+                                             const std::string& last) const;
 
  private:
   const std::shared_ptr<const Sites> sites_;
   const Urls urls_;
-  std::unordered_map<std::uint64_t, const health::ProbedSite*> by_host_hash_;
+  std::unordered_map<std::uint64_t, const health::SiteProbeSettings*> by_host_hash_;
 };
 
 // Finds sites that fail at some addresses of one region but work elsewhere.
@@ -44,16 +45,16 @@ class SiteFaultMonitor {
  public:
   // Maximum number of sites checked at once. If an address fails for kMaxChecked different sites, it is
   // reported as failing for all sites.
-  static constexpr std::size_t kMaxChecked = wire::EdgeCondition::kMaxSites;
+  static constexpr std::size_t kMaxChecked = wire::EdgeHealthHeader::kMaxSites;
 
   // `context` must outlive this object. `changed` is called when the result of faults() changes.
-  SiteFaultMonitor(const ProbeContext& context, std::string region, std::function<void()> changed);
+  SiteFaultMonitor(const SharedProbeSettings& context, std::string region, std::function<void()> changed);
   SiteFaultMonitor(const SiteFaultMonitor&) = delete;
   SiteFaultMonitor& operator=(const SiteFaultMonitor&) = delete;
 
-  void configure(std::shared_ptr<const SiteDirectory> directory, const std::vector<std::string>& urls);
+  void configure(std::shared_ptr<const ProbedSiteIndex> directory, const std::vector<std::string>& urls);
   // Handles an edge's response to a regular health probe.
-  void on_probe_response(const std::string& url, const wire::EdgeCondition& condition);
+  void on_probe_response(const std::string& url, const wire::EdgeHealthHeader& condition);
   std::vector<wire::AddressFault> faults() const;
 
  private:
@@ -64,13 +65,13 @@ class SiteFaultMonitor {
     std::unique_ptr<PeriodicProber> certificates;  // certificate prober; nullptr for plain HTTP
   };
   void start_certificate_probes(const std::string& url, Endpoint& endpoint);
-  bool ensure_capacity_for_check();
+  bool try_free_site_check_slot();
   void mark_site_suspect(std::uint64_t host_hash, const std::string& url);
 
-  const ProbeContext& context_;
+  const SharedProbeSettings& context_;
   const std::string region_;
   const std::function<void()> changed_;
-  std::shared_ptr<const SiteDirectory> directory_;
+  std::shared_ptr<const ProbedSiteIndex> directory_;
   std::map<std::string, Endpoint> endpoints_;  // keyed by URL
 
   // Running checks, keyed by the hash of the site's first host name.

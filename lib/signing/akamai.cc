@@ -68,7 +68,7 @@ std::string escaped_early(std::string_view text) {
     if (http::is_letter(c) || http::is_digit(c) || c == '-' || c == '_' || c == '.')
       escaped += c;
     else
-      escaped.append("%").append(hex({&c, 1}));
+      escaped.append("%").append(to_hex({&c, 1}));
   }
   return escaped;
 }
@@ -93,7 +93,8 @@ Expected<AccessGrant, SignatureError> verify_akamai_token(std::string_view token
   const SignatureScheme scheme{hmac.size() == 32 ? DigestAlgorithm::kSha256 : DigestAlgorithm::kSha1};
   const auto is_signed = [&](const std::string& message) {
     return std::any_of(keys.begin(), keys.end(), [&](const NamedKey& each) {
-      return each.key.kind() == Key::Kind::kSecret && each.key.verify_signature(scheme, message, hmac);
+      return each.key.kind() == SignatureKey::Kind::kSecret &&
+             each.key.verify_signature(scheme, message, hmac);
     });
   };
   const bool holds = grant->urls.empty() ? is_signed(fields + "~url=" + std::string(target)) ||
@@ -103,7 +104,7 @@ Expected<AccessGrant, SignatureError> verify_akamai_token(std::string_view token
   return *std::move(grant);
 }
 
-Result<std::string> sign_akamai_token(const SigningRequest& request, const Key& secret) {
+Result<std::string> sign_akamai_token(const SigningRequest& request, const SignatureKey& secret) {
   if (request.paths.find_first_of("~&;# ") != std::string_view::npos) {
     return fail(
         ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -117,7 +118,7 @@ Result<std::string> sign_akamai_token(const SigningRequest& request, const Key& 
       secret.sign(DigestAlgorithm::kSha256,
                   request.paths.empty() ? fields + "~url=" + std::string(request.url.target) : fields);
   if (!hmac) return Failure(hmac.error());
-  return fields.append(kHmacField).append(hex(*hmac));
+  return fields.append(kHmacField).append(to_hex(*hmac));
 }
 
 }  // namespace meridian::signing

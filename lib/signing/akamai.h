@@ -20,6 +20,7 @@ namespace meridian::signing {
 // the request target.
 bool has_akamai_acl(std::string_view token);
 
-[[nodiscard]] Result<std::string> sign_akamai_token(const SigningRequest& request, const Key& secret);
+[[nodiscard]] Result<std::string> sign_akamai_token(const SigningRequest& request,
+                                                    const SignatureKey& secret);
 
 }  // namespace meridian::signing

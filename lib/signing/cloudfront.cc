@@ -12,7 +12,9 @@
 namespace meridian::signing {
 namespace {
 
-std::string url_origin(const Url& url) { return std::string(url.scheme).append("://").append(url.authority); }
+std::string url_origin(const SignedUrlParts& url) {
+  return std::string(url.scheme).append("://").append(url.authority);
+}
 
 // Serializes a policy. A canned policy must match the signer's text byte for byte.
 std::string policy_text(std::string_view resource, std::int64_t expires_s,
@@ -77,8 +79,8 @@ std::string undo_browser_escaping(std::string_view target) {
   return wire::is_utf8(written) ? written : std::string(target);
 }
 
-bool is_cloudfront_key(const Key& key) {
-  return key.kind() == Key::Kind::kRsa || key.kind() == Key::Kind::kEc;
+bool is_cloudfront_key(const SignatureKey& key) {
+  return key.kind() == SignatureKey::Kind::kRsa || key.kind() == SignatureKey::Kind::kEc;
 }
 
 }  // namespace
@@ -95,14 +97,15 @@ std::optional<AccessGrant> read_cloudfront_policy(std::string_view text) {
     if (!read_condition(conditions->member_names()[i], conditions->items()[i], grant)) return std::nullopt;
   }
   const wire::Json* const resource = statement.find("Resource");
-  if (resource != nullptr && !resource->is(wire::Json::Kind::kString)) return std::nullopt;
+  if (resource != nullptr && !resource->is_kind(wire::Json::Kind::kString)) return std::nullopt;
   append_resource(resource == nullptr ? std::string_view("*") : std::string_view(resource->text()),
                   grant.urls);
   return grant;
 }
 
 Expected<AccessGrant, SignatureError> verify_cloudfront_signature(const CloudFrontParamValues& parts,
-                                                                  const Url& url, const Keys& keys) {
+                                                                  const SignedUrlParts& url,
+                                                                  const Keys& keys) {
   const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
   // Some clients percent-encode "~".
   const std::optional<std::string> signature =
@@ -139,7 +142,7 @@ Expected<AccessGrant, SignatureError> verify_cloudfront_signature(const CloudFro
 }
 
 Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront_url(const SigningRequest& request,
-                                                                             const Key& key,
+                                                                             const SignatureKey& key,
                                                                              std::string_view key_id) {
   const bool is_canned = request.paths.empty() && !request.network;
   std::string target(request.paths.empty() ? request.url.target : request.paths);
@@ -152,8 +155,8 @@ Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront_url(con
   if (!signature) return Failure(signature.error());
   std::array<std::string, kCloudFrontNames.size()> values;
   values[is_canned ? kExpires : kPolicy] =
-      is_canned ? std::to_string(request.expires_s) : cloudfront_base64(policy);
-  values[kSignature] = cloudfront_base64(*signature);
+      is_canned ? std::to_string(request.expires_s) : to_cloudfront_base64(policy);
+  values[kSignature] = to_cloudfront_base64(*signature);
   values[kKeyPairId] = key_id;
   values[kHashAlgorithm] = "SHA256";
   return values;

@@ -28,10 +28,10 @@ std::optional<AccessGrant> read_cloudfront_policy(std::string_view text);
 // Verifies the signature against every key, because PEM keys have no ID to match Key-Pair-Id. `url` is used
 // only for a canned policy.
 [[nodiscard]] Expected<AccessGrant, SignatureError> verify_cloudfront_signature(
-    const CloudFrontParamValues& parts, const Url& url, const Keys& keys);
+    const CloudFrontParamValues& parts, const SignedUrlParts& url, const Keys& keys);
 
 // Signs a URL and returns the values of the signing parameters. Unneeded parameters are empty.
 [[nodiscard]] Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront_url(
-    const SigningRequest& request, const Key& key, std::string_view key_id);
+    const SigningRequest& request, const SignatureKey& key, std::string_view key_id);
 
 }  // namespace meridian::signing

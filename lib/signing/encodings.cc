@@ -30,7 +30,9 @@ std::optional<std::string> from_base64url(std::string_view text) {
   return from_base64(translated(std::string(text), "-_", "+/").append((4 - text.size() % 4) % 4, '='));
 }
 
-std::string cloudfront_base64(std::string_view bytes) { return translated(base64(bytes), "+=/", "-_~"); }
+std::string to_cloudfront_base64(std::string_view bytes) {
+  return translated(to_base64(bytes), "+=/", "-_~");
+}
 
 std::optional<std::string> from_cloudfront_base64(std::string_view text) {
   return from_base64(translated(std::string(text), "-_~", "+=/"));

@@ -12,7 +12,7 @@ namespace meridian::signing {
 std::optional<std::string> from_base64url(std::string_view text);
 
 // Encodes CloudFront's base64 variant, which has "-", "_" and "~" in place of "+", "=" and "/".
-std::string cloudfront_base64(std::string_view bytes);
+std::string to_cloudfront_base64(std::string_view bytes);
 std::optional<std::string> from_cloudfront_base64(std::string_view text);
 
 std::optional<std::string> from_hex(std::string_view text);

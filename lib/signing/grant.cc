@@ -39,7 +39,7 @@ bool may_hide_end(std::string_view path) {
 
 }  // namespace
 
-bool UrlPattern::matches(const Url& url) const {
+bool UrlPattern::matches(const SignedUrlParts& url) const {
   const auto as_it_is = [](char c) { return c; };
   const std::size_t mark = std::min(url.target.find('?'), url.target.size());
   if (const std::size_t star = path.find('*');

@@ -11,7 +11,7 @@
 namespace meridian::signing {
 
 // A URL as the client sent it, without its signature parameters.
-struct Url {
+struct SignedUrlParts {
   std::string_view scheme;
   std::string_view authority;
   std::string_view target;  // path and query
@@ -25,7 +25,7 @@ struct UrlPattern {
   std::string path = "*";
   std::string query = {};
 
-  bool matches(const Url& url) const;
+  bool matches(const SignedUrlParts& url) const;
 };
 
 // Appends to `to` the URL patterns that a signed wildcard path allows. `origin` supplies the scheme and
@@ -47,7 +47,7 @@ enum class SignatureError : std::uint8_t { kMalformed, kMismatch };
 
 // The arguments of `meridian sign`.
 struct SigningRequest {
-  Url url;
+  SignedUrlParts url;
   std::int64_t expires_s = 0;
   std::string_view paths = {};  // path pattern to allow; empty means only `url`
   std::optional<Cidr> network = {};

@@ -18,31 +18,31 @@ using JsonKind = wire::Json::Kind;
 
 struct Algorithm {
   std::string_view name;
-  Key::Kind kind;
+  SignatureKey::Kind kind;
   int bits;  // required key size; 0 means any
   SignatureScheme scheme;
 };
 // Supported JWT algorithms. The first entry that matches a key is that key's default.
 constexpr std::array<Algorithm, 14> kAlgorithms = {{
-    {"RS256", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha256}},
-    {"RS384", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha384}},
-    {"RS512", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha512}},
-    {"PS256", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha256, true}},
-    {"PS384", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha384, true}},
-    {"PS512", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha512, true}},
-    {"ES256", Key::Kind::kEc, 256, {DigestAlgorithm::kSha256, false, true}},
-    {"ES384", Key::Kind::kEc, 384, {DigestAlgorithm::kSha384, false, true}},
-    {"ES512", Key::Kind::kEc, 521, {DigestAlgorithm::kSha512, false, true}},
-    {"EdDSA", Key::Kind::kEd25519, 0, {}},
-    {"Ed25519", Key::Kind::kEd25519, 0, {}},
-    {"HS256", Key::Kind::kSecret, 0, {DigestAlgorithm::kSha256}},
-    {"HS384", Key::Kind::kSecret, 0, {DigestAlgorithm::kSha384}},
-    {"HS512", Key::Kind::kSecret, 0, {DigestAlgorithm::kSha512}},
+    {"RS256", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha256}},
+    {"RS384", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha384}},
+    {"RS512", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha512}},
+    {"PS256", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha256, true}},
+    {"PS384", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha384, true}},
+    {"PS512", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha512, true}},
+    {"ES256", SignatureKey::Kind::kEc, 256, {DigestAlgorithm::kSha256, false, true}},
+    {"ES384", SignatureKey::Kind::kEc, 384, {DigestAlgorithm::kSha384, false, true}},
+    {"ES512", SignatureKey::Kind::kEc, 521, {DigestAlgorithm::kSha512, false, true}},
+    {"EdDSA", SignatureKey::Kind::kEd25519, 0, {}},
+    {"Ed25519", SignatureKey::Kind::kEd25519, 0, {}},
+    {"HS256", SignatureKey::Kind::kSecret, 0, {DigestAlgorithm::kSha256}},
+    {"HS384", SignatureKey::Kind::kSecret, 0, {DigestAlgorithm::kSha384}},
+    {"HS512", SignatureKey::Kind::kSecret, 0, {DigestAlgorithm::kSha512}},
 }};
 
 const Algorithm* find_key_algorithm(const NamedKey& named) {
   for (const Algorithm& each : kAlgorithms) {
-    if (each.kind == named.key.kind() && (each.bits == 0 || each.bits == named.key.bits()) &&
+    if (each.kind == named.key.kind() && (each.bits == 0 || each.bits == named.key.key_size_bits()) &&
         (named.algorithm.empty() || named.algorithm == each.name))
       return &each;
   }
@@ -53,13 +53,13 @@ std::optional<wire::Json> read_object(std::string_view encoded) {
   const std::optional<std::string> text = from_base64url(encoded);
   if (!text) return std::nullopt;
   Result<wire::Json> object = wire::Json::parse(*text);
-  if (!object || !object->is(JsonKind::kObject)) return std::nullopt;
+  if (!object || !object->is_kind(JsonKind::kObject)) return std::nullopt;
   return *std::move(object);
 }
 
 // Parses a time claim (NumericDate), which may have a fractional part (RFC 7519 section 2).
 std::optional<std::int64_t> read_time(const wire::Json* claim) {
-  if (claim == nullptr || !claim->is(JsonKind::kNumber)) return std::nullopt;
+  if (claim == nullptr || !claim->is_kind(JsonKind::kNumber)) return std::nullopt;
   const std::string& text = claim->text();
   double seconds = 0;
   if (std::from_chars(text.data(), text.data() + text.size(), seconds).ec != std::errc()) return std::nullopt;
@@ -85,8 +85,8 @@ std::optional<JwtError> check_signature(const wire::Json& header, std::string_vi
 }
 
 bool value_matches(const wire::Json& value, std::string_view pattern) {
-  if (value.is(JsonKind::kBool)) return pattern == (value.as_bool() ? "true" : "false");
-  return (value.is(JsonKind::kString) || value.is(JsonKind::kNumber)) &&
+  if (value.is_kind(JsonKind::kBool)) return pattern == (value.as_bool() ? "true" : "false");
+  return (value.is_kind(JsonKind::kString) || value.is_kind(JsonKind::kNumber)) &&
          http::matches_pattern(pattern, value.text());
 }
 
@@ -103,7 +103,7 @@ bool word_matches(std::string_view words, std::string_view pattern) {
 // must not arrive as "admin".
 bool fits_header(const wire::Json& value) {
   const std::string& text = value.text();
-  return value.is(JsonKind::kString) && std::all_of(text.begin(), text.end(), http::is_value_char) &&
+  return value.is_kind(JsonKind::kString) && std::all_of(text.begin(), text.end(), http::is_value_char) &&
          http::trim(text).size() == text.size();
 }
 
@@ -132,7 +132,7 @@ const wire::Json* find_claim(const wire::Json& claims, std::string_view name) {
   while (within != nullptr) {
     // Try the whole name first, because claim names are often URLs that contain dots.
     if (const wire::Json* const claim = within->find(name))
-      return claim->is(JsonKind::kNull) ? nullptr : claim;
+      return claim->is_kind(JsonKind::kNull) ? nullptr : claim;
     const std::size_t dot = name.find('.');
     if (dot == std::string_view::npos) break;
     within = within->find(name.substr(0, dot));
@@ -143,11 +143,11 @@ const wire::Json* find_claim(const wire::Json& claims, std::string_view name) {
 
 bool claim_contains(const wire::Json* claim, std::string_view value) {
   const auto is_it = [value](const wire::Json& each) {
-    return each.is(JsonKind::kString) && each.text() == value;
+    return each.is_kind(JsonKind::kString) && each.text() == value;
   };
   if (claim == nullptr) return false;
-  return claim->is(JsonKind::kArray) ? std::any_of(claim->items().begin(), claim->items().end(), is_it)
-                                     : is_it(*claim);
+  return claim->is_kind(JsonKind::kArray) ? std::any_of(claim->items().begin(), claim->items().end(), is_it)
+                                          : is_it(*claim);
 }
 
 bool claims_satisfy(const wire::Json& claims, std::string_view condition) {
@@ -155,7 +155,7 @@ bool claims_satisfy(const wire::Json& claims, std::string_view condition) {
   const wire::Json* const claim = find_claim(claims, name);
   if (claim == nullptr || name.size() == condition.size()) return claim != nullptr;
   const std::string_view pattern = condition.substr(name.size() + 1);
-  if (claim->is(JsonKind::kArray)) {
+  if (claim->is_kind(JsonKind::kArray)) {
     return std::any_of(claim->items().begin(), claim->items().end(),
                        [pattern](const wire::Json& each) { return value_matches(each, pattern); });
   }
@@ -169,7 +169,7 @@ std::string claim_to_header_value(const wire::Json& claim) {
     return fits_header(each) && each.text().find(',') == std::string::npos;
   };
   std::string value;
-  if (claim.is(JsonKind::kArray) && std::all_of(claim.items().begin(), claim.items().end(), fits_list)) {
+  if (claim.is_kind(JsonKind::kArray) && std::all_of(claim.items().begin(), claim.items().end(), fits_list)) {
     for (const wire::Json& each : claim.items()) value.append(value.empty() ? "" : ",").append(each.text());
     return value;
   }

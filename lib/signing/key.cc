@@ -76,9 +76,9 @@ int no_password(char*, int, int, void*) { return -1; }
 
 }  // namespace
 
-Result<Key> Key::adopt(EVP_PKEY* key, bool can_sign) {
+Result<SignatureKey> SignatureKey::from_owned_evp_pkey(EVP_PKEY* key, bool can_sign) {
   if (key == nullptr) return bad_key("the key is malformed, or has a password");
-  Key made;
+  SignatureKey made;
   made.key_.reset(key, EVP_PKEY_free);
   made.bits_ = EVP_PKEY_get_bits(key);
   made.can_sign_ = can_sign;
@@ -102,19 +102,19 @@ Result<Key> Key::adopt(EVP_PKEY* key, bool can_sign) {
   return made;
 }
 
-Result<Key> Key::from_pem(std::string_view block) {
+Result<SignatureKey> SignatureKey::from_pem(std::string_view block) {
   const std::string_view first_line = block.substr(0, block.find('\n'));
   const Owned<BIO, BIO_free> input(BIO_new_mem_buf(block.data(), static_cast<int>(block.size())));
-  if (!input) return adopt(nullptr, false);
+  if (!input) return from_owned_evp_pkey(nullptr, false);
   if (first_line.find("PRIVATE KEY") != std::string_view::npos)
-    return adopt(PEM_read_bio_PrivateKey(input.get(), nullptr, no_password, nullptr), true);
+    return from_owned_evp_pkey(PEM_read_bio_PrivateKey(input.get(), nullptr, no_password, nullptr), true);
   if (first_line.find("CERTIFICATE") == std::string_view::npos)
-    return adopt(PEM_read_bio_PUBKEY(input.get(), nullptr, no_password, nullptr), false);
+    return from_owned_evp_pkey(PEM_read_bio_PUBKEY(input.get(), nullptr, no_password, nullptr), false);
   const Owned<X509, X509_free> certificate(PEM_read_bio_X509(input.get(), nullptr, no_password, nullptr));
-  return adopt(certificate ? X509_get_pubkey(certificate.get()) : nullptr, false);
+  return from_owned_evp_pkey(certificate ? X509_get_pubkey(certificate.get()) : nullptr, false);
 }
 
-Result<Key> Key::from_rsa(std::string_view modulus, std::string_view exponent) {
+Result<SignatureKey> SignatureKey::from_rsa(std::string_view modulus, std::string_view exponent) {
   const Parameters parameters(OSSL_PARAM_BLD_new());
   const Number n = to_bignum(modulus);
   const Number e = to_bignum(exponent);
@@ -122,10 +122,10 @@ Result<Key> Key::from_rsa(std::string_view modulus, std::string_view exponent) {
   const bool is_built = parameters && n && e && BN_is_odd(e.get()) == 1 && BN_is_one(e.get()) == 0 &&
                         OSSL_PARAM_BLD_push_BN(parameters.get(), OSSL_PKEY_PARAM_RSA_N, n.get()) == 1 &&
                         OSSL_PARAM_BLD_push_BN(parameters.get(), OSSL_PKEY_PARAM_RSA_E, e.get()) == 1;
-  return adopt(is_built ? build_public_key("RSA", parameters) : nullptr, false);
+  return from_owned_evp_pkey(is_built ? build_public_key("RSA", parameters) : nullptr, false);
 }
 
-Result<Key> Key::from_ec(const std::string& curve, std::string_view x, std::string_view y) {
+Result<SignatureKey> SignatureKey::from_ec(const std::string& curve, std::string_view x, std::string_view y) {
   const Parameters parameters(OSSL_PARAM_BLD_new());
   const std::string point = std::string("\x04").append(x).append(y);
   const bool is_built =
@@ -133,24 +133,24 @@ Result<Key> Key::from_ec(const std::string& curve, std::string_view x, std::stri
       OSSL_PARAM_BLD_push_utf8_string(parameters.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0) == 1 &&
       OSSL_PARAM_BLD_push_octet_string(parameters.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(),
                                        point.size()) == 1;
-  return adopt(is_built ? build_public_key("EC", parameters) : nullptr, false);
+  return from_owned_evp_pkey(is_built ? build_public_key("EC", parameters) : nullptr, false);
 }
 
-Result<Key> Key::from_ed25519(std::string_view bytes) {
-  return adopt(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, as_unsigned_bytes(bytes), bytes.size()),
-               false);
+Result<SignatureKey> SignatureKey::from_ed25519(std::string_view bytes) {
+  return from_owned_evp_pkey(
+      EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, as_unsigned_bytes(bytes), bytes.size()), false);
 }
 
-Result<Key> Key::from_secret(std::string bytes) {
+Result<SignatureKey> SignatureKey::from_secret(std::string bytes) {
   if (bytes.size() < kMinSecretBytes) return bad_key("a secret needs at least 16 bytes (32 hex digits)");
-  Key made;
+  SignatureKey made;
   made.can_sign_ = true;
   made.secret_ = std::move(bytes);
   return made;
 }
 
-bool Key::verify_signature(const SignatureScheme& scheme, std::string_view message,
-                           std::string_view signature) const {
+bool SignatureKey::verify_signature(const SignatureScheme& scheme, std::string_view message,
+                                    std::string_view signature) const {
   if (kind_ == Kind::kSecret) {
     const Result<std::string> own = sign(scheme.digest, message);
     return own && equals_in_constant_time(*own, signature);
@@ -175,7 +175,7 @@ bool Key::verify_signature(const SignatureScheme& scheme, std::string_view messa
   return holds;
 }
 
-Result<std::string> Key::sign(DigestAlgorithm digest, std::string_view message) const {
+Result<std::string> SignatureKey::sign(DigestAlgorithm digest, std::string_view message) const {
   std::size_t size = key_ ? static_cast<std::size_t>(EVP_PKEY_get_size(key_.get())) : EVP_MAX_MD_SIZE;
   std::string signature(size, '\0');
   auto* const to = reinterpret_cast<unsigned char*>(signature.data());

@@ -24,23 +24,24 @@ struct SignatureScheme {
 
 // A public key, a private key or a shared secret. Immutable, cheap to copy and thread-safe. Error messages
 // never contain key material.
-class Key {
+class SignatureKey {
  public:
   enum class Kind : std::uint8_t { kRsa, kEc, kEd25519, kSecret };
   static constexpr int kMinRsaBits = 2048;
   static constexpr std::size_t kMinSecretBytes = 16;
 
   // Parses one PEM block: a public key, a certificate, or an unencrypted private key.
-  [[nodiscard]] static Result<Key> from_pem(std::string_view block);
+  [[nodiscard]] static Result<SignatureKey> from_pem(std::string_view block);
   // from_rsa(), from_ec() and from_ed25519() build a public key from its raw bytes; numbers are big-endian.
   // `curve` is "P-256", "P-384" or "P-521".
-  [[nodiscard]] static Result<Key> from_rsa(std::string_view modulus, std::string_view exponent);
-  [[nodiscard]] static Result<Key> from_ec(const std::string& curve, std::string_view x, std::string_view y);
-  [[nodiscard]] static Result<Key> from_ed25519(std::string_view bytes);
-  [[nodiscard]] static Result<Key> from_secret(std::string bytes);
+  [[nodiscard]] static Result<SignatureKey> from_rsa(std::string_view modulus, std::string_view exponent);
+  [[nodiscard]] static Result<SignatureKey> from_ec(const std::string& curve, std::string_view x,
+                                                    std::string_view y);
+  [[nodiscard]] static Result<SignatureKey> from_ed25519(std::string_view bytes);
+  [[nodiscard]] static Result<SignatureKey> from_secret(std::string bytes);
 
   Kind kind() const { return kind_; }
-  int bits() const { return bits_; }
+  int key_size_bits() const { return bits_; }
   bool can_sign() const { return can_sign_; }
 
   // Returns true if `signature` is valid for `message`. A shared secret verifies an HMAC.
@@ -52,7 +53,7 @@ class Key {
 
  private:
   // Takes ownership of `key`. Fails if it is nullptr or unsupported.
-  [[nodiscard]] static Result<Key> adopt(evp_pkey_st* key, bool can_sign);
+  [[nodiscard]] static Result<SignatureKey> from_owned_evp_pkey(evp_pkey_st* key, bool can_sign);
 
   Kind kind_ = Kind::kSecret;
   int bits_ = 0;

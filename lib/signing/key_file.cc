@@ -15,18 +15,18 @@ Failure bad_file(std::string why) {
 
 std::string string_member(const wire::Json& key, std::string_view name) {
   const wire::Json* const value = key.find(name);
-  return value != nullptr && value->is(wire::Json::Kind::kString) ? value->text() : std::string();
+  return value != nullptr && value->is_kind(wire::Json::Kind::kString) ? value->text() : std::string();
 }
 
-Result<Key> read_web_key(const wire::Json& key) {
+Result<SignatureKey> read_web_key(const wire::Json& key) {
   const auto bytes = [&](std::string_view name) {
     return from_base64url(string_member(key, name)).value_or("");
   };
   const std::string type = string_member(key, "kty");
-  if (type == "RSA") return Key::from_rsa(bytes("n"), bytes("e"));
-  if (type == "EC") return Key::from_ec(string_member(key, "crv"), bytes("x"), bytes("y"));
-  if (type == "OKP" && string_member(key, "crv") == "Ed25519") return Key::from_ed25519(bytes("x"));
-  if (type == "oct") return Key::from_secret(bytes("k"));
+  if (type == "RSA") return SignatureKey::from_rsa(bytes("n"), bytes("e"));
+  if (type == "EC") return SignatureKey::from_ec(string_member(key, "crv"), bytes("x"), bytes("y"));
+  if (type == "OKP" && string_member(key, "crv") == "Ed25519") return SignatureKey::from_ed25519(bytes("x"));
+  if (type == "oct") return SignatureKey::from_secret(bytes("k"));
   return bad_file("the key's type must be RSA, EC, Ed25519 or oct");
 }
 
@@ -39,14 +39,14 @@ Result<Keys> check_key_count(Keys keys) {
 Result<Keys> read_set(std::string_view text, bool is_published) {
   const Result<wire::Json> set = wire::Json::parse(text);
   const wire::Json* const list = set ? set->find("keys") : nullptr;
-  if (list == nullptr || !list->is(wire::Json::Kind::kArray))
+  if (list == nullptr || !list->is_kind(wire::Json::Kind::kArray))
     return bad_file("the text is not a JSON Web Key Set: an object with the array \"keys\"");
   Keys keys;
   for (std::size_t i = 0; i < list->items().size() && keys.size() <= kMaxKeys; ++i) {
     const wire::Json& each = list->items()[i];
     if (string_member(each, "use") == "enc") continue;
-    Result<Key> key = read_web_key(each);
-    if (is_published && (!key || key->kind() == Key::Kind::kSecret)) continue;
+    Result<SignatureKey> key = read_web_key(each);
+    if (is_published && (!key || key->kind() == SignatureKey::Kind::kSecret)) continue;
     if (!key) return bad_file("keys[" + std::to_string(i) + "]: " + key.error().context);
     keys.push_back({*std::move(key), string_member(each, "kid"), string_member(each, "alg")});
   }
@@ -61,11 +61,11 @@ std::size_t entry_size(std::string_view text) {
   return std::min(text.find('\n', last_line), text.size());
 }
 
-Result<Key> read_entry(std::string_view entry) {
-  if (entry.starts_with("-----BEGIN ")) return Key::from_pem(entry);
+Result<SignatureKey> read_entry(std::string_view entry) {
+  if (entry.starts_with("-----BEGIN ")) return SignatureKey::from_pem(entry);
   std::optional<std::string> secret = from_hex(entry.substr(0, entry.find_last_not_of(kSpace) + 1));
   if (!secret) return bad_file("found neither a key in PEM nor a secret in hex digits");
-  return Key::from_secret(*std::move(secret));
+  return SignatureKey::from_secret(*std::move(secret));
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ Result<Keys> parse_key_file(std::string_view text) {
     const std::string_view entry = text.substr(at, entry_size(text.substr(at)));
     // Skip comments, and the EC PARAMETERS block that `openssl ecparam -genkey` writes before the key.
     if (!entry.starts_with('#') && !entry.starts_with("-----BEGIN EC PARAMETERS")) {
-      Result<Key> key = read_entry(entry);
+      Result<SignatureKey> key = read_entry(entry);
       const std::string_view above = text.substr(0, at);
       if (!key) {
         return bad_file("line " + std::to_string(1 + std::count(above.begin(), above.end(), '\n')) + ": " +

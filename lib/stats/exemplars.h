@@ -23,7 +23,7 @@ using ExemplarsByCell = std::map<std::size_t, Exemplar>;
 // during a scrape.
 class Exemplars {
  public:
-  void put(std::size_t cell, Exemplar exemplar) EXCLUDES(mutex_) {
+  void set_bucket_exemplar(std::size_t cell, Exemplar exemplar) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     latest_.insert_or_assign(cell, std::move(exemplar));
   }

@@ -17,7 +17,8 @@
 //   counters.adjust_gauge(stats::kConnections, +1, stats::Transport::kTls);
 //   counters.observe(stats::kRequestDuration, microseconds, stats::CacheResult::kHit);
 //
-// A wrong or missing label does not compile. Labels of a registered set are written stats::label<T>(value).
+// A wrong or missing label does not compile. Labels of a registered set are written
+// stats::to_label_value<T>(value).
 namespace meridian::stats {
 
 // The program that exports a metric.
@@ -40,7 +41,7 @@ struct Labels {
 // Casts an application's enum value to the metric label type `Registered`. The names of that label's values
 // are supplied at startup by Registry::register_labels().
 template <class Registered, class E>
-constexpr Registered label(E value) {
+constexpr Registered to_label_value(E value) {
   return static_cast<Registered>(static_cast<std::uint8_t>(value));
 }
 
@@ -121,7 +122,7 @@ constexpr std::size_t first_cell_index(PerThreadMetric row) {
 }
 }  // namespace layout
 
-// Metrics that are collected by callbacks at each scrape (Registry::add_source).
+// Metrics that are collected by callbacks at each scrape (Registry::add_scrape_callback).
 enum class SourcedMetric : std::uint8_t {
 #define COUNTER(id, program, name, labels, help)
 #define LEVEL(id, program, name, labels, help)
@@ -192,7 +193,8 @@ class alignas(64) ThreadCounters {
                     std::int64_t wall_ms, std::type_identity_t<L>... labels) {
     const std::size_t first = histogram.first + histogram.kStride * Labels<L...>::index(labels...);
     value = std::max<std::int64_t>(value, 0);
-    exemplars_.put(first + histogram.bucket_index(value), {std::string(trace_id), value, wall_ms});
+    exemplars_.set_bucket_exemplar(first + histogram.bucket_index(value),
+                                   {std::string(trace_id), value, wall_ms});
   }
   const Exemplars& exemplars() const { return exemplars_; }
 

@@ -70,21 +70,22 @@ double seconds(const timeval& time) {
 void report_process_metrics(MetricSink& scrape) {
   rusage usage{};
   if (getrusage(RUSAGE_SELF, &usage) == 0) {
-    scrape.set(SourcedMetric::kProcessCpu, seconds(usage.ru_utime) + seconds(usage.ru_stime));
+    scrape.report_value(SourcedMetric::kProcessCpu, seconds(usage.ru_utime) + seconds(usage.ru_stime));
   }
   ProcStat stat;
   if (read_stat(stat)) {
-    scrape.set(SourcedMetric::kProcessResident,
-               stat.resident_pages * static_cast<double>(sysconf(_SC_PAGESIZE)));
-    scrape.set(SourcedMetric::kProcessVirtual, stat.virtual_bytes);
-    scrape.set(SourcedMetric::kProcessThreads, stat.threads);
-    scrape.set(SourcedMetric::kProcessStart,
-               boot_time_s() + stat.start_ticks / static_cast<double>(sysconf(_SC_CLK_TCK)));
+    scrape.report_value(SourcedMetric::kProcessResident,
+                        stat.resident_pages * static_cast<double>(sysconf(_SC_PAGESIZE)));
+    scrape.report_value(SourcedMetric::kProcessVirtual, stat.virtual_bytes);
+    scrape.report_value(SourcedMetric::kProcessThreads, stat.threads);
+    scrape.report_value(SourcedMetric::kProcessStart,
+                        boot_time_s() + stat.start_ticks / static_cast<double>(sysconf(_SC_CLK_TCK)));
   }
-  if (const int count = open_descriptors(); count >= 0) scrape.set(SourcedMetric::kProcessFds, count);
+  if (const int count = open_descriptors(); count >= 0)
+    scrape.report_value(SourcedMetric::kProcessFds, count);
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
-    scrape.set(SourcedMetric::kProcessMaxFds, static_cast<double>(limit.rlim_cur));
+    scrape.report_value(SourcedMetric::kProcessMaxFds, static_cast<double>(limit.rlim_cur));
 }
 
 }  // namespace meridian::stats

@@ -34,7 +34,7 @@ std::shared_ptr<LabelNames> fixed_names() {
   return names;
 }
 
-class RegistryImpl final : public Registry {
+class RegistryImpl final : public MetricsRegistry {
  public:
   RegistryImpl(Program program, std::string version)
       : program_(program), version_(std::move(version)), names_(fixed_names()) {}
@@ -53,7 +53,7 @@ class RegistryImpl final : public Registry {
     names_ = std::move(names);
   }
 
-  std::unique_ptr<SourceHandle> add_source(std::function<void(MetricSink&)> read) override {
+  std::unique_ptr<SourceHandle> add_scrape_callback(std::function<void(MetricSink&)> read) override {
     MutexLock lock(mutex_);
     sources_.push_back(std::move(read));
     return std::make_unique<SourceImpl>(*this, std::prev(sources_.end()));
@@ -79,8 +79,8 @@ class RegistryImpl final : public Registry {
       }
     }
     report_process_metrics(to.sourced);
-    to.sourced.set(SourcedMetric::kBuildInfo, 1, {name_of(program_), version_});
-    to.sourced.set(SourcedMetric::kBugs, static_cast<double>(bug_count()), {});
+    to.sourced.report_value(SourcedMetric::kBuildInfo, 1, {name_of(program_), version_});
+    to.sourced.report_value(SourcedMetric::kBugs, static_cast<double>(bug_count()), {});
     to.sourced.sort_and_merge();
   }
 
@@ -114,13 +114,13 @@ class RegistryImpl final : public Registry {
 
 }  // namespace
 
-std::string Registry::scrape_as_text(TextFormat format) {
+std::string MetricsRegistry::scrape_as_text(TextFormat format) {
   MetricsSnapshot reading = run_source_callbacks();
   read_thread_counters(reading);
   return to_text(reading, format);
 }
 
-std::unique_ptr<Registry> Registry::create(Program program, std::string version) {
+std::unique_ptr<MetricsRegistry> MetricsRegistry::create(Program program, std::string version) {
   return std::make_unique<RegistryImpl>(program, std::move(version));
 }
 

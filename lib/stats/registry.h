@@ -14,12 +14,12 @@ namespace meridian::stats {
 // All metrics of a process: its per-thread counters, and sources that are called at each scrape. There is one
 // registry per process, created before the threads and destroyed after them. Thread-safe; never used on the
 // cache hit path.
-class Registry {
+class MetricsRegistry {
  public:
   // Creates the registry. `version` is exported in meridian_build_info. Process metrics (CPU, memory,
   // descriptors) are built in.
-  [[nodiscard]] static std::unique_ptr<Registry> create(Program program, std::string version);
-  virtual ~Registry() = default;
+  [[nodiscard]] static std::unique_ptr<MetricsRegistry> create(Program program, std::string version);
+  virtual ~MetricsRegistry() = default;
 
   // Creates the counters for one thread. They live as long as the registry.
   virtual ThreadCounters& add_thread_counters() = 0;
@@ -34,7 +34,8 @@ class Registry {
    public:
     virtual ~SourceHandle() = default;
   };
-  [[nodiscard]] virtual std::unique_ptr<SourceHandle> add_source(std::function<void(MetricSink&)> read) = 0;
+  [[nodiscard]] virtual std::unique_ptr<SourceHandle> add_scrape_callback(
+      std::function<void(MetricSink&)> read) = 0;
 
   // A scrape has three steps: run_source_callbacks() runs the source callbacks on their thread;
   // read_thread_counters() adds the per-thread counters and process metrics, on any thread; and to_text()

@@ -11,8 +11,8 @@ namespace meridian::stats {
 // in a name or address.
 constexpr char kEnd = '\0';
 
-void CollectedMetricValues::set(SourcedMetric metric, double value,
-                                std::initializer_list<std::string_view> labels) {
+void CollectedMetricValues::report_value(SourcedMetric metric, double value,
+                                         std::initializer_list<std::string_view> labels) {
   if (begin_series(metric, labels, false)) series_.back().value = value;
 }
 

@@ -18,10 +18,10 @@ class MetricSink {
   // Reports the value of one series. `labels` has one value per label in the metric's definition, in order.
   // Values for the same metric and labels in one scrape are summed, so each component may report its own
   // share.
-  virtual void set(SourcedMetric metric, double value,
-                   std::initializer_list<std::string_view> labels = {}) = 0;
-  // Like set(), for a SOURCED_HISTOGRAM. `counts` has the non-cumulative count of each bucket, followed by
-  // the overflow bucket. `sum` is the sum of all samples in the buckets' raw unit.
+  virtual void report_value(SourcedMetric metric, double value,
+                            std::initializer_list<std::string_view> labels = {}) = 0;
+  // Like report_value(), for a SOURCED_HISTOGRAM. `counts` has the non-cumulative count of each bucket,
+  // followed by the overflow bucket. `sum` is the sum of all samples in the buckets' raw unit.
   virtual void set_histogram(SourcedMetric metric, std::span<const std::uint64_t> counts, std::uint64_t sum,
                              std::initializer_list<std::string_view> labels = {}) = 0;
 
@@ -35,7 +35,8 @@ class CollectedMetricValues final : public MetricSink {
  public:
   explicit CollectedMetricValues(Program program) : program_(program) {}
 
-  void set(SourcedMetric metric, double value, std::initializer_list<std::string_view> labels) override;
+  void report_value(SourcedMetric metric, double value,
+                    std::initializer_list<std::string_view> labels) override;
   void set_histogram(SourcedMetric metric, std::span<const std::uint64_t> counts, std::uint64_t sum,
                      std::initializer_list<std::string_view> labels) override;
 

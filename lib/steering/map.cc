@@ -9,10 +9,10 @@
 namespace meridian::steering {
 
 SteeringMap::SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
-                         const std::vector<std::vector<SteeringShare>>& cells, std::int64_t stepped_ms)
+                         const std::vector<std::vector<RegionTrafficShare>>& cells, std::int64_t stepped_ms)
     : regions_(std::move(regions)), site_classes_(std::move(classes)), last_rebalance_ms_(stepped_ms) {
   CHECK(cells.size() == site_classes_.size() * geo::all_areas().size());
-  for (const std::vector<SteeringShare>& cell : cells) {
+  for (const std::vector<RegionTrafficShare>& cell : cells) {
     begins_.push_back(static_cast<std::uint32_t>(shares_.size()));
     shares_.insert(shares_.end(), cell.begin(), cell.end());
   }
@@ -34,16 +34,16 @@ std::optional<SteeringMap::ClassId> SteeringMap::find_site_class(RegionConstrain
   return static_cast<ClassId>(found - site_classes_.begin());
 }
 
-std::span<const SteeringShare> SteeringMap::region_shares(ClassId site_class, geo::AreaId area) const {
+std::span<const RegionTrafficShare> SteeringMap::region_shares(ClassId site_class, geo::AreaId area) const {
   const std::size_t cell = site_class * geo::all_areas().size() + area;
   return std::span(shares_).subspan(begins_[cell], begins_[cell + 1] - begins_[cell]);
 }
 
 std::uint16_t SteeringMap::region_for_client(ClassId site_class, geo::AreaId area,
                                              std::uint64_t network) const {
-  const std::span<const SteeringShare> all = region_shares(site_class, area);
+  const std::span<const RegionTrafficShare> all = region_shares(site_class, area);
   std::uint64_t place = (network >> 32U) * kParts >> 32U;
-  for (const SteeringShare& share : all) {
+  for (const RegionTrafficShare& share : all) {
     if (place < share.parts) return share.region;
     place -= share.parts;
   }

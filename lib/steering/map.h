@@ -31,10 +31,10 @@ struct RegionConstraint {
 };
 
 // The fraction of one geographic area's clients that is sent to one region.
-struct SteeringShare {
+struct RegionTrafficShare {
   std::uint16_t region = 0;  // index into SteeringMap::regions()
   std::uint16_t parts = 0;   // size of the share, out of SteeringMap::kParts
-  bool operator==(const SteeringShare&) const = default;
+  bool operator==(const RegionTrafficShare&) const = default;
 };
 
 // Maps clients to regions, for each geographic area and site class (the sites with the same
@@ -61,7 +61,7 @@ class SteeringMap {
   // Creates a map from `cells`, which holds the regions' traffic shares for each site class and area, indexed
   // by class and then by area. The shares of each cell add up to kParts.
   SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
-              const std::vector<std::vector<SteeringShare>>& cells, std::int64_t stepped_ms);
+              const std::vector<std::vector<RegionTrafficShare>>& cells, std::int64_t stepped_ms);
 
   // The regions, sorted by name as in the snapshot that the map was made from. Includes regions that serve no
   // clients.
@@ -76,7 +76,7 @@ class SteeringMap {
   // Returns how an area's clients are split among regions for a site class; never empty. The shares cover
   // consecutive ranges of the client network hash, in list order. A region appears more than once if it
   // serves several separate ranges.
-  std::span<const SteeringShare> region_shares(ClassId site_class, geo::AreaId area) const;
+  std::span<const RegionTrafficShare> region_shares(ClassId site_class, geo::AreaId area) const;
   // Returns the index of the region that serves a client. `network` comes from network_hash().
   std::uint16_t region_for_client(ClassId site_class, geo::AreaId area, std::uint64_t network) const;
 
@@ -91,7 +91,7 @@ class SteeringMap {
   std::vector<Region> regions_;
   std::vector<RegionConstraint> site_classes_;
   std::vector<std::uint32_t> begins_;  // start offset of each cell in `shares_`, plus the end offset
-  std::vector<SteeringShare> shares_;
+  std::vector<RegionTrafficShare> shares_;
   std::int64_t last_rebalance_ms_ = 0;
 };
 
@@ -105,7 +105,7 @@ std::uint64_t network_hash(std::string_view address);
 // Serializes the map as JSON. Areas and regions are written by name, because releases may define different
 // geographic areas. If the text lacks an area, parse_steering_map() routes it like the nearest area in the
 // text.
-std::string to_text(const SteeringMap& map);
+std::string serialize_steering_map(const SteeringMap& map);
 [[nodiscard]] Result<SteeringMap> parse_steering_map(std::string_view text);
 
 }  // namespace meridian::steering

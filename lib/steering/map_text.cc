@@ -15,9 +15,9 @@ constexpr std::size_t kMaxNameBytes = 255;
 constexpr std::size_t kMaxCountries = 300;
 
 // Formats shares like "eu-west 60, us-east 40".
-std::string shares_text(const SteeringMap& map, std::span<const SteeringShare> shares) {
+std::string shares_text(const SteeringMap& map, std::span<const RegionTrafficShare> shares) {
   std::string text;
-  for (const SteeringShare& share : shares)
+  for (const RegionTrafficShare& share : shares)
     text.append(text.empty() ? "" : ", ")
         .append(map.regions()[share.region].name)
         .append(" ")
@@ -29,7 +29,7 @@ Failure wrong_map(const std::string& what) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "the map is malformed: " + what);
 }
 
-// Parses the output of to_text().
+// Parses the output of serialize_steering_map().
 class MapReader {
  public:
   Result<SteeringMap> read(const wire::Json& json) {
@@ -38,7 +38,7 @@ class MapReader {
     const wire::Json* const regions = fields.read_array("regions", kMaxRegions);
     const wire::Json* const classes = fields.read_array("classes", kMaxClasses + 1);
     fields.allow_unknown();
-    if (auto read = fields.finish(); !read) return Failure(read.error());
+    if (auto read = fields.finish_validation(); !read) return Failure(read.error());
     for (const wire::Json& region : regions->items()) {
       if (auto read = read_region(region); !read) return Failure(read.error());
     }
@@ -60,9 +60,9 @@ class MapReader {
     SteeringMap::Region region;
     region.name = fields.read_string("name", 1, kMaxNameBytes);
     region.is_excluded = fields.read_bool_or("out", false);
-    if (fields.has("back_ms")) region.back_ms = fields.read_time_ms("back_ms");
+    if (fields.has_member("back_ms")) region.back_ms = fields.read_time_ms("back_ms");
     fields.allow_unknown();
-    if (auto read = fields.finish(); !read) return read;
+    if (auto read = fields.finish_validation(); !read) return read;
     if (!regions_.empty() && regions_.back().name >= region.name)
       return wrong_map("the regions are not in the order of their names");
     regions_.push_back(std::move(region));
@@ -76,7 +76,7 @@ class MapReader {
     std::string countries = fields.read_string_or("countries", "", kMaxCountries * 3);
     const wire::Json* const served = fields.read_array("served", geo::all_areas().size() * 2);
     fields.allow_unknown();
-    if (auto read = fields.finish(); !read) return read;
+    if (auto read = fields.finish_validation(); !read) return read;
     RegionConstraint constraint;
     for (std::string_view rest = regions; !rest.empty();) {
       constraint.regions.emplace_back(wire::consume_until(" ", rest));
@@ -90,7 +90,7 @@ class MapReader {
     if (!classes_.empty() && !(classes_.back() < constraint)) return wrong_map(path + " is out of order");
     classes_.push_back(std::move(constraint));
 
-    std::vector<std::vector<SteeringShare>> cells(geo::all_areas().size());
+    std::vector<std::vector<RegionTrafficShare>> cells(geo::all_areas().size());
     for (const wire::Json& group : served->items()) {
       if (auto read = read_group(group, path, cells); !read) return read;
     }
@@ -100,13 +100,13 @@ class MapReader {
   }
 
   Result<void> read_group(const wire::Json& json, const std::string& path,
-                          std::vector<std::vector<SteeringShare>>& cells) {
+                          std::vector<std::vector<RegionTrafficShare>>& cells) {
     wire::JsonObjectReader fields(json, path + ".served");
     const std::string areas = fields.read_string("areas", 1, kLimits.bytes);
     const std::string by = fields.read_string("by", 1, kLimits.bytes);
     fields.allow_unknown();
-    if (auto read = fields.finish(); !read) return read;
-    const std::vector<SteeringShare> shares = parse_shares(by);
+    if (auto read = fields.finish_validation(); !read) return read;
+    const std::vector<RegionTrafficShare> shares = parse_shares(by);
     if (shares.empty()) return wrong_map(path + " has the shares \"" + by.substr(0, kMaxNameBytes) + "\"");
     for (std::string_view rest = areas; !rest.empty();) {
       const auto area = geo::find_area(wire::consume_until(" ", rest));
@@ -118,8 +118,8 @@ class MapReader {
   }
 
   // Parses the output of shares_text(). Returns an empty vector if the text is malformed.
-  std::vector<SteeringShare> parse_shares(std::string_view text) const {
-    std::vector<SteeringShare> shares;
+  std::vector<RegionTrafficShare> parse_shares(std::string_view text) const {
+    std::vector<RegionTrafficShare> shares;
     std::uint64_t sum = 0;
     while (!text.empty()) {
       std::string_view each = wire::consume_until(", ", text);
@@ -133,12 +133,12 @@ class MapReader {
           {static_cast<std::uint16_t>(region - regions_.begin()), static_cast<std::uint16_t>(*parts)});
       sum += *parts;
     }
-    return sum == SteeringMap::kParts ? shares : std::vector<SteeringShare>();
+    return sum == SteeringMap::kParts ? shares : std::vector<RegionTrafficShare>();
   }
 
   // Fills in the geographic areas that the parsed map does not mention. Each gets the traffic split of the
   // nearest area that the map does mention. Returns false if the map mentions no area.
-  static bool fill_missing_areas(std::vector<std::vector<SteeringShare>>& cells) {
+  static bool fill_missing_areas(std::vector<std::vector<RegionTrafficShare>>& cells) {
     std::vector<std::size_t> known;
     for (std::size_t i = 0; i < cells.size(); ++i) {
       if (!cells[i].empty()) known.push_back(i);
@@ -158,7 +158,7 @@ class MapReader {
 
   std::vector<SteeringMap::Region> regions_;
   std::vector<RegionConstraint> classes_;
-  std::vector<std::vector<SteeringShare>> cells_;
+  std::vector<std::vector<RegionTrafficShare>> cells_;
 };
 
 void write_class(const SteeringMap& map, SteeringMap::ClassId of, wire::JsonWriter& to) {
@@ -166,7 +166,7 @@ void write_class(const SteeringMap& map, SteeringMap::ClassId of, wire::JsonWrit
   std::string regions, countries;
   for (const std::string& name : constraint.regions) regions.append(regions.empty() ? "" : " ").append(name);
   for (const geo::Country country : constraint.countries)
-    countries.append(countries.empty() ? "" : " ").append(country.text());
+    countries.append(countries.empty() ? "" : " ").append(country.iso_code());
   to.begin_object();
   if (!regions.empty()) to.key("regions").string(regions);
   if (!countries.empty()) to.key("countries").string(countries);
@@ -183,7 +183,7 @@ void write_class(const SteeringMap& map, SteeringMap::ClassId of, wire::JsonWrit
 
 }  // namespace
 
-std::string to_text(const SteeringMap& map) {
+std::string serialize_steering_map(const SteeringMap& map) {
   std::string text;
   wire::JsonWriter to(text);
   to.begin_object().key("stepped_ms").integer(map.last_rebalance_ms()).key("regions").begin_array();

@@ -50,7 +50,7 @@ std::string_view describe(BodyRecordError error) {
   CHECK(false);
 }
 
-BodyRecordError BodyRecordDecoder::add(const SharedBytes& input, std::deque<SharedBytes>& verified) {
+BodyRecordError BodyRecordDecoder::feed(const SharedBytes& input, std::deque<SharedBytes>& verified) {
   for (std::size_t at = 0; at < input.size && error_ == BodyRecordError::kNone;) {
     if (has_ended_) return error_ = BodyRecordError::kDataAfterEnd;
     if (header_bytes_ < kRecordHeaderBytes) {

@@ -50,7 +50,7 @@ class BodyRecordDecoder {
   explicit BodyRecordDecoder(std::optional<std::uint64_t> length) : length_(length) {}
 
   // Consumes input that may be split anywhere, and appends released payloads to `verified`.
-  [[nodiscard]] BodyRecordError add(const SharedBytes& input, std::deque<SharedBytes>& verified);
+  [[nodiscard]] BodyRecordError feed(const SharedBytes& input, std::deque<SharedBytes>& verified);
   // Ends the input and appends any withheld payload to `verified`. Returns an error if the final record is
   // missing.
   [[nodiscard]] BodyRecordError finish(std::deque<SharedBytes>& verified);

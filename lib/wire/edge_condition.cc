@@ -6,7 +6,7 @@
 
 namespace meridian::wire {
 
-std::string serialize(const EdgeCondition& condition) {
+std::string serialize(const EdgeHealthHeader& condition) {
   std::string text;
   const auto add = [&text](std::string_view word) { text.append(text.empty() ? "" : " ").append(word); };
   if (condition.is_draining) add("draining");
@@ -18,8 +18,8 @@ std::string serialize(const EdgeCondition& condition) {
   return text;
 }
 
-EdgeCondition parse_edge_condition(std::string_view text) {
-  EdgeCondition condition;
+EdgeHealthHeader parse_edge_condition(std::string_view text) {
+  EdgeHealthHeader condition;
   while (!text.empty()) {
     const std::string_view word = text.substr(0, text.find(' '));
     text.remove_prefix(std::min(word.size() + 1, text.size()));
@@ -27,7 +27,7 @@ EdgeCondition parse_edge_condition(std::string_view text) {
     std::uint64_t token = 0;
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), token, 16);
     const bool is_token = error == std::errc() && end == word.data() + word.size();
-    if (is_token && condition.failing_sites.size() < EdgeCondition::kMaxSites)
+    if (is_token && condition.failing_sites.size() < EdgeHealthHeader::kMaxSites)
       condition.failing_sites.push_back(token);
   }
   return condition;

@@ -12,19 +12,19 @@ namespace meridian::wire {
 // to report.
 //
 //   Meridian-Condition: draining 9f3a6c0d1e2b4a57
-struct EdgeCondition {
+struct EdgeHealthHeader {
   static constexpr std::string_view kField = "Meridian-Condition";
   static constexpr std::size_t kMaxSites = 8;
 
   bool is_draining = false;
   std::vector<std::uint64_t>
       failing_sites;  // hashes (config::site_host_hash) of sites with many 5xx responses
-  bool operator==(const EdgeCondition&) const = default;
+  bool operator==(const EdgeHealthHeader&) const = default;
 };
 
-std::string serialize(const EdgeCondition& condition);
+std::string serialize(const EdgeHealthHeader& condition);
 // Parses a Meridian-Condition header value. Skips unknown words, which a later release may send, and sites
 // beyond kMaxSites.
-EdgeCondition parse_edge_condition(std::string_view text);
+EdgeHealthHeader parse_edge_condition(std::string_view text);
 
 }  // namespace meridian::wire

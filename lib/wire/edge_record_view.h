@@ -27,7 +27,7 @@ struct EdgeRecordView {
   // The Unix time at which the edge started or stopped being responsible for a share of its region's cache
   // keys. 0 means unknown, and probably long ago. Set only in state snapshots, not in events.
   std::int64_t since_ms = 0;
-  bool can_own_keys() const { return has_joined && !is_draining; }
+  bool can_own_cache_keys() const { return has_joined && !is_draining; }
   bool operator==(const EdgeRecordView&) const = default;
 };
 

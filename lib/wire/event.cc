@@ -27,37 +27,38 @@ std::string object_text(JsonObjectReader& fields, std::string_view name) {
 
 }  // namespace
 
-std::string_view name_of(Event::Type type) { return kTypes[static_cast<std::size_t>(type)]; }
+std::string_view name_of(ControlStreamEvent::Type type) { return kTypes[static_cast<std::size_t>(type)]; }
 
-std::string serialize(const Event& event) {
+std::string serialize(const ControlStreamEvent& event) {
   std::string line;
   line.reserve(event.body.size() + 192);
   JsonWriter writer(line);
   writer.begin_object().key("event").string(name_of(event.type));
   writer.key("epoch").number(event.epoch).key("seq").number(event.seq);
-  if (event.type == Event::Type::kDelta) writer.key("prev").number(event.prev);
+  if (event.type == ControlStreamEvent::Type::kDelta) writer.key("prev").number(event.prev);
   writer.key("chain").string(format_chain_checksum(event.chain)).key("time_ms").integer(event.time_ms);
-  if (event.type == Event::Type::kDelta)
+  if (event.type == ControlStreamEvent::Type::kDelta)
     writer.key("kind").string(event.kind).key("payload").raw_json(event.body);
-  if (event.type == Event::Type::kSnapshot) writer.key("state").raw_json(event.body);
-  if (event.type == Event::Type::kHeartbeat && !event.is_current) writer.key("current").boolean(false);
+  if (event.type == ControlStreamEvent::Type::kSnapshot) writer.key("state").raw_json(event.body);
+  if (event.type == ControlStreamEvent::Type::kHeartbeat && !event.is_current)
+    writer.key("current").boolean(false);
   writer.end_object();
   return line;
 }
 
-Result<Event> parse_event(std::string_view line) {
+Result<ControlStreamEvent> parse_event(std::string_view line) {
   const Result<Json> json = Json::parse(line, event_limits());
   if (!json) return Failure(json.error());
   JsonObjectReader fields(*json, "");
   // Members that a later version adds are ignored.
   fields.allow_unknown();
-  Event event;
+  ControlStreamEvent event;
   const std::string type = fields.read_string("event", 1, 16);
   const auto* const found = std::find(kTypes.begin(), kTypes.end(), type);
   if (found == kTypes.end()) {
     fields.report_invalid("event", "must be snapshot, delta or heartbeat");
   } else {
-    event.type = static_cast<Event::Type>(found - kTypes.begin());
+    event.type = static_cast<ControlStreamEvent::Type>(found - kTypes.begin());
   }
   event.epoch = fields.read_number("epoch");
   event.seq = fields.read_number("seq");
@@ -68,21 +69,21 @@ Result<Event> parse_event(std::string_view line) {
   } else {
     fields.report_invalid("chain", "must be 16 hex digits in lower case");
   }
-  if (event.type == Event::Type::kDelta) {
+  if (event.type == ControlStreamEvent::Type::kDelta) {
     event.prev = fields.read_number("prev");
     event.kind = fields.read_string("kind", 1, kMaxKindBytes);
     event.body = object_text(fields, "payload");
     if (event.prev >= event.seq) fields.report_invalid("prev", "must be smaller than seq");
-  } else if (event.type == Event::Type::kSnapshot) {
+  } else if (event.type == ControlStreamEvent::Type::kSnapshot) {
     event.body = object_text(fields, "state");
   } else {
     event.is_current = fields.read_bool_or("current", true);
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return event;
 }
 
-std::uint64_t next_chain_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
+std::uint64_t extend_log_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
                                   std::string_view kind, std::string_view payload) {
   std::string link = format_chain_checksum(chain);
   link.append(format_chain_checksum(seq))

@@ -30,7 +30,7 @@
 // checksum that it has computed. It has then missed events or follows a different history.
 namespace meridian::wire {
 
-struct Event {
+struct ControlStreamEvent {
   enum class Type : std::uint8_t { kSnapshot, kDelta, kHeartbeat };
   Type type = Type::kHeartbeat;
   std::uint64_t epoch = 0;
@@ -41,9 +41,9 @@ struct Event {
   bool is_current = true;    // heartbeats only: false if the sending control node cannot reach its log store
   std::string kind;          // deltas only: the entry kind, such as "purge"
   std::string body;          // JSON payload of a delta, or JSON state of a snapshot
-  bool operator==(const Event&) const = default;
+  bool operator==(const ControlStreamEvent&) const = default;
 };
-std::string_view name_of(Event::Type type);
+std::string_view name_of(ControlStreamEvent::Type type);
 
 // Maximum accepted length of an event line. Snapshots are the longest events.
 inline constexpr std::size_t kMaxEventBytes = 64 * 1024 * 1024;
@@ -51,13 +51,13 @@ inline constexpr std::size_t kMaxKindBytes = 32;
 
 // Returns the event as one line without a trailing newline. `body` must contain no newlines; JsonWriter and
 // Json write none.
-std::string serialize(const Event& event);
-[[nodiscard]] Result<Event> parse_event(std::string_view line);
+std::string serialize(const ControlStreamEvent& event);
+[[nodiscard]] Result<ControlStreamEvent> parse_event(std::string_view line);
 
 // Returns the running checksum of the event history after one more delta. `payload` is the text as
 // serialized. `time_ms` is hashed too, so that a purge lost from the log differs from an identical purge
 // issued later.
-std::uint64_t next_chain_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
+std::uint64_t extend_log_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
                                   std::string_view kind, std::string_view payload);
 
 // Converts a chain checksum to and from 16 hex digits, because not all JSON parsers preserve 64-bit integers.

@@ -2,14 +2,14 @@
 
 namespace meridian::wire {
 
-Result<void> EventStreamParser::parse_line(std::string_view line, std::vector<Event>& events) {
-  Result<Event> event = parse_event(line);
+Result<void> EventStreamParser::parse_line(std::string_view line, std::vector<ControlStreamEvent>& events) {
+  Result<ControlStreamEvent> event = parse_event(line);
   if (!event) return Failure(event.error());
   events.push_back(*std::move(event));
   return {};
 }
 
-Result<void> EventStreamParser::feed(std::string_view bytes, std::vector<Event>& events) {
+Result<void> EventStreamParser::feed(std::string_view bytes, std::vector<ControlStreamEvent>& events) {
   for (std::size_t end = bytes.find('\n'); end != std::string_view::npos; end = bytes.find('\n')) {
     std::string_view line = bytes.substr(0, end);
     bytes.remove_prefix(end + 1);

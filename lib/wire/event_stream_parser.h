@@ -18,12 +18,12 @@ class EventStreamParser {
 
   // Consumes `bytes` and appends the completed events to `events`. The parser must not be used after an
   // error.
-  [[nodiscard]] Result<void> feed(std::string_view bytes, std::vector<Event>& events);
+  [[nodiscard]] Result<void> feed(std::string_view bytes, std::vector<ControlStreamEvent>& events);
   // Returns true if no partial line is buffered.
   bool is_at_line_boundary() const { return rest_.empty(); }
 
  private:
-  [[nodiscard]] Result<void> parse_line(std::string_view line, std::vector<Event>& events);
+  [[nodiscard]] Result<void> parse_line(std::string_view line, std::vector<ControlStreamEvent>& events);
 
   const std::size_t max_line_bytes_;
   std::string rest_;

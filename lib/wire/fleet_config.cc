@@ -41,21 +41,21 @@ const FleetConfigVersion* FleetConfig::version_for_edge(std::string_view region,
   return stable_version();
 }
 
-bool FleetConfig::apply(std::string_view kind, const Json& payload) {
+bool FleetConfig::apply_log_entry(std::string_view kind, const Json& payload) {
   if (kind == "config-part") {
-    const Result<ConfigPart> part = parse_config_part(payload);
-    return part && apply(*part);
+    const Result<ConfigChunkLogEntry> part = parse_config_part(payload);
+    return part && apply_log_entry(*part);
   }
   if (kind == "config") {
     const Result<ConfigLogEntry> entry = parse_config_entry(payload);
-    return entry && apply(*entry);
+    return entry && apply_log_entry(*entry);
   }
   const Result<RolloutLogEntry> entry =
       kind == "rollout" ? parse_rollout_entry(payload) : fail(ErrorCode::kInvalid, ErrorSource::kClient, "");
-  return entry && apply(*entry);
+  return entry && apply_log_entry(*entry);
 }
 
-bool FleetConfig::apply(const ConfigPart& part) {
+bool FleetConfig::apply_log_entry(const ConfigChunkLogEntry& part) {
   const auto found = std::find_if(pending_.begin(), pending_.end(),
                                   [&](const auto& pending) { return pending->digest == part.digest; });
   const bool is_first = part.part == 0;
@@ -84,7 +84,7 @@ std::optional<FleetConfigVersion> FleetConfig::assemble_chunks(const ConfigLogEn
                             std::make_shared<const std::string>(std::move(text))};
 }
 
-bool FleetConfig::apply(const ConfigLogEntry& entry) {
+bool FleetConfig::apply_log_entry(const ConfigLogEntry& entry) {
   if (entry.version != version_ + 1 || entry.plan.stages.empty()) return false;
   const bool is_rollback = entry.restores != 0;
   // Only one version may be rolled out at a time, with one exception. If a roll-out is halted and there is no
@@ -107,7 +107,7 @@ bool FleetConfig::apply(const ConfigLogEntry& entry) {
   return true;
 }
 
-bool FleetConfig::apply(const RolloutLogEntry& entry) {
+bool FleetConfig::apply_log_entry(const RolloutLogEntry& entry) {
   if (!rollout_ || entry.version != rollout_->config_version.version) return false;
   const bool is_last = rollout_->stage + 1 == rollout_->plan.stages.size();
   switch (entry.step) {
@@ -135,7 +135,7 @@ bool FleetConfig::apply(const RolloutLogEntry& entry) {
   return true;
 }
 
-void FleetConfig::write(JsonWriter& to) const {
+void FleetConfig::write_json(JsonWriter& to) const {
   to.begin_object().key("version").number(version_);
   if (stable_version_) {
     to.key("stable").begin_object();
@@ -169,22 +169,22 @@ Result<FleetConfig> FleetConfig::parse(const Json& json) {
   const auto report_if_failed = [&fields](Result<void> finished) {
     if (!finished) fields.report_invalid("", finished.error().context);
   };
-  if (fields.has("stable")) {
+  if (fields.has_member("stable")) {
     if (const Json* const stable = fields.read_object("stable")) {
       JsonObjectReader inner(*stable, "config.stable");
       config.stable_version_ = parse_config_version(inner);
-      report_if_failed(inner.finish());
+      report_if_failed(inner.finish_validation());
     }
   }
-  if (fields.has("rollout")) {
+  if (fields.has_member("rollout")) {
     if (const Json* const rollout = fields.read_object("rollout")) {
       JsonObjectReader inner(*rollout, "config.rollout");
       Rollout& to = config.rollout_.emplace();
       to.config_version = parse_config_version(inner);
       to.stage = inner.read_number("stage", kMaxStages);
-      to.is_halted = inner.has("halted");
+      to.is_halted = inner.has_member("halted");
       if (to.is_halted) to.halt_reason = inner.read_string("halted", 0, kMaxMessageBytes);
-      if (inner.has("baseline_ppm")) to.baseline_ppm = inner.read_number("baseline_ppm");
+      if (inner.has_member("baseline_ppm")) to.baseline_ppm = inner.read_number("baseline_ppm");
       if (const Json* const plan = inner.read_object("plan")) {
         Result<RolloutPlan> parsed = parse_rollout_plan(*plan, "config.rollout.plan");
         if (!parsed) return Failure(parsed.error());
@@ -192,20 +192,21 @@ Result<FleetConfig> FleetConfig::parse(const Json& json) {
       }
       if (inner.ok() && to.stage >= to.plan.stages.size())
         inner.report_invalid("stage", "is not a stage of the plan");
-      report_if_failed(inner.finish());
+      report_if_failed(inner.finish_validation());
     }
   }
-  const Json* const pending = fields.has("pending") ? fields.read_array("pending", kMaxPending) : nullptr;
+  const Json* const pending =
+      fields.has_member("pending") ? fields.read_array("pending", kMaxPending) : nullptr;
   for (std::size_t i = 0; pending != nullptr && i < pending->items().size(); ++i) {
     JsonObjectReader inner(pending->items()[i], "config.pending[" + std::to_string(i) + "]");
     PartialConfig read;
     read.digest = inner.read_string("digest", kDigestBytes, kDigestBytes);
     read.pieces = inner.read_number("pieces");
     read.text = inner.read_string("text", 0, kMaxFleetConfigBytes);
-    report_if_failed(inner.finish());
+    report_if_failed(inner.finish_validation());
     config.pending_.push_back(std::make_shared<const PartialConfig>(std::move(read)));
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return config;
 }
 

@@ -30,11 +30,11 @@ inline constexpr std::size_t kMaxConfigChunkBytes = 96 * 1024;
 inline constexpr std::size_t kMaxMessageBytes = 1024;
 inline constexpr std::size_t kDigestBytes = 64;  // length of a configuration's SHA-256 digest in hex
 
-struct ConfigPart {
+struct ConfigChunkLogEntry {
   std::string digest;  // SHA-256 of the whole configuration, in hex
   std::uint64_t part = 0;
   std::string text;
-  bool operator==(const ConfigPart&) const = default;
+  bool operator==(const ConfigChunkLogEntry&) const = default;
 };
 
 struct ConfigLogEntry {
@@ -71,10 +71,10 @@ struct RolloutLogEntry {
 
 // Serializes a log entry as JSON. Overlong messages and halt reasons are truncated, so that the result can
 // always be parsed.
-std::string serialize(const ConfigPart& part);
+std::string serialize(const ConfigChunkLogEntry& part);
 std::string serialize(const ConfigLogEntry& entry);
 std::string serialize(const RolloutLogEntry& entry);
-[[nodiscard]] Result<ConfigPart> parse_config_part(const Json& json);
+[[nodiscard]] Result<ConfigChunkLogEntry> parse_config_part(const Json& json);
 [[nodiscard]] Result<ConfigLogEntry> parse_config_entry(const Json& json);
 [[nodiscard]] Result<RolloutLogEntry> parse_rollout_entry(const Json& json);
 
@@ -108,7 +108,7 @@ class FleetConfig {
   // Returns true if any entry has been applied.
   bool has_entries() const { return version_ > 0 || !pending_.empty(); }
   // Returns the latest version number, whether or not it was rolled out, or 0 if there is none.
-  std::uint64_t version() const { return version_; }
+  std::uint64_t latest_version_number() const { return version_; }
   // Returns the fully rolled-out configuration, or nullptr if there is none yet.
   const FleetConfigVersion* stable_version() const { return stable_version_ ? &*stable_version_ : nullptr; }
   const Rollout* rollout() const { return rollout_ ? &*rollout_ : nullptr; }
@@ -119,13 +119,13 @@ class FleetConfig {
   static bool handles_entry_kind(std::string_view kind);
   // Applies the next log entry. Returns false and changes nothing if the entry is inconsistent: a version out
   // of sequence, missing chunks, or a stage out of order.
-  [[nodiscard]] bool apply(std::string_view kind, const Json& payload);
-  [[nodiscard]] bool apply(const ConfigPart& part);
-  [[nodiscard]] bool apply(const ConfigLogEntry& entry);
-  [[nodiscard]] bool apply(const RolloutLogEntry& entry);
+  [[nodiscard]] bool apply_log_entry(std::string_view kind, const Json& payload);
+  [[nodiscard]] bool apply_log_entry(const ConfigChunkLogEntry& part);
+  [[nodiscard]] bool apply_log_entry(const ConfigLogEntry& entry);
+  [[nodiscard]] bool apply_log_entry(const RolloutLogEntry& entry);
 
   // Writes {"version": N, "stable": {...}, "rollout": {...}, "pending": [...]}, omitting absent members.
-  void write(JsonWriter& to) const;
+  void write_json(JsonWriter& to) const;
   [[nodiscard]] static Result<FleetConfig> parse(const Json& json);
 
  private:

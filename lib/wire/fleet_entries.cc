@@ -21,7 +21,7 @@ std::size_t json_encoded_size(char c) {
 }
 
 std::optional<std::uint64_t> read_baseline_ppm(JsonObjectReader& fields) {
-  if (!fields.has("baseline_ppm")) return std::nullopt;
+  if (!fields.has_member("baseline_ppm")) return std::nullopt;
   return fields.read_number("baseline_ppm", kMillion);
 }
 
@@ -45,7 +45,7 @@ std::vector<std::string> split_into_entry_chunks(std::string_view text) {
   return pieces;
 }
 
-std::string serialize(const ConfigPart& part) {
+std::string serialize(const ConfigChunkLogEntry& part) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("digest").string(part.digest).key("part").number(part.part);
@@ -53,13 +53,13 @@ std::string serialize(const ConfigPart& part) {
   return text;
 }
 
-Result<ConfigPart> parse_config_part(const Json& json) {
+Result<ConfigChunkLogEntry> parse_config_part(const Json& json) {
   JsonObjectReader fields(json, "");
-  ConfigPart part;
+  ConfigChunkLogEntry part;
   part.digest = fields.read_string("digest", kDigestBytes, kDigestBytes);
   part.part = fields.read_number("part", kMaxParts);
   part.text = fields.read_string("text", 1, 2 * kMaxConfigChunkBytes);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return part;
 }
 
@@ -90,7 +90,7 @@ Result<ConfigLogEntry> parse_config_entry(const Json& json) {
     if (!parsed) return Failure(parsed.error());
     entry.plan = *std::move(parsed);
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return entry;
 }
 
@@ -122,7 +122,7 @@ Result<RolloutLogEntry> parse_rollout_entry(const Json& json) {
     entry.baseline_ppm = read_baseline_ppm(fields);
   }
   if (entry.step == RolloutStep::kHalt) entry.halt_reason = fields.read_string("why", 0, kMaxMessageBytes);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return entry;
 }
 

@@ -32,15 +32,15 @@ Result<HotObject> parse_hot_object(std::string_view line) {
   HotObject object;
   object.url = members.read_string("url", 1, HotObject::kMaxUrlBytes);
   object.bytes = members.read_number("bytes");
-  const Json* const fields = members.has("fields") ? members.read_object("fields") : nullptr;
+  const Json* const fields = members.has_member("fields") ? members.read_object("fields") : nullptr;
   for (std::size_t i = 0; fields != nullptr && i < fields->member_names().size(); ++i) {
-    if (i == HotObject::kMaxFields || !fields->items()[i].is(Json::Kind::kString)) {
+    if (i == HotObject::kMaxFields || !fields->items()[i].is_kind(Json::Kind::kString)) {
       members.report_invalid("fields", "must be a small object of strings");
       break;
     }
     object.fields.emplace_back(fields->member_names()[i], fields->items()[i].text());
   }
-  if (const auto finished = members.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = members.finish_validation(); !finished) return Failure(finished.error());
   return object;
 }
 

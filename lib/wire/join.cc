@@ -27,12 +27,12 @@ std::string_view next_part(std::string_view& rest) {
 
 }  // namespace
 
-std::string serialize(const JoinTokenText& token) {
+std::string serialize(const ParsedJoinToken& token) {
   return std::string(kBegin) + token.edge + ":" + token.secret + ":" +
          (token.fingerprint.empty() ? "-" : token.fingerprint);
 }
 
-Result<JoinTokenText> parse_join_token(std::string_view text) {
+Result<ParsedJoinToken> parse_join_token(std::string_view text) {
   const auto wrong = [] {
     return fail(ErrorCode::kInvalid, ErrorSource::kClient,
                 "this is not a join token; expected mjt1:EDGE:SECRET:FINGERPRINT");
@@ -41,7 +41,7 @@ Result<JoinTokenText> parse_join_token(std::string_view text) {
       std::count(text.begin(), text.end(), ':') != 3)
     return wrong();
   std::string_view rest = text.substr(kBegin.size());
-  JoinTokenText token;
+  ParsedJoinToken token;
   token.edge = next_part(rest);
   token.secret = next_part(rest);
   if (rest != "-") token.fingerprint = rest;
@@ -70,7 +70,7 @@ Result<JoinRequest> parse_join_request(std::string_view body, bool has_token) {
   JoinRequest request;
   if (has_token) request.token = fields.read_string("token", 1, kMaxTokenBytes);
   request.request = fields.read_string("request", 1, kMaxRequestBytes);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return request;
 }
 
@@ -96,7 +96,7 @@ Result<JoinResponse> parse_join_response(std::string_view body) {
   response.until_ms = fields.read_time_ms("until_ms");
   if (fields.ok() && !is_edge_name(response.edge))
     fields.report_invalid("edge", "is not a valid name of an edge");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return response;
 }
 

@@ -13,14 +13,14 @@ namespace meridian::wire {
 // The one-time token that an operator gives to a new edge: "mjt1:NAME:SECRET:FINGERPRINT". The fingerprint is
 // that of the cluster CA, so the edge needs nothing else to verify the control plane. It is "-" if the
 // control plane's certificate is from another CA.
-struct JoinTokenText {
+struct ParsedJoinToken {
   std::string edge;
   std::string secret;       // the token's secret, as 48 hex digits
   std::string fingerprint;  // fingerprint of the cluster CA, as 64 hex digits; may be empty
-  bool operator==(const JoinTokenText&) const = default;
+  bool operator==(const ParsedJoinToken&) const = default;
 };
-std::string serialize(const JoinTokenText& token);
-[[nodiscard]] Result<JoinTokenText> parse_join_token(std::string_view text);
+std::string serialize(const ParsedJoinToken& token);
+[[nodiscard]] Result<ParsedJoinToken> parse_join_token(std::string_view text);
 
 // The body of a join or renewal request: {"token": TEXT, "request": PEM}. The token is omitted if a
 // certificate identifies the edge.

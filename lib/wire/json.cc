@@ -88,14 +88,14 @@ void JsonWriter::write_separator() {
   needs_comma_ = true;
 }
 
-JsonWriter& JsonWriter::begin(char c) {
+JsonWriter& JsonWriter::open_container(char c) {
   write_separator();
   to_ += c;
   needs_comma_ = false;
   return *this;
 }
 
-JsonWriter& JsonWriter::end(char c) {
+JsonWriter& JsonWriter::close_container(char c) {
   to_ += c;
   needs_comma_ = true;
   return *this;

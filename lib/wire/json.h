@@ -31,7 +31,7 @@ class Json {
   [[nodiscard]] static Result<Json> parse(std::string_view text) { return parse(text, JsonLimits()); }
 
   Kind kind() const { return kind_; }
-  bool is(Kind kind) const { return kind_ == kind; }
+  bool is_kind(Kind kind) const { return kind_ == kind; }
   bool as_bool() const { return flag_; }
   // Returns the content of a string, or the digits of a number as written.
   const std::string& text() const { return text_; }
@@ -72,10 +72,10 @@ bool is_utf8(std::string_view text);
 class JsonWriter {
  public:
   explicit JsonWriter(std::string& to) : to_(to) {}
-  JsonWriter& begin_object() { return begin('{'); }
-  JsonWriter& end_object() { return end('}'); }
-  JsonWriter& begin_array() { return begin('['); }
-  JsonWriter& end_array() { return end(']'); }
+  JsonWriter& begin_object() { return open_container('{'); }
+  JsonWriter& end_object() { return close_container('}'); }
+  JsonWriter& begin_array() { return open_container('['); }
+  JsonWriter& end_array() { return close_container(']'); }
   JsonWriter& key(std::string_view name);
   JsonWriter& string(std::string_view text);
   JsonWriter& number(std::uint64_t number);
@@ -86,8 +86,8 @@ class JsonWriter {
   JsonWriter& raw_json(std::string_view json);
 
  private:
-  JsonWriter& begin(char c);
-  JsonWriter& end(char c);
+  JsonWriter& open_container(char c);
+  JsonWriter& close_container(char c);
   void write_separator();
 
   std::string& to_;

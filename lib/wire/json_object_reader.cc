@@ -6,7 +6,7 @@ namespace meridian::wire {
 
 JsonObjectReader::JsonObjectReader(const Json& object, std::string path)
     : object_(object), path_(std::move(path)) {
-  if (!object_.is(Json::Kind::kObject)) report_invalid("", "must be an object");
+  if (!object_.is_kind(Json::Kind::kObject)) report_invalid("", "must be an object");
 }
 
 std::string JsonObjectReader::member_path(std::string_view name) const {
@@ -24,7 +24,7 @@ const Json* JsonObjectReader::require_member(std::string_view name, Json::Kind k
   const Json* const value = object_.find(name);
   if (value == nullptr) {
     report_invalid(name, "is missing");
-  } else if (!value->is(kind)) {
+  } else if (!value->is_kind(kind)) {
     report_invalid(name, "must be " + std::string(name_of(kind)));
   }
   return problem_ ? nullptr : value;
@@ -70,25 +70,25 @@ const Json* JsonObjectReader::read_array(std::string_view name, std::size_t limi
 
 std::string JsonObjectReader::read_string_or(std::string_view name, std::string fallback,
                                              std::size_t max_bytes) {
-  if (has(name)) return read_string(name, 0, max_bytes);
+  if (has_member(name)) return read_string(name, 0, max_bytes);
   known_.push_back(name);
   return fallback;
 }
 
 std::uint64_t JsonObjectReader::read_number_or(std::string_view name, std::uint64_t fallback,
                                                std::uint64_t limit) {
-  if (has(name)) return read_number(name, limit);
+  if (has_member(name)) return read_number(name, limit);
   known_.push_back(name);
   return fallback;
 }
 
 bool JsonObjectReader::read_bool_or(std::string_view name, bool fallback) {
-  if (has(name)) return read_bool(name);
+  if (has_member(name)) return read_bool(name);
   known_.push_back(name);
   return fallback;
 }
 
-Result<void> JsonObjectReader::finish() {
+Result<void> JsonObjectReader::finish_validation() {
   for (const std::string& name : object_.member_names()) {
     const bool is_known = std::find(known_.begin(), known_.end(), name) != known_.end();
     if (!is_known && !allows_unknown_)

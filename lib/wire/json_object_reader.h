@@ -18,7 +18,7 @@ class JsonObjectReader {
   // `path` names the object in error messages, such as "targets[3]"; "" means the top-level value.
   JsonObjectReader(const Json& object, std::string path);
 
-  bool has(std::string_view name) const { return object_.find(name) != nullptr; }
+  bool has_member(std::string_view name) const { return object_.find(name) != nullptr; }
   // read_string() and read_number() read a required member. They return "" or 0 after an error.
   std::string read_string(std::string_view name, std::size_t min_bytes, std::size_t max_bytes);
   std::uint64_t read_number(std::string_view name, std::uint64_t limit = UINT64_MAX);
@@ -35,13 +35,13 @@ class JsonObjectReader {
   bool read_bool_or(std::string_view name, bool fallback);
 
   // Marks a member as known without reading it, because other code reads it.
-  void skip(std::string_view name) { known_.push_back(name); }
+  void mark_member_known(std::string_view name) { known_.push_back(name); }
 
   // Records a validation error that the caller found in member `name`.
   void report_invalid(std::string_view name, std::string_view sentence);
   bool ok() const { return !problem_; }
   // Returns the first error. A member that was never read is an error, unless allow_unknown() was called.
-  [[nodiscard]] Result<void> finish();
+  [[nodiscard]] Result<void> finish_validation();
   // Accepts unknown members, which a later version may add.
   void allow_unknown() { allows_unknown_ = true; }
 

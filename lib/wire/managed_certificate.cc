@@ -20,12 +20,13 @@ bool is_certified_label(std::string_view label) {
 // Reads an optional nested object, and reports its errors through `fields`.
 template <class Read>
 void read_certificate_part(JsonObjectReader& fields, std::string_view name, bool allows_unknown, Read read) {
-  const Json* const object = fields.has(name) ? fields.read_object(name) : nullptr;
+  const Json* const object = fields.has_member(name) ? fields.read_object(name) : nullptr;
   if (object == nullptr) return;
   JsonObjectReader part(*object, "");
   if (allows_unknown) part.allow_unknown();
   read(part, *object);
-  if (const auto finished = part.finish(); !finished) fields.report_invalid(name, finished.error().context);
+  if (const auto finished = part.finish_validation(); !finished)
+    fields.report_invalid(name, finished.error().context);
 }
 
 }  // namespace
@@ -96,7 +97,7 @@ Result<ManagedCertificate> parse_managed_certificate(const Json& json, bool allo
     read.key = part.read_string("certificate", 0, kMaxAcmeTextBytes);
     read.order.key = part.read_string("order", 0, kMaxAcmeTextBytes);
   });
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return read;
 }
 

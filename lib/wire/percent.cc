@@ -12,7 +12,7 @@ std::string percent_encode(std::string_view text) {
     if (is_plain) {
       out += c;
     } else {
-      out.append("%").append(hex(std::string_view(&c, 1)));
+      out.append("%").append(to_hex(std::string_view(&c, 1)));
     }
   }
   return out;

@@ -35,13 +35,13 @@ std::string_view url_validation_error(std::string_view url) {
 
 PurgeScope detect_scope(const Json& json, JsonObjectReader& fields) {
   for (const PurgeScope scope : {PurgeScope::kUrl, PurgeScope::kPrefix, PurgeScope::kTag, PurgeScope::kAll}) {
-    if (fields.has(name_of(scope))) return scope;
+    if (fields.has_member(name_of(scope))) return scope;
   }
   // Only "site" is left as a scope. If it is absent too, report an empty object or name the unknown member.
   // Otherwise a typo such as "tg" would be reported as a missing "site".
   if (json.member_names().empty()) {
     fields.report_invalid("", "must have one of url, prefix, tag, site and all");
-  } else if (!fields.has(name_of(PurgeScope::kSite))) {
+  } else if (!fields.has_member(name_of(PurgeScope::kSite))) {
     fields.report_invalid(json.member_names()[0].substr(0, 64),
                           "is not a known member; a target has url, prefix, tag, site or all");
   }
@@ -63,7 +63,7 @@ bool is_valid_purge_tag(std::string_view tag) {
 }
 
 std::string read_purge_challenge(JsonObjectReader& fields) {
-  if (!fields.has("challenge")) return {};
+  if (!fields.has_member("challenge")) return {};
   std::string challenge = fields.read_string("challenge", 1, 64);
   if (fields.ok() && (challenge.size() != 64 || !is_hex(challenge)))
     fields.report_invalid("challenge", "must be 64 hex digits in lower case");
@@ -94,8 +94,8 @@ Result<PurgeTarget> parse_purge_target(const Json& json, const std::string& path
       if (!fields.read_bool(name)) fields.report_invalid(name, "must be true if it is present");
   }
   const bool may_have_site = target.scope != PurgeScope::kSite && target.scope != PurgeScope::kAll;
-  if (may_have_site && fields.has("site")) target.site = fields.read_string("site", 1, kMaxSiteBytes);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (may_have_site && fields.has_member("site")) target.site = fields.read_string("site", 1, kMaxSiteBytes);
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return target;
 }
 
@@ -131,7 +131,7 @@ Result<Purge> parse_purge(const Json& json) {
   if (fields.ok() && targets->items().empty())
     fields.report_invalid("targets", "must have at least one member");
   purge.challenge = read_purge_challenge(fields);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   purge.mode = static_cast<PurgeMode>(found - kModes.begin());
   for (const Json& item : targets->items()) {
     Result<PurgeTarget> target =
@@ -149,7 +149,7 @@ Result<Purge> parse_purge(std::string_view text) {
   return json ? parse_purge(*json) : Failure(json.error());
 }
 
-bool matches(const PurgeTarget& target, const PurgeableObject& subject) {
+bool purge_matches_object(const PurgeTarget& target, const PurgeableObject& subject) {
   switch (target.scope) {
     case PurgeScope::kUrl:
       return subject.key == target.value && matches_site(target, subject);
@@ -166,9 +166,9 @@ bool matches(const PurgeTarget& target, const PurgeableObject& subject) {
   return true;
 }
 
-bool matches(const Purge& purge, const PurgeableObject& subject) {
+bool purge_matches_object(const Purge& purge, const PurgeableObject& subject) {
   return std::any_of(purge.targets.begin(), purge.targets.end(),
-                     [&](const PurgeTarget& target) { return matches(target, subject); });
+                     [&](const PurgeTarget& target) { return purge_matches_object(target, subject); });
 }
 
 std::vector<Purge> split_purge(Purge purge) {

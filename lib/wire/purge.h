@@ -86,8 +86,8 @@ struct PurgeableObject {
 };
 // Returns true if the purge target matches the cached object. The edge's purge index must give the same
 // results.
-bool matches(const PurgeTarget& target, const PurgeableObject& subject);
-bool matches(const Purge& purge, const PurgeableObject& subject);
+bool purge_matches_object(const PurgeTarget& target, const PurgeableObject& subject);
+bool purge_matches_object(const Purge& purge, const PurgeableObject& subject);
 
 // The header in which an edge that forwards a purge names the client, for the audit log.
 inline constexpr std::string_view kPurgeClientField = "Meridian-Client";

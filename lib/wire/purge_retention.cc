@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::int64_t kSummaryTimeMs = 1;
 
-PurgeRetention::Item purge_summary(std::uint64_t seq, std::vector<std::string> sites) {
+PurgeRetentionPolicy::Item purge_summary(std::uint64_t seq, std::vector<std::string> sites) {
   Purge purge;
   for (const std::string& site : sites) purge.targets.push_back({PurgeScope::kSite, site, ""});
   return std::make_shared<const RetainedPurge>(
@@ -35,10 +35,11 @@ bool is_purge_summary(std::int64_t time_ms, std::string_view payload) {
                               [](const PurgeTarget& target) { return target.scope == PurgeScope::kSite; });
 }
 
-std::vector<PurgeRetention::Item> PurgeRetention::summarize_old_purges(const std::vector<Item>& items) const {
-  // Rank each purge by its depth: the sum of charged_bytes() of that purge and all newer purges of the same
-  // site. Discarding the deepest purges first trims the largest sites to the same size. A purge of several
-  // sites gets the smallest of their depths.
+std::vector<PurgeRetentionPolicy::Item> PurgeRetentionPolicy::summarize_old_purges(
+    const std::vector<Item>& items) const {
+  // Rank each purge by its depth: the sum of purge_quota_bytes() of that purge and all newer purges of the
+  // same site. Discarding the deepest purges first trims the largest sites to the same size. A purge of
+  // several sites gets the smallest of their depths.
   //
   // `depths` holds pairs of (depth, index in `items`).
   std::vector<std::pair<std::size_t, std::size_t>> depths;
@@ -46,7 +47,7 @@ std::vector<PurgeRetention::Item> PurgeRetention::summarize_old_purges(const std
   for (std::size_t i = items.size(); i-- > 0;) {
     std::size_t depth = SIZE_MAX;
     for (const std::string& site : items[i]->sites) {
-      site_weights[site] += charged_bytes(*items[i]);
+      site_weights[site] += purge_quota_bytes(*items[i]);
       depth = std::min(depth, site_weights[site]);
     }
     if (!items[i]->sites.empty()) depths.emplace_back(depth, i);
@@ -58,7 +59,7 @@ std::vector<PurgeRetention::Item> PurgeRetention::summarize_old_purges(const std
   std::size_t freed = 0;
   for (const auto& [depth, i] : depths) {
     if (freed >= max_bytes_ / 8) break;
-    freed += charged_bytes(*items[i]);
+    freed += purge_quota_bytes(*items[i]);
     is_discarded[i] = true;
     for (const std::string& site : items[i]->sites)
       newest_discarded[site] = std::max(newest_discarded[site], i);

@@ -37,20 +37,20 @@ bool is_purge_summary(std::int64_t time_ms, std::string_view payload);
 // Discarding the oldest purge affects every site on an edge that has missed it. So once site-specific purges
 // fill a quarter of the list, the sites that use the most space give up their oldest purges instead. Those
 // are replaced by a summary: one entry that forces revalidation of the whole site.
-class PurgeRetention {
+class PurgeRetentionPolicy {
  public:
   using Item = std::shared_ptr<const RetainedPurge>;
 
-  PurgeRetention(std::size_t max_purges, std::size_t max_bytes)
+  PurgeRetentionPolicy(std::size_t max_purges, std::size_t max_bytes)
       : max_purges_(max_purges), max_bytes_(max_bytes) {}
 
   // Appends `purge` to `list`, then drops old purges until `max_purges` and `max_bytes` are met. `list` holds
   // Items and has the interface of std::deque. Only this object may modify it.
   template <class List>
   void append(List& list, RetainedPurge purge) {
-    push(list, std::make_shared<const RetainedPurge>(std::move(purge)));
+    append_without_trimming(list, std::make_shared<const RetainedPurge>(std::move(purge)));
     if (!is_over_limit(list.size())) return;
-    if (site_weight_ >= max_bytes_ / 4) summarize_heaviest_sites(list);
+    if (site_weight_ >= max_bytes_ / 4) compact_purges_of_largest_sites(list);
     while (is_over_limit(list.size())) discard_oldest(list);
   }
 
@@ -60,14 +60,16 @@ class PurgeRetention {
   void set_discarded_through_seq(std::uint64_t floor) { discarded_through_seq_ = floor; }
   // Returns the newest sequence number at which a purge was discarded or replaced. All later purges are in
   // the list unchanged.
-  std::uint64_t complete_after_seq() const { return std::max(discarded_through_seq_, newest_summary_); }
+  std::uint64_t last_dropped_or_merged_seq() const {
+    return std::max(discarded_through_seq_, newest_summary_);
+  }
 
  private:
   bool is_over_limit(std::size_t count) const { return count > max_purges_ || bytes_ > max_bytes_; }
   // Returns the bytes that a purge counts for when sites' use of the list is compared. This is its payload
   // size, but at least max_bytes_ / max_purges_, because even a tiny purge takes one of the max_purges_
   // slots.
-  std::size_t charged_bytes(const RetainedPurge& purge) const {
+  std::size_t purge_quota_bytes(const RetainedPurge& purge) const {
     return std::max(purge.payload.size(), max_bytes_ / max_purges_);
   }
   // Returns a copy of `items` without some old purges that apply only to specific sites. Removes purges worth
@@ -75,9 +77,9 @@ class PurgeRetention {
   std::vector<Item> summarize_old_purges(const std::vector<Item>& items) const;
 
   template <class List>
-  void push(List& list, Item item) {
+  void append_without_trimming(List& list, Item item) {
     bytes_ += item->payload.size();
-    if (!item->sites.empty()) site_weight_ += charged_bytes(*item);
+    if (!item->sites.empty()) site_weight_ += purge_quota_bytes(*item);
     if (is_purge_summary(item->time_ms, item->payload)) newest_summary_ = item->seq;
     list.push_back(std::move(item));
   }
@@ -86,18 +88,18 @@ class PurgeRetention {
     const RetainedPurge& oldest = *list.front();
     discarded_through_seq_ = oldest.seq;
     bytes_ -= oldest.payload.size();
-    if (!oldest.sites.empty()) site_weight_ -= charged_bytes(oldest);
+    if (!oldest.sites.empty()) site_weight_ -= purge_quota_bytes(oldest);
     list.pop_front();
   }
   template <class List>
-  void summarize_heaviest_sites(List& list) {
+  void compact_purges_of_largest_sites(List& list) {
     std::vector<Item> items;
     items.reserve(list.size());
     for (std::size_t i = 0; i < list.size(); ++i) items.push_back(list[i]);
     const std::size_t target_weight = site_weight_ - max_bytes_ / 16;
     list = List();
     bytes_ = site_weight_ = 0;
-    for (Item& item : summarize_old_purges(items)) push(list, std::move(item));
+    for (Item& item : summarize_old_purges(items)) append_without_trimming(list, std::move(item));
     // Replacing a site's purges with one site-wide entry frees little if every site has few purges. In that
     // case discard the oldest purges too. Otherwise every append would repeat this work.
     while (site_weight_ > target_weight) discard_oldest(list);
@@ -106,7 +108,8 @@ class PurgeRetention {
   std::size_t max_purges_;
   std::size_t max_bytes_;
   std::size_t bytes_ = 0;
-  std::size_t site_weight_ = 0;  // sum of charged_bytes() over the purges that apply only to specific sites
+  std::size_t site_weight_ =
+      0;  // sum of purge_quota_bytes() over the purges that apply only to specific sites
   std::uint64_t discarded_through_seq_ = 0;
   std::uint64_t newest_summary_ = 0;
 };

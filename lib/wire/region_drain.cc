@@ -18,8 +18,8 @@ Result<RegionDrain> parse_region_drain(const Json& json) {
   RegionDrain drain;
   drain.region = read_edge_or_region_name(fields, "region");
   drain.draining = fields.read_bool("draining");
-  if (fields.has("until_ms")) drain.until_ms = fields.read_time_ms("until_ms");
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (fields.has_member("until_ms")) drain.until_ms = fields.read_time_ms("until_ms");
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return drain;
 }
 

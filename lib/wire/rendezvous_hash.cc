@@ -88,7 +88,8 @@ bool RendezvousHash::Score::is_better_than(const Score& other) const {
 // Returns the time at which a new member takes over a key. Takeovers are spread over `ramp_ms_` by a second
 // hash. Reusing `mixed_hash`, which determines the score, would give the member its best-scoring keys first
 // instead of a random sample.
-std::int64_t RendezvousHash::key_takeover_time_ms(const Member& member, std::uint64_t mixed_hash) const {
+std::int64_t RendezvousHash::new_member_takeover_time_ms(const Member& member,
+                                                         std::uint64_t mixed_hash) const {
   constexpr std::int64_t kParts = 1000;
   constexpr std::int64_t kAtOnce = 100;
   if (member.since_ms == 0) return 0;
@@ -104,7 +105,7 @@ RendezvousHash::Score RendezvousHash::compute_score(Index member, std::uint64_t 
           .seed = m.seed,
           .weight = m.weight,
           .member = member,
-          .is_before_ramp_in = m.since_ms != 0 && key_takeover_time_ms(m, mixed_hash) > now_ms};
+          .is_before_ramp_in = m.since_ms != 0 && new_member_takeover_time_ms(m, mixed_hash) > now_ms};
 }
 
 RendezvousHash::Index RendezvousHash::owner(std::uint64_t hash, std::int64_t now_ms) const {
@@ -139,7 +140,7 @@ std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uin
 // leaves.
 std::int64_t RendezvousHash::ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const {
   const Member& m = members_[owner];
-  const std::int64_t takes_ms = key_takeover_time_ms(m, mixed(hash ^ m.seed));
+  const std::int64_t takes_ms = new_member_takeover_time_ms(m, mixed(hash ^ m.seed));
   std::int64_t from_ms = takes_ms <= now_ms ? takes_ms : m.since_ms;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     const std::int64_t left_ms = members_[i].until_ms;

@@ -93,7 +93,7 @@ class RendezvousHash {
     bool is_better_than(const Score& other) const;
   };
   Score compute_score(Index member, std::uint64_t hash, std::int64_t now_ms) const;
-  std::int64_t key_takeover_time_ms(const Member& member, std::uint64_t mixed_hash) const;
+  std::int64_t new_member_takeover_time_ms(const Member& member, std::uint64_t mixed_hash) const;
   std::int64_t ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const;
 
   std::vector<Member> members_;

@@ -46,17 +46,17 @@ void read_config(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer
   fields.allow_unknown();
   to.config_version = fields.read_number("version");
   to.config_hash = fields.read_string("hash", 0, kMaxHashBytes);
-  if (fields.has("refused")) {
+  if (fields.has_member("refused")) {
     if (const Json* const object = fields.read_object("refused")) {
       JsonObjectReader refused(*object, "config.refused");
       refused.allow_unknown();
-      to.refused =
-          RefusedConfig{refused.read_number("version"), refused.read_string("why", 0, kMaxReasonBytes)};
-      if (const auto finished = refused.finish(); !finished)
+      to.refused = RejectedConfigVersion{refused.read_number("version"),
+                                         refused.read_string("why", 0, kMaxReasonBytes)};
+      if (const auto finished = refused.finish_validation(); !finished)
         outer.report_invalid("config", finished.error().context);
     }
   }
-  if (const auto finished = fields.finish(); !finished)
+  if (const auto finished = fields.finish_validation(); !finished)
     outer.report_invalid("config", finished.error().context);
 }
 
@@ -65,12 +65,12 @@ template <class Item, class Read>
 std::vector<Item> read_list(JsonObjectReader& outer, std::string_view name, std::size_t max_count,
                             const Read& read) {
   std::vector<Item> items;
-  const Json* const list = outer.has(name) ? outer.read_array(name, max_count) : nullptr;
+  const Json* const list = outer.has_member(name) ? outer.read_array(name, max_count) : nullptr;
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     JsonObjectReader fields(list->items()[i], std::string(name) + "[" + std::to_string(i) + "]");
     fields.allow_unknown();
     items.push_back(read(fields));
-    if (const auto finished = fields.finish(); !finished)
+    if (const auto finished = fields.finish_validation(); !finished)
       outer.report_invalid(name, finished.error().context);
   }
   return items;
@@ -81,7 +81,7 @@ SiteTraffic read_site(JsonObjectReader& fields) {
   SiteTraffic site{fields.read_string("site", 1, kMaxSiteNameBytes), fields.read_number("span_ms"), {}};
   const auto counts = parse_site_counts(fields.read_string("counts", 1, kMaxCountsBytes));
   if (!counts) fields.report_invalid("counts", "must be at least 17 numbers");
-  site.counts = counts.value_or(SiteCounts());
+  site.counts = counts.value_or(SiteRequestCounters());
   return site;
 }
 
@@ -90,7 +90,7 @@ void read_older_node(const Json& json, EdgeStatusReport& to, JsonObjectReader& o
   fields.allow_unknown();
   to.older_node =
       OutdatedControlNode{fields.read_string("url", 0, kMaxNodeUrlBytes), fields.read_number("log_format")};
-  if (const auto finished = fields.finish(); !finished)
+  if (const auto finished = fields.finish_validation(); !finished)
     outer.report_invalid("older_node", finished.error().context);
 }
 
@@ -135,7 +135,7 @@ std::string serialize(const EdgeStatusReport& report) {
   }
   writer.end_array().key("widened").begin_array();
   for (std::size_t i = first_kept(report.widened, kMaxWidened); i < report.widened.size(); ++i) {
-    const WidenedPurge& widened = report.widened[i];
+    const OverAppliedPurge& widened = report.widened[i];
     writer.begin_object().key("seq").number(widened.seq);
     writer.key("to").string(truncate_utf8(widened.applied_scope, kMaxReasonBytes));
     writer.key("why").string(truncate_utf8(widened.why, kMaxReasonBytes)).end_object();
@@ -174,12 +174,12 @@ Result<EdgeStatusReport> parse_edge_status_report(std::string_view text) {
       read_list<PurgeMatchCount>(fields, "purge_hits", kMaxPurgeHits, [](JsonObjectReader& hits) {
         return PurgeMatchCount{hits.read_number("seq"), hits.read_number("objects")};
       });
-  report.widened = read_list<WidenedPurge>(fields, "widened", kMaxWidened, [](JsonObjectReader& widened) {
-    return WidenedPurge{widened.read_number("seq"), widened.read_string("to", 1, kMaxReasonBytes),
-                        widened.read_string("why", 0, kMaxReasonBytes)};
+  report.widened = read_list<OverAppliedPurge>(fields, "widened", kMaxWidened, [](JsonObjectReader& widened) {
+    return OverAppliedPurge{widened.read_number("seq"), widened.read_string("to", 1, kMaxReasonBytes),
+                            widened.read_string("why", 0, kMaxReasonBytes)};
   });
-  if (const Json* const health_json = fields.has("sight") ? fields.read_object("sight") : nullptr) {
-    Result<HealthView> seen = parse_health_view(*health_json);
+  if (const Json* const health_json = fields.has_member("sight") ? fields.read_object("sight") : nullptr) {
+    Result<ObserverHealthReport> seen = parse_health_view(*health_json);
     if (!seen) return Failure(seen.error());
     report.health_view = *std::move(seen);
   }
@@ -189,9 +189,9 @@ Result<EdgeStatusReport> parse_edge_status_report(std::string_view text) {
     fields.report_invalid("areas", "must be names of areas with three numbers each");
   report.metrics = fields.read_string_or("metrics", "", kMaxMetricsBytes);
   report.sites = read_list<SiteTraffic>(fields, "sites", kMaxReportedSites, read_site);
-  if (const Json* const node = fields.has("older_node") ? fields.read_object("older_node") : nullptr)
+  if (const Json* const node = fields.has_member("older_node") ? fields.read_object("older_node") : nullptr)
     read_older_node(*node, report, fields);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return report;
 }
 

@@ -43,18 +43,18 @@ struct PurgeMatchCount {
 };
 
 // A purge that the edge could not fully parse, and therefore applied to a wider scope than requested.
-struct WidenedPurge {
+struct OverAppliedPurge {
   std::uint64_t seq = 0;
   std::string applied_scope;  // what the edge purged instead, such as "site shop" or "all"
   std::string why;            // human-readable reason
-  bool operator==(const WidenedPurge&) const = default;
+  bool operator==(const OverAppliedPurge&) const = default;
 };
 
 // A version of the configuration that the edge has refused, and why.
-struct RefusedConfig {
+struct RejectedConfigVersion {
   std::uint64_t version = 0;
   std::string why;
-  bool operator==(const RefusedConfig&) const = default;
+  bool operator==(const RejectedConfigVersion&) const = default;
 };
 
 // Format versions of the control plane's log. Format 1 is that of the first release. Format 2 adds entries
@@ -89,8 +89,9 @@ struct EdgeStatusReport {
   // The version and hash of the active fleet configuration; 0 and "" if the edge uses only its local file.
   std::uint64_t config_version = 0;
   std::string config_hash;
-  std::optional<RefusedConfig> refused;  // last rejected version, until it or a later version is applied
-  std::uint64_t load_permille = 0;       // recent load: the used share of the capacity of all workers
+  std::optional<RejectedConfigVersion>
+      refused;                      // last rejected version, until it or a later version is applied
+  std::uint64_t load_permille = 0;  // recent load: the used share of the capacity of all workers
   std::uint64_t requests = 0;
   std::uint64_t hits = 0;                   // requests answered from the cache
   std::uint64_t errors = 0;                 // responses with status 500 or above
@@ -98,9 +99,9 @@ struct EdgeStatusReport {
 
   // Purges that the edge applied to a wider scope than requested. Repeated in every report until a control
   // node responds with 2xx.
-  std::vector<WidenedPurge> widened;
+  std::vector<OverAppliedPurge> widened;
   // The edge's health observations; set if the fleet configuration has `health`.
-  std::optional<HealthView> health_view;
+  std::optional<ObserverHealthReport> health_view;
   // Traffic per geographic area; included in some reports while the control plane steers clients.
   std::vector<AreaTraffic> areas;
   // Where the edge serves /metrics: scheme, host and port. The host may be 0.0.0.0 or [::], which means any

@@ -58,20 +58,20 @@ void write(const RolloutStage& stage, JsonWriter& to) {
 Result<RolloutStage> parse_rollout_stage(const Json& json, const std::string& path) {
   JsonObjectReader fields(json, path);
   RolloutStage stage;
-  if (fields.has("regions")) {
+  if (fields.has_member("regions")) {
     const Json* const regions = fields.read_array("regions", kMaxStageTerms);
     for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
       const Json& region = regions->items()[i];
-      if (!region.is(Json::Kind::kString) || !is_stage_text(region.text()))
+      if (!region.is_kind(Json::Kind::kString) || !is_stage_text(region.text()))
         fields.report_invalid("regions", "must be names of regions");
       stage.regions.push_back(region.text());
     }
   }
-  if (fields.has("labels")) {
+  if (fields.has_member("labels")) {
     const Json* const labels = fields.read_object("labels");
     for (std::size_t i = 0; labels != nullptr && i < labels->items().size(); ++i) {
       const Json& value = labels->items()[i];
-      if (!value.is(Json::Kind::kString) || value.text().size() > kMaxStageTextBytes ||
+      if (!value.is_kind(Json::Kind::kString) || value.text().size() > kMaxStageTextBytes ||
           !is_stage_text(labels->member_names()[i]) || i == kMaxStageTerms)
         fields.report_invalid("labels", "must be names, each with a string as its value");
       stage.labels.emplace_back(labels->member_names()[i], value.text());
@@ -79,7 +79,7 @@ Result<RolloutStage> parse_rollout_stage(const Json& json, const std::string& pa
   }
   stage.wait_ms = static_cast<std::int64_t>(
       fields.read_number_or("wait_ms", 0, static_cast<std::uint64_t>(kMaxStageWaitMs)));
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return stage;
 }
 
@@ -108,7 +108,7 @@ Result<RolloutPlan> parse_rollout_plan(const Json& json, const std::string& path
   plan.apply_timeout_ms = static_cast<std::int64_t>(
       fields.read_number_or("apply_timeout_ms", static_cast<std::uint64_t>(plan.apply_timeout_ms),
                             static_cast<std::uint64_t>(kMaxStageWaitMs)));
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return plan;
 }
 

@@ -12,10 +12,11 @@ namespace {
 // order.
 template <class Counts, class Other, class Take>
 void visit_numbers(Counts& counts, Other& other, const Take& visit_pair) {
-  for (const auto number : {&SiteCounts::requests, &SiteCounts::hits, &SiteCounts::client_errors,
-                            &SiteCounts::edge_errors, &SiteCounts::origin_errors})
+  for (const auto number :
+       {&SiteRequestCounters::requests, &SiteRequestCounters::hits, &SiteRequestCounters::client_errors,
+        &SiteRequestCounters::edge_errors, &SiteRequestCounters::origin_errors})
     visit_pair(counts.*number, other.*number);
-  for (const auto bytes : {&SiteCounts::from_cache, &SiteCounts::from_origin}) {
+  for (const auto bytes : {&SiteRequestCounters::from_cache, &SiteRequestCounters::from_origin}) {
     for (std::size_t i = 0; i < (counts.*bytes).size(); ++i)
       visit_pair((counts.*bytes)[i], (other.*bytes)[i]);
   }
@@ -23,28 +24,29 @@ void visit_numbers(Counts& counts, Other& other, const Take& visit_pair) {
 
 }  // namespace
 
-SiteCounts& SiteCounts::operator+=(const SiteCounts& other) {
+SiteRequestCounters& SiteRequestCounters::operator+=(const SiteRequestCounters& other) {
   visit_numbers(*this, other, [](std::uint64_t& to, std::uint64_t more) { to += more; });
   return *this;
 }
 
-SiteCounts& SiteCounts::operator-=(const SiteCounts& earlier) {
+SiteRequestCounters& SiteRequestCounters::operator-=(const SiteRequestCounters& earlier) {
   visit_numbers(*this, earlier,
                 [](std::uint64_t& from, std::uint64_t before) { from -= std::min(from, before); });
   return *this;
 }
 
-SiteCounts SiteCounts::scaled_to_interval(std::int64_t part_ms, std::int64_t whole_ms) const {
+SiteRequestCounters SiteRequestCounters::scaled_to_interval(std::int64_t part_ms,
+                                                            std::int64_t whole_ms) const {
   const double share =
       static_cast<double>(part_ms) / static_cast<double>(std::max<std::int64_t>(whole_ms, 1));
-  SiteCounts first;
+  SiteRequestCounters first;
   visit_numbers(first, *this, [share](std::uint64_t& to, std::uint64_t all) {
     to = share >= 1 ? all : static_cast<std::uint64_t>(static_cast<double>(all) * share);
   });
   return first;
 }
 
-std::string serialize_site_counts(const SiteCounts& counts) {
+std::string serialize_site_counts(const SiteRequestCounters& counts) {
   std::string text;
   visit_numbers(counts, counts, [&text](std::uint64_t number, std::uint64_t) {
     text.append(text.empty() ? "" : " ").append(std::to_string(number));
@@ -52,8 +54,8 @@ std::string serialize_site_counts(const SiteCounts& counts) {
   return text;
 }
 
-std::optional<SiteCounts> parse_site_counts(std::string_view text) {
-  SiteCounts counts;
+std::optional<SiteRequestCounters> parse_site_counts(std::string_view text) {
+  SiteRequestCounters counts;
   bool is_whole = true;
   const auto read = [&](std::uint64_t& to) {
     const auto number = parse_number(consume_until(" ", text), UINT64_MAX);

@@ -14,7 +14,7 @@ inline constexpr std::array<std::uint64_t, 5> kFirstByteBoundsMs = {5, 25, 100, 
 using FirstByteHistogram = std::array<std::uint64_t, kFirstByteBoundsMs.size() + 1>;
 
 // An edge's request counters for one site.
-struct SiteCounts {
+struct SiteRequestCounters {
   std::uint64_t requests = 0;
   std::uint64_t hits = 0;  // requests served from the cache
 
@@ -24,20 +24,20 @@ struct SiteCounts {
   std::uint64_t origin_errors = 0;
   FirstByteHistogram from_cache = {};
   FirstByteHistogram from_origin = {};
-  bool operator==(const SiteCounts&) const = default;
+  bool operator==(const SiteRequestCounters&) const = default;
 
-  SiteCounts& operator+=(const SiteCounts& other);
+  SiteRequestCounters& operator+=(const SiteRequestCounters& other);
   // Subtracts `earlier`, saturating at 0.
-  SiteCounts& operator-=(const SiteCounts& earlier);
+  SiteRequestCounters& operator-=(const SiteRequestCounters& earlier);
   // Returns the counts scaled by `part_ms` / `whole_ms`, assuming a uniform rate.
-  SiteCounts scaled_to_interval(std::int64_t part_ms, std::int64_t whole_ms) const;
+  SiteRequestCounters scaled_to_interval(std::int64_t part_ms, std::int64_t whole_ms) const;
 };
 
 // One site's traffic in an edge's status report, counted since the last report to the same control node.
 struct SiteTraffic {
   std::string site;
   std::uint64_t span_ms = 0;  // length of the counted interval, which ends now
-  SiteCounts counts;
+  SiteRequestCounters counts;
   bool operator==(const SiteTraffic&) const = default;
 };
 
@@ -46,9 +46,9 @@ inline constexpr std::size_t kMaxReportedSites = 200;
 inline constexpr std::size_t kMaxSiteNameBytes = 256;
 
 // Serializes the counts in declaration order, such as "120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0".
-std::string serialize_site_counts(const SiteCounts& counts);
+std::string serialize_site_counts(const SiteRequestCounters& counts);
 // Parses the output of serialize_site_counts(), ignoring extra numbers from later versions. Returns nullopt
 // if the text is malformed.
-std::optional<SiteCounts> parse_site_counts(std::string_view text);
+std::optional<SiteRequestCounters> parse_site_counts(std::string_view text);
 
 }  // namespace meridian::wire

@@ -25,13 +25,13 @@ std::vector<std::string> SteeringMapAssembler::make_entry_payloads(std::string_v
   return payloads;
 }
 
-bool SteeringMapAssembler::apply(const Json& payload) {
+bool SteeringMapAssembler::apply_chunk_entry(const Json& payload) {
   JsonObjectReader fields(payload, "");
   fields.allow_unknown();
   const std::uint64_t part = fields.read_number("part");
   const std::uint64_t parts = fields.read_number("parts", kMaxParts);
   std::string text = fields.read_string("text", 1, kMaxPieceText);
-  if (!fields.finish() || part >= parts) return false;
+  if (!fields.finish_validation() || part >= parts) return false;
   std::vector<std::string> pieces;
   if (part > 0) {
     if (pieces_ == nullptr || pieces_->size() != part || parts_ != parts) return false;
@@ -62,9 +62,10 @@ Result<SteeringMapAssembler> SteeringMapAssembler::parse(const Json& json) {
   JsonObjectReader fields(json, "map");
   fields.allow_unknown();
   SteeringMapAssembler map;
-  if (fields.has("text"))
+  if (fields.has_member("text"))
     map.text_ = std::make_shared<const std::string>(fields.read_string("text", 1, kMaxTextBytes));
-  if (const Json* const list = fields.has("pieces") ? fields.read_array("pieces", kMaxParts) : nullptr) {
+  if (const Json* const list =
+          fields.has_member("pieces") ? fields.read_array("pieces", kMaxParts) : nullptr) {
     std::vector<std::string> pieces;
     for (const Json& piece : list->items()) pieces.push_back(piece.text());
     map.parts_ = fields.read_number("parts", kMaxParts);
@@ -72,7 +73,7 @@ Result<SteeringMapAssembler> SteeringMapAssembler::parse(const Json& json) {
       fields.report_invalid("pieces", "must be fewer than parts");
     map.pieces_ = std::make_shared<const std::vector<std::string>>(std::move(pieces));
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return map;
 }
 

@@ -33,7 +33,7 @@ class SteeringMapAssembler {
   // Applies a log entry that carries one chunk of a map's text. Chunk 0 is always accepted and discards any
   // incomplete map, because the previous leader may have stopped before writing all its chunks. Returns false
   // and changes nothing if the payload is malformed or earlier chunks are missing.
-  [[nodiscard]] bool apply(const Json& payload);
+  [[nodiscard]] bool apply_chunk_entry(const Json& payload);
 
   // Writes the members "text", "pieces" and "parts" into an open JSON object, omitting those that are unset.
   void write_json_members(JsonWriter& to) const;

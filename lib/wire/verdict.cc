@@ -30,7 +30,7 @@ std::vector<std::string> read_addresses(JsonObjectReader& fields, std::string_vi
   const Json* const list = fields.read_array(name, kMaxFaults);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     const Json& item = list->items()[i];
-    if (!item.is(Json::Kind::kString) || item.text().empty() || item.text().size() > kMaxHostBytes)
+    if (!item.is_kind(Json::Kind::kString) || item.text().empty() || item.text().size() > kMaxHostBytes)
       fields.report_invalid(name, "must be IP addresses or host names");
     addresses.push_back(item.text());
   }
@@ -53,7 +53,7 @@ std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
                                         : static_cast<AddressFaultState>(known - kAddressStates.begin());
     for (std::string& address : read_addresses(fields, "addresses"))
       faults.push_back({std::move(address), site, state, why});
-    if (!fields.finish() || faults.size() > kMaxFaults) {
+    if (!fields.finish_validation() || faults.size() > kMaxFaults) {
       outer.report_invalid("faults", "has a malformed entry, or too many addresses");
       break;
     }
@@ -88,10 +88,10 @@ Result<Item> read_item(const Json& json, std::string_view what) {
   item.state = read_state(fields);
   item.why = fields.read_string_or("why", "", kMaxEvidenceBytes);
   if constexpr (std::is_same_v<Item, HealthObservation>) {
-    if (fields.has("faults")) item.faults = read_faults(fields);
-    if (fields.has("abstains")) item.abstains = read_addresses(fields, "abstains");
+    if (fields.has_member("faults")) item.faults = read_faults(fields);
+    if (fields.has_member("abstains")) item.abstains = read_addresses(fields, "abstains");
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return item;
 }
 
@@ -134,7 +134,7 @@ void write_address_faults_json(const std::vector<AddressFault>& faults, JsonWrit
 
 void write(const RegionHealthVote& vote, JsonWriter& to) { write_item(vote, to); }
 
-void write(const HealthView& view, JsonWriter& to) {
+void write(const ObserverHealthReport& view, JsonWriter& to) {
   to.begin_object().key("again_ms").number(view.next_report_within_ms).key("nodes").number(view.nodes);
   if (view.reaches_origin) to.key("reaches_origin").boolean(*view.reaches_origin);
   to.key("regions").begin_array();
@@ -143,24 +143,24 @@ void write(const HealthView& view, JsonWriter& to) {
   to.end_array().end_object();
 }
 
-Result<HealthView> parse_health_view(const Json& json) {
+Result<ObserverHealthReport> parse_health_view(const Json& json) {
   JsonObjectReader fields(json, "sight");
   fields.allow_unknown();
-  HealthView view;
+  ObserverHealthReport view;
   view.next_report_within_ms = fields.read_number("again_ms", kMaxAgainMs);
   view.nodes = fields.read_number_or("nodes", 0);
-  if (fields.has("reaches_origin")) view.reaches_origin = fields.read_bool("reaches_origin");
+  if (fields.has_member("reaches_origin")) view.reaches_origin = fields.read_bool("reaches_origin");
   const Json* const regions = fields.read_array("regions", kMaxObservations);
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
     Result<HealthObservation> seen = read_item<HealthObservation>(regions->items()[i], "sight.regions");
     if (!seen) return Failure(seen.error());
     view.regions.push_back(*std::move(seen));
   }
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return view;
 }
 
-void write_members(const Verdict& verdict, JsonWriter& to) {
+void write_members(const RegionHealthVerdict& verdict, JsonWriter& to) {
   to.key("region").string(verdict.region).key("state").string(name_of(verdict.state));
   to.key("unreachable_from").begin_array();
   for (std::size_t i = 0; i < std::min(verdict.unreachable_from.size(), kMaxVotes); ++i)
@@ -171,30 +171,30 @@ void write_members(const Verdict& verdict, JsonWriter& to) {
   if (!verdict.faults.empty()) write_address_faults_json(verdict.faults, to);
 }
 
-std::string serialize(const Verdict& verdict) { return to_json_object(verdict); }
+std::string serialize(const RegionHealthVerdict& verdict) { return to_json_object(verdict); }
 
-Result<Verdict> parse_verdict(const Json& json) {
+Result<RegionHealthVerdict> parse_verdict(const Json& json) {
   JsonObjectReader fields(json, "");
   fields.allow_unknown();
-  Verdict verdict;
+  RegionHealthVerdict verdict;
   verdict.region = read_edge_or_region_name(fields, "region");
   verdict.state = read_state(fields);
   const Json* const from = fields.read_array("unreachable_from", kMaxVotes);
   for (std::size_t i = 0; from != nullptr && i < from->items().size(); ++i) {
     const std::string& name = from->items()[i].text();
-    if (!from->items()[i].is(Json::Kind::kString) || !is_edge_name(name))
+    if (!from->items()[i].is_kind(Json::Kind::kString) || !is_edge_name(name))
       fields.report_invalid("unreachable_from", "must be names of regions");
     verdict.unreachable_from.push_back(name);
   }
   verdict.relapses = fields.read_number("relapses");
-  const Json* const votes = fields.has("votes") ? fields.read_array("votes", kMaxVotes) : nullptr;
+  const Json* const votes = fields.has_member("votes") ? fields.read_array("votes", kMaxVotes) : nullptr;
   for (std::size_t i = 0; votes != nullptr && i < votes->items().size(); ++i) {
     Result<RegionHealthVote> vote = read_item<RegionHealthVote>(votes->items()[i], "vote");
     if (!vote) return Failure(vote.error());
     verdict.votes.push_back(*std::move(vote));
   }
-  if (fields.has("faults")) verdict.faults = read_faults(fields);
-  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  if (fields.has_member("faults")) verdict.faults = read_faults(fields);
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return verdict;
 }
 

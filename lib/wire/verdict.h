@@ -50,7 +50,7 @@ struct HealthObservation {
 };
 
 // An edge's view of the health of other regions, the control plane and the origins.
-struct HealthView {
+struct ObserverHealthReport {
   std::uint64_t next_report_within_ms = 0;  // the edge's next report is due within this time
   std::uint64_t nodes = 0;                  // number of control nodes that accepted the edge's last report
 
@@ -58,7 +58,7 @@ struct HealthView {
   // origin was contacted recently.
   std::optional<bool> reaches_origin;
   std::vector<HealthObservation> regions;
-  bool operator==(const HealthView&) const = default;
+  bool operator==(const ObserverHealthReport&) const = default;
 };
 
 // One region's vote on the health of another region, derived from its observing edges.
@@ -77,7 +77,7 @@ struct RegionHealthVote {
 // A region that is not dead may have the member
 //
 //   "faults":[{"addresses":["192.0.2.11"],"site":"shop","state":"failing","why":"us-1: status 502"}]
-struct Verdict {
+struct RegionHealthVerdict {
   std::string region;
   RegionHealthState state = RegionHealthState::kUp;
   // The regions that cannot reach this region, although the majority does not consider it dead.
@@ -89,14 +89,14 @@ struct Verdict {
   // The region's faulty addresses, sorted by site and address; empty while the region is dead. Older releases
   // ignore this member.
   std::vector<AddressFault> faults = {};
-  bool operator==(const Verdict&) const = default;
+  bool operator==(const RegionHealthVerdict&) const = default;
 
   // Returns true if the region is up and all other regions can reach it. Single addresses may still have
   // faults.
   bool is_healthy() const { return state == RegionHealthState::kUp && unreachable_from.empty(); }
   // Returns true if this verdict differs from the previous one only in its faults. The region's state then
   // still dates from the previous verdict.
-  bool differs_only_in_faults(const Verdict& previous) const {
+  bool differs_only_in_faults(const RegionHealthVerdict& previous) const {
     return state == previous.state && unreachable_from == previous.unreachable_from &&
            faults != previous.faults;
   }
@@ -112,14 +112,14 @@ bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<Addre
 bool is_same_observation(const HealthObservation& a, const HealthObservation& b);
 
 // Writes the value as a JSON object, truncating overlong strings and lists so that it can always be parsed.
-void write(const HealthView& view, JsonWriter& to);
+void write(const ObserverHealthReport& view, JsonWriter& to);
 void write(const RegionHealthVote& vote, JsonWriter& to);
 // Writes the member "faults" into an open JSON object.
 void write_address_faults_json(const std::vector<AddressFault>& faults, JsonWriter& to);
 // Writes the verdict's members into an open JSON object.
-void write_members(const Verdict& verdict, JsonWriter& to);
-std::string serialize(const Verdict& verdict);
-[[nodiscard]] Result<HealthView> parse_health_view(const Json& json);
-[[nodiscard]] Result<Verdict> parse_verdict(const Json& json);
+void write_members(const RegionHealthVerdict& verdict, JsonWriter& to);
+std::string serialize(const RegionHealthVerdict& verdict);
+[[nodiscard]] Result<ObserverHealthReport> parse_health_view(const Json& json);
+[[nodiscard]] Result<RegionHealthVerdict> parse_verdict(const Json& json);
 
 }  // namespace meridian::wire

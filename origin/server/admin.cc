@@ -72,7 +72,7 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
       exchange_.read_body();
   }
   void on_drained() override {
-    if (pump_) pump_->run();
+    if (pump_) pump_->send_until_blocked();
   }
   void on_closed(bool) override {
     if (pump_) pump_->stop();
@@ -80,7 +80,7 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
     std::shared_ptr<RequestHandler> last = std::move(found->second);
     admin_.commands_.erase(found);
     cancellation_.cancel();
-    admin_.loop_.at_end_of_iteration([last = std::move(last)] {});
+    admin_.loop_.defer_to_end_of_iteration([last = std::move(last)] {});
   }
 
  private:
@@ -92,8 +92,8 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
     answer.headers.set("Cache-Control", "no-store");
     send_response_head(exchange_, answer);
     if (exchange_.request().method == Method::kHead) return exchange_.finish();
-    pump_.emplace(exchange_, std::move(answer.body), std::string(), InjectedFaultPlan());
-    pump_->run();
+    pump_.emplace(exchange_, std::move(answer.body), std::string(), RequestFaultEffects());
+    pump_->send_until_blocked();
   }
 
   void reply_with_metrics() {

@@ -27,11 +27,11 @@ namespace meridian::origin {
 //   GET, PUT /version      {"version": N}: the default version of generated bodies
 //
 // An invalid body changes nothing and gets a 400 with one line per error.
-class AdminApi final : public http::ConnectionHost {
+class AdminApi final : public http::ServerConnectionOwner {
  public:
   struct Dependencies {
-    FaultTable& faults;
-    stats::Registry& registry;
+    InjectedFaultTable& faults;
+    stats::MetricsRegistry& registry;
     std::atomic<std::uint64_t>& content_version;
   };
   AdminApi(EventLoop& loop, ListenSocket socket, Dependencies parts);

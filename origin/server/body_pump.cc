@@ -16,13 +16,13 @@ constexpr std::uint64_t kRatePortions = 20;
 }  // namespace
 
 BodyPump::BodyPump(http::Exchange& exchange, std::unique_ptr<BodyProducer> body, std::string trailer_block,
-                   const InjectedFaultPlan& plan)
+                   const RequestFaultEffects& plan)
     : exchange_(exchange),
       body_(std::move(body)),
       trailer_block_(std::move(trailer_block)),
       plan_(plan),
       started_ms_(exchange.loop().now_ms()),
-      timer_(exchange.loop(), [this] { run(); }) {}
+      timer_(exchange.loop(), [this] { send_until_blocked(); }) {}
 
 void BodyPump::stop() {
   stopped_ = true;
@@ -30,18 +30,18 @@ void BodyPump::stop() {
   body_.reset();
 }
 
-void BodyPump::run() {
+void BodyPump::send_until_blocked() {
   // Guard against reentry: sending may call on_drained(), and a read may complete synchronously. The running
   // loop below continues the work.
   if (running_ || stopped_) return;
   running_ = true;
-  while (!stopped_ && step() == Step::kContinue) {
+  while (!stopped_ && run_next_send_step() == Step::kContinue) {
   }
   running_ = false;
 }
 
-BodyPump::Step BodyPump::step() {
-  if (timer_.armed() || read_pending_) return Step::kWait;
+BodyPump::Step BodyPump::run_next_send_step() {
+  if (timer_.is_armed() || read_pending_) return Step::kWait;
   if (plan_.body_delay_ms > 0 && sent_bytes_ >= plan_.body_delay_at) {
     timer_.arm(std::exchange(plan_.body_delay_ms, 0));
     return Step::kWait;
@@ -59,11 +59,11 @@ BodyPump::Step BodyPump::step() {
 BodyPump::Step BodyPump::request_next_piece() {
   if (exchange_.queued_bytes() >= http::Exchange::kHighWater) return Step::kWait;
   read_pending_ = true;
-  body_->read_next([this](Result<SharedBytes> piece) { on_piece(std::move(piece)); });
+  body_->read_next([this](Result<SharedBytes> piece) { on_body_piece_read(std::move(piece)); });
   return read_pending_ ? Step::kWait : Step::kContinue;
 }
 
-void BodyPump::on_piece(Result<SharedBytes> piece) {
+void BodyPump::on_body_piece_read(Result<SharedBytes> piece) {
   read_pending_ = false;
   if (stopped_) return;
   if (!piece) {
@@ -73,7 +73,7 @@ void BodyPump::on_piece(Result<SharedBytes> piece) {
   }
   ended_ = piece->size == 0;
   pending_ = *std::move(piece);
-  run();
+  send_until_blocked();
 }
 
 BodyPump::Step BodyPump::send_pending_bytes() {

@@ -18,28 +18,28 @@ namespace meridian::origin {
 class BodyPump {
  public:
   BodyPump(http::Exchange& exchange, std::unique_ptr<BodyProducer> body, std::string trailer_block,
-           const InjectedFaultPlan& plan);
+           const RequestFaultEffects& plan);
 
   // Sends as much as backpressure and the rate limit allow. Call once to start, and again whenever the
   // exchange has drained.
-  void run();
+  void send_until_blocked();
   // Stops using the exchange. Call when the exchange is closed.
   void stop();
 
  private:
   enum class Step : unsigned char { kContinue, kWait };
-  Step step();
+  Step run_next_send_step();
   Step request_next_piece();
   Step send_pending_bytes();
   Step inject_abort_fault();
-  void on_piece(Result<SharedBytes> piece);
+  void on_body_piece_read(Result<SharedBytes> piece);
   std::size_t bytes_allowed_by_rate_limit(std::size_t wanted) const;
   void wait_for_rate_limit();
 
   http::Exchange& exchange_;
   std::unique_ptr<BodyProducer> body_;
   const std::string trailer_block_;
-  InjectedFaultPlan plan_;
+  RequestFaultEffects plan_;
   SharedBytes pending_;
   std::uint64_t sent_bytes_ = 0;
   std::int64_t started_ms_;

@@ -5,7 +5,7 @@
 namespace meridian::origin {
 
 bool ConnectionSet::add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits,
-                        http::ConnectionHost& host) {
+                        http::ServerConnectionOwner& host) {
   if (open_.size() >= limit_) return false;
   std::unique_ptr<http::ServerConnection> connection =
       http::ServerConnection::create(loop_, std::move(stream), limits, host);

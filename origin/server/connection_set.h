@@ -14,7 +14,8 @@ class ConnectionSet {
   ConnectionSet(EventLoop& loop, std::size_t limit) : loop_(loop), limit_(limit) {}
 
   // Adds a new connection. Returns false and closes the stream if the limit is reached.
-  bool add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits, http::ConnectionHost& host);
+  bool add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits,
+           http::ServerConnectionOwner& host);
   // Removes a closed connection; call from on_connection_closed(). Defers destruction to the end of the event
   // loop iteration, when no method of the connection is on the stack.
   void remove(http::ServerConnection& connection);

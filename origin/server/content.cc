@@ -12,7 +12,7 @@ std::size_t clamp_to_block_size(std::uint64_t size) {
   return static_cast<std::size_t>(std::min<std::uint64_t>(size, SeekableContent::kBlockBytes));
 }
 
-SharedBytes whole(Ref<Block> block, std::size_t size) {
+SharedBytes whole(Ref<RefCountedBuffer> block, std::size_t size) {
   const char* data = block->data();
   return {std::move(block), data, size};
 }
@@ -24,7 +24,7 @@ void MemoryContent::read(std::uint64_t offset, std::uint64_t size, ReadCallback 
 }
 
 void GeneratedContent::read(std::uint64_t offset, std::uint64_t size, ReadCallback done) {
-  Ref<Block> block = Block::allocate(clamp_to_block_size(size));
+  Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(clamp_to_block_size(size));
   fill_generated_body(key_, offset, block->data(), clamp_to_block_size(size));
   done(whole(std::move(block), clamp_to_block_size(size)));
 }
@@ -51,7 +51,7 @@ void FileContent::read(std::uint64_t offset, std::uint64_t size, ReadCallback do
 }
 
 Result<SharedBytes> read_if_unchanged(const OpenFile& file, std::uint64_t offset, std::size_t size) {
-  Ref<Block> block = Block::allocate(size);
+  Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(size);
   if (Result<void> read = read_exactly(file.fd.get(), offset, block->data(), size); !read) {
     return Failure(read.error());
   }

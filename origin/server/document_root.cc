@@ -125,8 +125,9 @@ Result<OpenFile> DocumentRoot::open(const std::string& relative) const {
   return OpenFile{std::move(fd), stamp_from(status), directory};
 }
 
-Result<std::vector<DirectoryListingEntry>> DocumentRoot::list(const OpenFile& directory, bool hidden,
-                                                              std::size_t limit) const {
+Result<std::vector<DirectoryListingEntry>> DocumentRoot::list_directory(const OpenFile& directory,
+                                                                        bool hidden,
+                                                                        std::size_t limit) const {
   const int copy = ::fcntl(directory.fd.get(), F_DUPFD_CLOEXEC, 0);
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(copy < 0 ? nullptr : ::fdopendir(copy), &::closedir);
   if (!stream) {

@@ -53,8 +53,9 @@ class DocumentRoot {
   [[nodiscard]] Result<OpenFile> open(const std::string& relative) const;
 
   // Lists up to `limit` regular files and subdirectories. Includes dot files only if `hidden` is true.
-  [[nodiscard]] Result<std::vector<DirectoryListingEntry>> list(const OpenFile& directory, bool hidden,
-                                                                std::size_t limit) const;
+  [[nodiscard]] Result<std::vector<DirectoryListingEntry>> list_directory(const OpenFile& directory,
+                                                                          bool hidden,
+                                                                          std::size_t limit) const;
 
  private:
   DocumentRoot(OwnedFd root, config::SymlinkPolicy policy) : root_(std::move(root)), policy_(policy) {}

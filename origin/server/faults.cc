@@ -19,7 +19,7 @@ bool matches_request(const FaultConfig& rule, std::string_view method, std::stri
   return method_matches && glob_matches(rule.path, path);
 }
 
-void apply_delay(const FaultConfig& rule, FaultRandom& rng, InjectedFaultPlan& plan) {
+void apply_delay(const FaultConfig& rule, FaultInjectionRng& rng, RequestFaultEffects& plan) {
   const std::int64_t delay_ms = rule.delay_ms + rng.uniform_up_to(rule.jitter_ms);
   if (delay_ms == 0) return;
   plan.add_kind(OriginFault::kDelay);
@@ -31,7 +31,7 @@ void apply_delay(const FaultConfig& rule, FaultRandom& rng, InjectedFaultPlan& p
   }
 }
 
-void apply_cut(const FaultConfig& rule, InjectedFaultPlan& plan) {
+void apply_cut(const FaultConfig& rule, RequestFaultEffects& plan) {
   if (rule.cut == FaultAbortMode::kNone || plan.abort_mode != FaultAbortMode::kNone) return;
   plan.abort_mode = rule.cut;
   plan.aborts_in_body = rule.at == FaultPoint::kBody || rule.cut == FaultAbortMode::kTruncate;
@@ -41,7 +41,7 @@ void apply_cut(const FaultConfig& rule, InjectedFaultPlan& plan) {
                                                       : OriginFault::kHang);
 }
 
-void apply(const FaultConfig& rule, FaultRandom& rng, InjectedFaultPlan& plan) {
+void apply(const FaultConfig& rule, FaultInjectionRng& rng, RequestFaultEffects& plan) {
   apply_delay(rule, rng, plan);
   apply_cut(rule, plan);
   if (rule.rate_bytes_per_s != 0) {
@@ -70,18 +70,18 @@ void add(FaultSet& faults, const FaultConfig& rule, std::int64_t now_ms) {
 
 }  // namespace
 
-std::uint64_t FaultRandom::next() {
+std::uint64_t FaultInjectionRng::next() {
   std::uint64_t x = state_ += 0x9e3779b97f4a7c15ULL;
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ULL;
   x = (x ^ (x >> 27)) * 0x94d049bb133111ebULL;
   return x ^ (x >> 31);
 }
 
-bool FaultRandom::with_probability(double probability) {
+bool FaultInjectionRng::with_probability(double probability) {
   return static_cast<double>(next() >> 11) * 0x1p-53 < probability;
 }
 
-std::int64_t FaultRandom::uniform_up_to(std::int64_t limit) {
+std::int64_t FaultInjectionRng::uniform_up_to(std::int64_t limit) {
   return limit <= 0 ? 0 : static_cast<std::int64_t>(next() % (static_cast<std::uint64_t>(limit) + 1));
 }
 
@@ -103,9 +103,10 @@ bool ActiveFault::is_in_effect(std::int64_t now_ms) const {
   return std::max<std::int64_t>(now_ms - since_ms, 0) % period_ms >= rule.up_ms;
 }
 
-InjectedFaultPlan combine_matching_faults(const FaultSet& faults, std::string_view method,
-                                          std::string_view path, std::int64_t now_ms, FaultRandom& rng) {
-  InjectedFaultPlan plan;
+RequestFaultEffects combine_matching_faults(const FaultSet& faults, std::string_view method,
+                                            std::string_view path, std::int64_t now_ms,
+                                            FaultInjectionRng& rng) {
+  RequestFaultEffects plan;
   for (const auto& fault : faults) {
     if (fault->is_in_effect(now_ms) && matches_request(fault->rule, method, path) &&
         rng.with_probability(fault->rule.probability) && fault->try_count_hit()) {
@@ -115,12 +116,12 @@ InjectedFaultPlan combine_matching_faults(const FaultSet& faults, std::string_vi
   return plan;
 }
 
-std::shared_ptr<const FaultSet> FaultTable::snapshot() const {
+std::shared_ptr<const FaultSet> InjectedFaultTable::snapshot() const {
   MutexLock lock(mutex_);
   return faults_;
 }
 
-Result<void> FaultTable::publish(FaultSet next) {
+Result<void> InjectedFaultTable::publish_fault_set(FaultSet next) {
   if (next.size() > kMaxFaults) {
     return fail(ErrorCode::kTooLarge, ErrorSource::kOperator,
                 "the server would have " + std::to_string(next.size()) + " faults; the limit is " +
@@ -131,32 +132,32 @@ Result<void> FaultTable::publish(FaultSet next) {
   return {};
 }
 
-Result<void> FaultTable::add_or_replace(const std::vector<FaultConfig>& faults, std::int64_t now_ms) {
+Result<void> InjectedFaultTable::add_or_replace(const std::vector<FaultConfig>& faults, std::int64_t now_ms) {
   MutexLock lock(mutex_);
   FaultSet next = *faults_;
   for (const FaultConfig& rule : faults) add(next, rule, now_ms);
-  return publish(std::move(next));
+  return publish_fault_set(std::move(next));
 }
 
-Result<void> FaultTable::replace_all(const std::vector<FaultConfig>& faults, std::int64_t now_ms) {
+Result<void> InjectedFaultTable::replace_all(const std::vector<FaultConfig>& faults, std::int64_t now_ms) {
   MutexLock lock(mutex_);
   FaultSet next;
   for (const FaultConfig& rule : faults) add(next, rule, now_ms);
-  return publish(std::move(next));
+  return publish_fault_set(std::move(next));
 }
 
-bool FaultTable::remove(std::string_view name) {
+bool InjectedFaultTable::remove(std::string_view name) {
   MutexLock lock(mutex_);
   FaultSet next = *faults_;
   const auto found = find_name(next, name);
   if (found == next.end()) return false;
   next.erase(found);
-  return publish(std::move(next)).has_value();
+  return publish_fault_set(std::move(next)).has_value();
 }
 
-void FaultTable::clear() {
+void InjectedFaultTable::clear() {
   MutexLock lock(mutex_);
-  CHECK(publish({}).has_value());
+  CHECK(publish_fault_set({}).has_value());
 }
 
 const FaultSet& FaultTableCache::faults() {

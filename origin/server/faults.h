@@ -16,9 +16,9 @@
 namespace meridian::origin {
 
 // Seeded splitmix64 generator that makes fault injection reproducible. Each worker has its own.
-class FaultRandom {
+class FaultInjectionRng {
  public:
-  explicit FaultRandom(std::uint64_t seed) : state_(seed) {}
+  explicit FaultInjectionRng(std::uint64_t seed) : state_(seed) {}
   std::uint64_t next();
   bool with_probability(double probability);
   // Returns a uniformly distributed number in [0, limit].
@@ -48,7 +48,7 @@ using FaultSet = std::vector<std::shared_ptr<ActiveFault>>;
 inline constexpr std::int64_t kMaxHangMs = 600'000;
 
 // The combined effect of all injected faults that match one request.
-struct InjectedFaultPlan {
+struct RequestFaultEffects {
   std::int64_t head_delay_ms = 0;
   std::int64_t body_delay_ms = 0;
   std::uint64_t body_delay_at = 0;
@@ -65,11 +65,12 @@ struct InjectedFaultPlan {
 
 // Combines all injected faults that match a request. Delays add up, the lowest rate wins, and the first
 // status code and the first abort mode (`cut`) win.
-InjectedFaultPlan combine_matching_faults(const FaultSet& faults, std::string_view method,
-                                          std::string_view path, std::int64_t now_ms, FaultRandom& rng);
+RequestFaultEffects combine_matching_faults(const FaultSet& faults, std::string_view method,
+                                            std::string_view path, std::int64_t now_ms,
+                                            FaultInjectionRng& rng);
 
 // The currently configured faults. Thread-safe; readers get an immutable snapshot.
-class FaultTable {
+class InjectedFaultTable {
  public:
   std::shared_ptr<const FaultSet> snapshot() const EXCLUDES(mutex_);
   // Returns a counter that increases with every change, so that workers can cache their snapshot.
@@ -87,7 +88,7 @@ class FaultTable {
   static constexpr std::size_t kMaxFaults = 1000;
 
  private:
-  [[nodiscard]] Result<void> publish(FaultSet next) REQUIRES(mutex_);
+  [[nodiscard]] Result<void> publish_fault_set(FaultSet next) REQUIRES(mutex_);
 
   // Guards `faults_` and serializes writers. Held while a new set of faults is published.
   mutable Mutex mutex_;
@@ -95,14 +96,14 @@ class FaultTable {
   std::atomic<std::uint64_t> version_{1};
 };
 
-// A worker's cached snapshot of the FaultTable. Locks only after the table has changed.
+// A worker's cached snapshot of the InjectedFaultTable. Locks only after the table has changed.
 class FaultTableCache {
  public:
-  explicit FaultTableCache(const FaultTable& table) : table_(table) {}
+  explicit FaultTableCache(const InjectedFaultTable& table) : table_(table) {}
   const FaultSet& faults();
 
  private:
-  const FaultTable& table_;
+  const InjectedFaultTable& table_;
   std::uint64_t version_ = 0;
   std::shared_ptr<const FaultSet> faults_;
 };

@@ -143,7 +143,7 @@ PreparedResponse answer_bytes(const GeneratedResourceRequest& request, const Tar
   if (request.head.method != Method::kGet && request.head.method != Method::kHead) {
     return unsupported_method_response(request.head.method, kReadOnly);
   }
-  Representation representation;
+  ResourceRepresentation representation;
   const std::uint64_t key = consume_body_key(request, target, query, representation.headers);
   representation.content_type = "application/octet-stream";
   representation.etag = query.consume("etag").value_or('"' + hex(key) + '"');

@@ -16,7 +16,7 @@ HeaderRules::HeaderRules(const std::vector<config::HeaderRuleConfig>& rules) {
   }
 }
 
-void HeaderRules::apply(std::string_view path, HeaderBlock& headers) const {
+void HeaderRules::add_matching_headers(std::string_view path, HeaderBlock& headers) const {
   for (const Rule& rule : rules_) {
     if (!glob_matches(rule.path, path)) continue;
     if (!rule.cache_control.empty()) headers.set("Cache-Control", rule.cache_control);

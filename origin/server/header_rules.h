@@ -16,7 +16,7 @@ class HeaderRules {
   explicit HeaderRules(const std::vector<config::HeaderRuleConfig>& rules);
   // Adds the headers of every rule that matches `path`. Surrogate keys accumulate; the last Cache-Control
   // wins.
-  void apply(std::string_view path, HeaderBlock& headers) const;
+  void add_matching_headers(std::string_view path, HeaderBlock& headers) const;
 
  private:
   struct Rule {

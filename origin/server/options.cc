@@ -44,7 +44,7 @@ CommandLine with_flags(config::OriginServerConfig config, const Flags& flags) {
   if (flags.workers != 0) config.workers = flags.workers;
   if (flags.seed != 0) config.seed = flags.seed;
   if (flags.listing) config.listing = true;
-  if (!config.listen.valid())
+  if (!config.listen.is_valid())
     return refused("set --listen, or `listen` in the configuration file; see --help");
   if (flags.check) return {std::nullopt, "the configuration is valid\n", 0};
   return {std::move(config), "", 0, flags.log};
@@ -66,7 +66,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_flag("--listing", flags.listing, "list folders that have no index file");
   app.add_flag("--check", flags.check, "check the configuration, print all mistakes, and exit");
   config::add_log_options(app, flags.log);
-  app.set_version_flag("--version", version_line("meridian-origin"));
+  app.set_version_flag("--version", format_version_line("meridian-origin"));
 }
 
 }  // namespace
@@ -86,7 +86,7 @@ config::CommandDescription describe_command_line() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-origin"};
   add_options(app, flags);
-  return config::describe(app);
+  return config::describe_cli_command(app);
 }
 
 }  // namespace meridian::origin

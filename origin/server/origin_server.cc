@@ -17,7 +17,7 @@ namespace {
 std::vector<std::string_view> bad_request_reasons() {
   std::vector<std::string_view> tokens;
   for (std::size_t i = 0; i < http::kBadMessageCount; ++i)
-    tokens.push_back(bad_message_name(static_cast<http::BadMessageReason>(i)));
+    tokens.push_back(reason_token(static_cast<http::BadMessageReason>(i)));
   return tokens;
 }
 
@@ -33,7 +33,7 @@ Result<std::unique_ptr<OriginServer>> OriginServer::create(const config::OriginS
 OriginServer::OriginServer(const config::OriginServerConfig& config)
     : config_(config),
       rules_(config.rules),
-      registry_(stats::Registry::create(stats::Program::kOrigin, build_version())) {
+      registry_(stats::MetricsRegistry::create(stats::Program::kOrigin, build_version())) {
   registry_->register_labels(stats::LabelSet::kBadRequestReason, bad_request_reasons());
 }
 
@@ -54,7 +54,7 @@ Result<void> OriginServer::open_resources() {
   if (!loop) return Failure(loop.error());
   loop_ = *std::move(loop);
   if (Result<void> set = faults_.add_or_replace(config_.faults, system_clock().mono_ms()); !set) return set;
-  if (config_.admin.valid()) {
+  if (config_.admin.is_valid()) {
     Result<ListenSocket> socket = ListenSocket::open(config_.admin);
     if (!socket) return Failure(socket.error());
     admin_ = std::make_unique<AdminApi>(*loop_, *std::move(socket),
@@ -68,8 +68,9 @@ Result<void> OriginServer::create_workers() {
       .threads = std::max<std::size_t>(config_.io_threads, 1), .max_queued = config_.io_queue});
   shared_ = std::make_unique<SharedServerState>(SharedServerState{
       config_, rules_, files_.get(), *pool_, faults_, log_.get(), content_version_, refused_connections_});
-  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report_limit_metrics(scrape); });
-  FaultRandom seeds(config_.seed != 0 ? config_.seed : std::random_device()());
+  source_ =
+      registry_->add_scrape_callback([this](stats::MetricSink& scrape) { report_limit_metrics(scrape); });
+  FaultInjectionRng seeds(config_.seed != 0 ? config_.seed : std::random_device()());
   address_ = config_.listen;
   for (unsigned i = 0; i < config_.workers; ++i) {
     // If the configured port is 0, the kernel chooses one for the first worker's socket. The other workers
@@ -88,7 +89,7 @@ Result<void> OriginServer::create_workers() {
 
 void OriginServer::report_limit_metrics(stats::MetricSink& scrape) const {
   const auto count = [&](std::string_view limit, std::uint64_t number) {
-    scrape.set(stats::SourcedMetric::kServerLimits, static_cast<double>(number), {limit});
+    scrape.report_value(stats::SourcedMetric::kServerLimits, static_cast<double>(number), {limit});
   };
   count("connections", refused_connections_.load(std::memory_order_relaxed));
   count("io_queue", pool_->rejected_jobs());
@@ -110,7 +111,7 @@ void OriginServer::begin_shutdown() {
   if (admin_) admin_->begin_drain();
   // Keep the main loop running, so that the admin listener responds while the workers drain.
   for (const auto& worker : workers_) {
-    worker->drain(config_.drain_timeout_ms, [this] {
+    worker->request_graceful_shutdown(config_.drain_timeout_ms, [this] {
       loop_->post([this] {
         if (++ended_workers_ == workers_.size()) loop_->stop();
       });

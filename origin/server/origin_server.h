@@ -22,7 +22,7 @@ class OriginServer {
   ~OriginServer();
 
   const SocketAddress& address() const { return address_; }
-  const AdminApi* admin() const { return admin_.get(); }
+  const AdminApi* admin_api() const { return admin_.get(); }
   EventLoop& loop() { return *loop_; }
 
   // Serves until begin_shutdown() is called and the last worker has exited.
@@ -41,10 +41,10 @@ class OriginServer {
   // Declaration order matters: later members depend on earlier members.
   const config::OriginServerConfig config_;
   const HeaderRules rules_;
-  FaultTable faults_;
+  InjectedFaultTable faults_;
   std::atomic<std::uint64_t> content_version_{0};
   std::atomic<std::uint64_t> refused_connections_{0};
-  std::unique_ptr<stats::Registry> registry_;
+  std::unique_ptr<stats::MetricsRegistry> registry_;
   std::unique_ptr<StaticFiles> files_;
   std::unique_ptr<LineWriter> log_;
   std::unique_ptr<EventLoop> loop_;
@@ -52,7 +52,7 @@ class OriginServer {
   std::vector<std::unique_ptr<Worker>> workers_;
   // Declared after the workers so that it is destroyed first, because its threads post to their event loops.
   std::unique_ptr<ThreadPool> pool_;
-  std::unique_ptr<stats::Registry::SourceHandle> source_;
+  std::unique_ptr<stats::MetricsRegistry::SourceHandle> source_;
   std::unique_ptr<AdminApi> admin_;
   SocketAddress address_;
   std::size_t ended_workers_ = 0;

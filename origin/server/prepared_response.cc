@@ -14,7 +14,7 @@ using http::FieldId;
 // Limit the number of ranges, because many ranges indicate an attack (RFC 9110 section 17.15).
 constexpr http::RangeLimits kRangeLimits{16};
 
-HeaderBlock whole_headers(const Representation& representation) {
+HeaderBlock whole_headers(const ResourceRepresentation& representation) {
   HeaderBlock headers = representation.headers;
   if (!representation.content_type.empty()) headers.set("Content-Type", representation.content_type);
   if (!representation.etag.empty()) headers.set("ETag", representation.etag);
@@ -23,7 +23,7 @@ HeaderBlock whole_headers(const Representation& representation) {
   return headers;
 }
 
-PreparedResponse not_modified(Representation representation) {
+PreparedResponse not_modified(ResourceRepresentation representation) {
   PreparedResponse response;
   response.status = 304;
   // Omit headers that describe the body; they would only overwrite those that the client has stored (RFC 9110
@@ -38,7 +38,7 @@ PreparedResponse not_modified(Representation representation) {
   return response;
 }
 
-PreparedResponse full_response(Representation representation) {
+PreparedResponse full_response(ResourceRepresentation representation) {
   PreparedResponse response;
   response.headers = whole_headers(representation);
   response.length = representation.content->size();
@@ -48,7 +48,7 @@ PreparedResponse full_response(Representation representation) {
   return response;
 }
 
-PreparedResponse single_range(Representation representation, const http::ByteRange& range) {
+PreparedResponse single_range(ResourceRepresentation representation, const http::ByteRange& range) {
   PreparedResponse response;
   response.status = 206;
   response.headers = whole_headers(representation);
@@ -62,7 +62,7 @@ PreparedResponse single_range(Representation representation, const http::ByteRan
   return response;
 }
 
-PreparedResponse several_ranges(Representation representation, std::vector<http::ByteRange> ranges,
+PreparedResponse several_ranges(ResourceRepresentation representation, std::vector<http::ByteRange> ranges,
                                 std::string_view boundary) {
   const http::MultipartRanges parts(std::move(ranges), representation.content->size(),
                                     representation.content_type, boundary);
@@ -72,7 +72,7 @@ PreparedResponse several_ranges(Representation representation, std::vector<http:
   response.headers.set("Content-Type", parts.media_type());
   response.length = parts.total_bytes();
   std::vector<BodySegment> segments;
-  for (std::size_t i = 0; i < parts.count(); ++i) {
+  for (std::size_t i = 0; i < parts.part_count(); ++i) {
     segments.push_back({parts.part_header(i), 0, 0});
     segments.push_back({{}, parts.range(i).first, parts.range(i).size()});
   }
@@ -82,7 +82,7 @@ PreparedResponse several_ranges(Representation representation, std::vector<http:
   return response;
 }
 
-PreparedResponse unsatisfiable(const Representation& representation) {
+PreparedResponse unsatisfiable(const ResourceRepresentation& representation) {
   PreparedResponse response = text_response(416, "None of the requested ranges lies within this resource.\n");
   char text[70];
   response.headers.set("Content-Range", http::format_unsatisfied_range(representation.content->size(), text));
@@ -99,7 +99,7 @@ bool may_be_partial(const http::RequestHead& request, http::Validators validator
   return asked && http::is_if_range_satisfied(request.fields, validators, now_s);
 }
 
-PreparedResponse apply_range(const http::RequestHead& request, Representation representation,
+PreparedResponse apply_range(const http::RequestHead& request, ResourceRepresentation representation,
                              const http::Validators& validators, std::int64_t now_s,
                              std::string_view boundary) {
   if (!may_be_partial(request, validators, now_s)) return full_response(std::move(representation));
@@ -151,8 +151,9 @@ PreparedResponse unsupported_method_response(http::Method method, std::string_vi
   return response;
 }
 
-PreparedResponse respond_with_representation(const http::RequestHead& request, Representation representation,
-                                             std::int64_t now_s, std::string_view boundary) {
+PreparedResponse respond_with_representation(const http::RequestHead& request,
+                                             ResourceRepresentation representation, std::int64_t now_s,
+                                             std::string_view boundary) {
   // Copy the validators, because `representation` is moved while they are still in use.
   const std::string etag = representation.etag;
   const std::string last_modified = representation.last_modified;

@@ -16,7 +16,7 @@ namespace meridian::origin {
 
 // The current representation of a resource, before preconditions and ranges are applied (RFC 9110 section
 // 3.2).
-struct Representation {
+struct ResourceRepresentation {
   std::string etag;           // empty if there is no ETag
   std::string last_modified;  // an HTTP-date; empty if unknown
   std::string content_type;
@@ -46,7 +46,8 @@ PreparedResponse unsupported_method_response(http::Method method, std::string_vi
 
 // Builds the response to a GET or HEAD by applying preconditions, then If-Range and Range (RFC 9110 sections
 // 13.2.2 and 14.2). `boundary` is used for multipart/byteranges.
-PreparedResponse respond_with_representation(const http::RequestHead& request, Representation representation,
-                                             std::int64_t now_s, std::string_view boundary);
+PreparedResponse respond_with_representation(const http::RequestHead& request,
+                                             ResourceRepresentation representation, std::int64_t now_s,
+                                             std::string_view boundary);
 
 }  // namespace meridian::origin

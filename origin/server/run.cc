@@ -25,7 +25,7 @@ int serve(const config::OriginServerConfig& config) {
     (*program)->begin_shutdown();
   });
   std::printf("listening on %s\n", (*program)->address().to_string().c_str());
-  if (const auto* admin = (*program)->admin())
+  if (const auto* admin = (*program)->admin_api())
     std::printf("admin on %s\n", admin->address().to_string().c_str());
   std::fflush(stdout);
   notify_systemd("READY=1");

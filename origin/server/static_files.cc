@@ -45,7 +45,7 @@ Result<FileLookupResult> StaticFiles::find(const FileLookupRequest& query) const
     if (query.wants_directory) return not_found(query.relative);
     return find_file(query, query.relative, *std::move(opened));
   }
-  if (!query.wants_directory) return FileLookupResult(DirectoryWithoutSlash{});
+  if (!query.wants_directory) return FileLookupResult(TrailingSlashRedirect{});
   return find_in_directory(query, *opened);
 }
 
@@ -58,7 +58,8 @@ Result<FileLookupResult> StaticFiles::find_in_directory(const FileLookupRequest&
     if (!opened && !is_not_found(opened.error())) return Failure(opened.error());
   }
   if (!listing_) return not_found(query.relative);
-  Result<std::vector<DirectoryListingEntry>> entries = root_.list(directory, hidden_, listing_limit_ + 1);
+  Result<std::vector<DirectoryListingEntry>> entries =
+      root_.list_directory(directory, hidden_, listing_limit_ + 1);
   if (!entries) return Failure(entries.error());
   const bool cut_off = entries->size() > listing_limit_;
   if (cut_off) entries->pop_back();
@@ -68,7 +69,7 @@ Result<FileLookupResult> StaticFiles::find_in_directory(const FileLookupRequest&
 
 Result<FileLookupResult> StaticFiles::find_file(const FileLookupRequest& query, const std::string& relative,
                                                 OpenFile file) const {
-  FoundFile found;
+  SelectedStaticFile found;
   found.name = last_segment(relative);
   OpenFile chosen = std::move(file);
   std::string chosen_path = relative;
@@ -112,8 +113,8 @@ Result<PrefetchedFile> StaticFiles::prefetch_file(const std::string& relative, O
   }
 }
 
-Representation make_file_representation(FoundFile found, EventLoop& loop, ThreadPool& pool) {
-  Representation representation;
+ResourceRepresentation make_file_representation(SelectedStaticFile found, EventLoop& loop, ThreadPool& pool) {
+  ResourceRepresentation representation;
   const FileVersionStamp stamp = found.ready.file.stamp;
   representation.etag = make_file_etag(stamp, found.coding);
   char date[http::kHttpDateBytes];

@@ -28,17 +28,17 @@ struct FileLookupRequest {
 };
 
 // The file selected for a request.
-struct FoundFile {
+struct SelectedStaticFile {
   PrefetchedFile ready;
   std::string name;          // file name without the coding's extension; determines the media type
   std::string_view coding;   // content coding of the selected file; empty for the uncompressed file
   bool has_codings = false;  // a precompressed sibling exists, so the response varies on Accept-Encoding
 };
-struct DirectoryWithoutSlash {};  // a directory requested without a trailing slash
+struct TrailingSlashRedirect {};  // a directory requested without a trailing slash
 struct DirectoryListingResult {
   std::string html;
 };
-using FileLookupResult = std::variant<FoundFile, DirectoryWithoutSlash, DirectoryListingResult>;
+using FileLookupResult = std::variant<SelectedStaticFile, TrailingSlashRedirect, DirectoryListingResult>;
 
 // Resolves request paths to static files: selects index files and precompressed variants, and lists
 // directories. Immutable; one instance per process.
@@ -66,7 +66,7 @@ class StaticFiles {
 };
 
 // Builds the HTTP representation of a file. Call on the event loop.
-Representation make_file_representation(FoundFile found, EventLoop& loop, ThreadPool& pool);
+ResourceRepresentation make_file_representation(SelectedStaticFile found, EventLoop& loop, ThreadPool& pool);
 // Returns the error response for a failed find(): 404, 403, 503 or 500.
 PreparedResponse file_error_response(const Error& error);
 // Returns the HTML listing of a directory, with names escaped for HTML and URLs.

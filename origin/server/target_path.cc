@@ -38,7 +38,7 @@ PathError add_segment(std::string_view raw, std::vector<std::string>& segments, 
 
 }  // namespace
 
-PathError decode_request_target(std::string_view target, TargetPath& path) {
+PathError decode_request_target(std::string_view target, DecodedRequestPath& path) {
   const std::size_t question = target.find('?');
   path = {};
   if (question != std::string_view::npos) path.query = target.substr(question + 1);
@@ -66,7 +66,7 @@ PathError decode_request_target(std::string_view target, TargetPath& path) {
   return fault;
 }
 
-std::string encode_path(const TargetPath& path, bool as_directory) {
+std::string encode_path(const DecodedRequestPath& path, bool as_directory) {
   std::string encoded = "/";
   std::string_view rest = path.relative;
   while (!rest.empty()) {

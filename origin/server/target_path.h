@@ -9,7 +9,7 @@
 namespace meridian::origin {
 
 // The decoded path of a request target. Only `relative` is passed to the file system.
-struct TargetPath {
+struct DecodedRequestPath {
   std::string relative;          // decoded path without leading or trailing '/'; "" is the root
   bool wants_directory = false;  // the path ended in '/' (or in a dot segment)
   bool hidden = false;           // a segment begins with '.', other than a leading ".well-known" (RFC 8615)
@@ -25,11 +25,11 @@ enum class PathError : unsigned char {
 
 // Percent-decodes each segment separately, so that an encoded slash never acts as a separator, and removes
 // plain and encoded dot segments (RFC 3986 section 5.2.4). Skips empty segments.
-PathError decode_request_target(std::string_view target, TargetPath& path);
+PathError decode_request_target(std::string_view target, DecodedRequestPath& path);
 
 // Returns the canonical, percent-encoded absolute path. It begins with exactly one '/', so a redirect to it
 // cannot be parsed as //another-host.
-std::string encode_path(const TargetPath& path, bool as_directory);
+std::string encode_path(const DecodedRequestPath& path, bool as_directory);
 
 std::string percent_encode_segment(std::string_view text);
 

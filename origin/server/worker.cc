@@ -50,15 +50,16 @@ void Worker::accept(std::unique_ptr<Stream> stream) {
 }
 
 void Worker::on_request(http::Exchange& exchange) {
-  auto responder = std::make_unique<Responder>(exchange, services_, [this](Responder& ended) {
-    const auto found = responders_.find(&ended);
-    // Defer destruction to the end of the event loop iteration, because the responder may still be on the
-    // stack.
-    std::shared_ptr<Responder> last = std::move(found->second);
-    responders_.erase(found);
-    loop_->at_end_of_iteration([last = std::move(last)] {});
-  });
-  Responder& started = *responder;
+  auto responder =
+      std::make_unique<OriginRequestHandler>(exchange, services_, [this](OriginRequestHandler& ended) {
+        const auto found = responders_.find(&ended);
+        // Defer destruction to the end of the event loop iteration, because the responder may still be on the
+        // stack.
+        std::shared_ptr<OriginRequestHandler> last = std::move(found->second);
+        responders_.erase(found);
+        loop_->defer_to_end_of_iteration([last = std::move(last)] {});
+      });
+  OriginRequestHandler& started = *responder;
   responders_.emplace(&started, std::move(responder));
   started.start();
 }
@@ -66,8 +67,8 @@ void Worker::on_request(http::Exchange& exchange) {
 std::string_view Worker::on_bad_request(const http::BadRequest& bad, const SocketAddress&) {
   for (std::size_t i = 0; i < http::kBadMessageCount; ++i) {
     const auto reason = static_cast<http::BadMessageReason>(i);
-    if (http::bad_message_name(reason) != bad.reason) continue;
-    services_.counters.add(stats::kServerBadRequests, stats::label<stats::BadRequestReason>(reason));
+    if (http::reason_token(reason) != bad.reason) continue;
+    services_.counters.add(stats::kServerBadRequests, stats::to_label_value<stats::BadRequestReason>(reason));
     break;
   }
   return {};
@@ -79,7 +80,7 @@ void Worker::on_connection_closed(http::ServerConnection& connection) {
   if (draining_ && connections_.size() == 0) loop_->stop();
 }
 
-void Worker::drain(std::int64_t deadline_ms, std::function<void()> ended) {
+void Worker::request_graceful_shutdown(std::int64_t deadline_ms, std::function<void()> ended) {
   loop_->post([this, deadline_ms, ended = std::move(ended)] { begin_drain(deadline_ms, ended); });
 }
 

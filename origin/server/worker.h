@@ -9,14 +9,15 @@
 #include "lib/net/event_loop.h"
 #include "lib/net/listener.h"
 #include "origin/server/connection_set.h"
-#include "origin/server/responder.h"
+#include "origin/server/origin_request_handler.h"
 #include "origin/server/worker_context.h"
 
 namespace meridian::origin {
 
 // A thread that serves clients, with its own event loop, listening socket and connections. Owned by the
-// program. Everything except start(), drain(), join() and loop() runs on the worker's thread.
-class Worker final : public http::ConnectionHost {
+// program. Everything except start(), request_graceful_shutdown(), join() and loop() runs on the worker's
+// thread.
+class Worker final : public http::ServerConnectionOwner {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Worker>> create(SharedServerState& shared, ListenSocket socket,
                                                               stats::ThreadCounters& counters,
@@ -26,7 +27,7 @@ class Worker final : public http::ConnectionHost {
   void start();
   // Stops accepting connections, lets requests finish until the deadline, then calls `ended` and exits the
   // thread. Thread-safe.
-  void drain(std::int64_t deadline_ms, std::function<void()> ended);
+  void request_graceful_shutdown(std::int64_t deadline_ms, std::function<void()> ended);
   void join();
   EventLoop& loop() { return *loop_; }
 
@@ -46,7 +47,7 @@ class Worker final : public http::ConnectionHost {
   std::unique_ptr<EventLoop> loop_;
   ListenSocket socket_;
   WorkerContext services_;
-  std::unordered_map<Responder*, std::unique_ptr<Responder>> responders_;
+  std::unordered_map<OriginRequestHandler*, std::unique_ptr<OriginRequestHandler>> responders_;
   ConnectionSet connections_;
   std::unique_ptr<Listener> listener_;
   std::unique_ptr<Timer> deadline_;

@@ -23,7 +23,7 @@ struct SharedServerState {
   const HeaderRules& rules;
   const StaticFiles* files = nullptr;  // nullptr if no document root is configured
   ThreadPool& pool;
-  FaultTable& faults;
+  InjectedFaultTable& faults;
   LineWriter* log = nullptr;                        // nullptr if there is no access log
   std::atomic<std::uint64_t>& content_version;      // default version of generated bodies
   std::atomic<std::uint64_t>& refused_connections;  // connections rejected at the `connections` limit
@@ -38,7 +38,7 @@ struct WorkerContext {
   EventLoop& loop;
   stats::ThreadCounters& counters;
   FaultTableCache faults;
-  FaultRandom rng;
+  FaultInjectionRng rng;
   http::HttpDateCache date;
 };
 

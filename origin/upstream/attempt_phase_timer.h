@@ -25,11 +25,11 @@ class AttemptPhaseTimer {
   // Retroactively ends the running phase and starts `phase` at `at_us`, or at the running phase's start if
   // that is later.
   void switch_phase_at(stats::OriginPhase phase, std::int64_t at_us, PhaseHistograms* cells) {
-    end(at_us, cells);
+    end_phase(at_us, cells);
     begin(phase, std::max(at_us, began_us_));
   }
   // Ends the running phase, if any, and records its duration in the histograms `cells` (may be nullptr).
-  void end(std::int64_t now_us, PhaseHistograms* cells) {
+  void end_phase(std::int64_t now_us, PhaseHistograms* cells) {
     if (!phase_ || now_us <= began_us_) return phase_.reset();
     const auto phase = static_cast<std::size_t>(*phase_);
     phase_.reset();

@@ -13,9 +13,9 @@ namespace meridian::upstream {
 // Reports each attempt of a fetch to the request's AttemptTracer, if it has one.
 class AttemptReporter {
  public:
-  explicit AttemptReporter(const Request& request) : tracer_(request.tracer), tier_(request.tier) {}
+  explicit AttemptReporter(const UpstreamRequest& request) : tracer_(request.tracer), tier_(request.tier) {}
 
-  void begin(OutgoingRequest& request) {
+  void report_attempt_start(OutgoingRequest& request) {
     if (tracer_ == nullptr) return;
     parent_ = tracer_->begin_attempt();
     error_.reset();
@@ -23,7 +23,7 @@ class AttemptReporter {
   }
   // Records the error that ends the current attempt.
   void record_error(ErrorCode error) { error_ = error; }
-  void end(const FetchInfo& info, int status, std::int64_t now_us) {
+  void report_attempt_end(const FetchDiagnostics& info, int status, std::int64_t now_us) {
     if (tracer_ == nullptr) return;
     tracer_->end_attempt(parent_, {.target = info.target,
                                    .tier = tier_,

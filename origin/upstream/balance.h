@@ -46,9 +46,9 @@ class RendezvousHashing final : public BalancePolicy {
 std::unique_ptr<BalancePolicy> make_balance_policy(UpstreamGroupOptions::Balance kind);
 
 // A fast pseudo-random generator for load balancing and jitter. Not cryptographically secure.
-class Random {
+class SplitMix64Rng {
  public:
-  explicit Random(std::uint64_t seed) : state_(seed) {}
+  explicit SplitMix64Rng(std::uint64_t seed) : state_(seed) {}
   // Returns the next splitmix64 value (Steele, Lea, Flood).
   std::uint64_t next() {
     std::uint64_t z = (state_ += 0x9e3779b97f4a7c15U);

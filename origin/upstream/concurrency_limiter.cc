@@ -43,7 +43,7 @@ bool ConcurrencyLimiter::try_increment_running() {
   return false;
 }
 
-bool ConcurrencyLimiter::side_queue_has_capacity() const {
+bool ConcurrencyLimiter::is_side_class_below_slot_limit() const {
   const unsigned max_running = running_max_.load(std::memory_order_relaxed);
   return running_in_side_ < max_running - max_running / 4;
 }
@@ -53,7 +53,7 @@ ConcurrencySlot ConcurrencyLimiter::try_acquire(QueueClass queue_class) {
   if (queue_class == QueueClass::kMain)
     return try_increment_running() ? ConcurrencySlot(this, queue_class) : ConcurrencySlot();
   MutexLock lock(mutex_);
-  if (!side_queue_has_capacity() || !try_increment_running()) return {};
+  if (!is_side_class_below_slot_limit() || !try_increment_running()) return {};
   ++running_in_side_;
   return ConcurrencySlot(this, queue_class);
 }
@@ -88,7 +88,7 @@ void ConcurrencyLimiter::release(QueueClass queue_class) {
 void ConcurrencyLimiter::grant_free_slots() {
   for (;;) {
     const bool main_waits = !queue_for_class(QueueClass::kMain).empty();
-    const bool side_waits = !queue_for_class(QueueClass::kSide).empty() && side_queue_has_capacity();
+    const bool side_waits = !queue_for_class(QueueClass::kSide).empty() && is_side_class_below_slot_limit();
     if (!(main_waits || side_waits) || !try_increment_running()) return;
     const QueueClass queue_class = side_waits && (!main_waits || last_granted_ == QueueClass::kMain)
                                        ? QueueClass::kSide

@@ -16,8 +16,8 @@ namespace meridian::upstream {
 class ConcurrencyLimiter;
 
 // The queue in which a request waits for a concurrency slot. A client connection's first few concurrent
-// requests use kMain, and any further ones use kSide (see ClientFetchQuota). Free slots go to the two queues
-// in turn. kSide may use at most three quarters of the slots.
+// requests use kMain, and any further ones use kSide (see PerConnectionFetchQuota). Free slots go to the two
+// queues in turn. kSide may use at most three quarters of the slots.
 enum class QueueClass : std::uint8_t { kMain, kSide };
 
 // RAII permit to run one request at a target. Destroying it releases the slot.
@@ -99,8 +99,8 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   // Changes the concurrency limit. Running requests continue; a higher limit starts waiting requests.
   void set_limit(unsigned running_max) EXCLUDES(mutex_);
 
-  unsigned running() const { return running_.load(std::memory_order_relaxed); }
-  unsigned waiting() const { return waiting_.load(std::memory_order_relaxed); }
+  unsigned running_request_count() const { return running_.load(std::memory_order_relaxed); }
+  unsigned waiting_request_count() const { return waiting_.load(std::memory_order_relaxed); }
 
  private:
   friend class ConcurrencySlot;
@@ -111,7 +111,7 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
 
   bool try_increment_running();
   void release(QueueClass queue_class) EXCLUDES(mutex_);
-  bool side_queue_has_capacity() const REQUIRES(mutex_);
+  bool is_side_class_below_slot_limit() const REQUIRES(mutex_);
   Queue& queue_for_class(QueueClass queue_class) REQUIRES(mutex_) {
     return queues_[static_cast<std::size_t>(queue_class)];
   }

@@ -18,12 +18,13 @@ Connector::Connector(EventLoop& loop, Resolver& resolver, SharedTargetState& tar
       done_(std::move(done)),
       deadline_(loop,
                 [this] {
-                  finish(fail(ErrorCode::kTimeout, ErrorSource::kOrigin,
-                              is_resolved_ ? "did not accept the connection in time"
-                                           : "its host name was not resolved in time; check the name servers",
-                              true));
+                  deliver_connect_result(
+                      fail(ErrorCode::kTimeout, ErrorSource::kOrigin,
+                           is_resolved_ ? "did not accept the connection in time"
+                                        : "its host name was not resolved in time; check the name servers",
+                           true));
                 }),
-      soon_(loop, [this] { open(); }),
+      soon_(loop, [this] { connect_to_resolved_addresses(); }),
       last_error_{ErrorCode::kUnresolved, ErrorSource::kOrigin, true, "has no address"} {
   deadline_.arm(group.connect_timeout_ms);
   operation_ =
@@ -54,8 +55,8 @@ void Connector::remove_forbidden_addresses() {
     target_.counters().forbidden.fetch_add(1, std::memory_order_relaxed);
 }
 
-void Connector::open() {
-  if (addresses_.empty()) return finish(Failure(last_error_));
+void Connector::connect_to_resolved_addresses() {
+  if (addresses_.empty()) return deliver_connect_result(Failure(last_error_));
   has_tried_address_ = true;
   ConnectOptions options;
   options.timeout_ms = std::max<std::int64_t>(deadline_ms_ - loop_.now_ms(), 1);
@@ -64,12 +65,12 @@ void Connector::open() {
     options.tls = tls_;
     options.server_name = target_.server_name();
   }
-  operation_ =
-      connect_to_any_address(loop_, std::move(addresses_), options, target_.unanswered_addresses(),
-                             [this](Result<std::unique_ptr<Stream>> stream) { finish(std::move(stream)); });
+  operation_ = connect_to_any_address(
+      loop_, std::move(addresses_), options, target_.unanswered_addresses(),
+      [this](Result<std::unique_ptr<Stream>> stream) { deliver_connect_result(std::move(stream)); });
 }
 
-void Connector::finish(Result<std::unique_ptr<Stream>> result) {
+void Connector::deliver_connect_result(Result<std::unique_ptr<Stream>> result) {
   const Done done = std::move(done_);
   deadline_.cancel();
   done(std::move(result));

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "lib/net/connect.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::upstream {
 
@@ -34,8 +34,8 @@ class Connector {
   void on_resolved(Result<std::vector<SocketAddress>> addresses);
   // Removes the resolved addresses that the outbound address rules forbid.
   void remove_forbidden_addresses();
-  void open();
-  void finish(Result<std::unique_ptr<Stream>> result);
+  void connect_to_resolved_addresses();
+  void deliver_connect_result(Result<std::unique_ptr<Stream>> result);
 
   EventLoop& loop_;
   SharedTargetState& target_;
@@ -45,12 +45,13 @@ class Connector {
   const SocketAddress source_;
   Done done_;
   Timer deadline_;
-  DeferredCall soon_;  // defers open(), because the resolver may call back synchronously
+  DeferredCall
+      soon_;  // defers connect_to_resolved_addresses(), because the resolver may call back synchronously
   bool is_resolved_ = false;
   bool has_tried_address_ = false;
   std::vector<SocketAddress> addresses_;
   Error last_error_;
-  std::unique_ptr<Operation> operation_;
+  std::unique_ptr<AsyncOperation> operation_;
 };
 
 }  // namespace meridian::upstream

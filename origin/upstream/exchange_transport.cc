@@ -17,14 +17,14 @@ bool is_event_stream(const http::ResponseHead& head) {
 }
 
 std::optional<std::int64_t> current_timeout_ms(const ExchangeTransport::Exchange& exchange, bool has_head) {
-  const OutgoingRequest::Progress progress = exchange.request->progress();
+  const OutgoingRequest::Progress progress = exchange.request->send_progress();
   if (progress == OutgoingRequest::Progress::kWaitsForBody) return std::nullopt;
   const bool waits_for_first = !has_head && progress != OutgoingRequest::Progress::kBlocked;
   return waits_for_first ? exchange.timeouts.first_byte_ms : exchange.timeouts.between_bytes_ms;
 }
 
 const char* timeout_error_message(const ExchangeTransport::Exchange& exchange, bool has_head) {
-  if (exchange.request->progress() == OutgoingRequest::Progress::kBlocked)
+  if (exchange.request->send_progress() == OutgoingRequest::Progress::kBlocked)
     return "stopped reading the request";
   return has_head ? "stopped sending in the middle of a response" : "did not respond in time";
 }

@@ -67,16 +67,16 @@ class ExchangeTransport {
     // HTTP/2 only: `accepts_trailers` is true if the client accepts trailers; `call` is set for a gRPC call.
     // See Request.
     bool accepts_trailers = false;
-    std::optional<GrpcCall> call = {};
+    std::optional<GrpcCallOptions> call = {};
   };
   virtual ~ExchangeTransport() = default;
   // Starts the exchange and sends the available part of the request. Invokes no callbacks.
-  virtual void begin(const Exchange& exchange) = 0;
+  virtual void start_exchange(const Exchange& exchange) = 0;
   // Sends newly available request data. Invokes no callbacks.
   virtual void send_pending_request_data() = 0;
-  // Suspends on_body() callbacks until resume(), applying backpressure to the origin.
-  virtual void pause() = 0;
-  virtual void resume() = 0;
+  // Suspends on_body() callbacks until resume_response_body(), applying backpressure to the origin.
+  virtual void pause_response_body() = 0;
+  virtual void resume_response_body() = 0;
 };
 
 // Returns the Content-Length, or nullopt if it is missing or not a number.

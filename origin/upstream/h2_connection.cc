@@ -55,8 +55,8 @@ H2Connection::H2Connection(const Context& setting, std::unique_ptr<Stream> strea
       deferred_flush_(setting.loop, [this] { flush_and_notify_owner(); }) {
   const nghttp2_settings_entry ours[] = {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
                                          {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kFirstWindowBytes}};
-  nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, ours, std::size(ours));
-  window_.submit_window_update(session_.get(), 0);
+  nghttp2_submit_settings(session_.native_handle(), NGHTTP2_FLAG_NONE, ours, std::size(ours));
+  window_.submit_window_update(session_.native_handle(), 0);
   stream_->set_handler(this);
   timer_.arm(ready_within_ms);
   deferred_flush_.schedule();
@@ -65,7 +65,7 @@ H2Connection::H2Connection(const Context& setting, std::unique_ptr<Stream> strea
 // --- Stream capacity
 
 std::uint32_t H2Connection::remote_setting(nghttp2_settings_id id) const {
-  return nghttp2_session_get_remote_settings(session_.get(), id);
+  return nghttp2_session_get_remote_settings(session_.native_handle(), id);
 }
 
 std::size_t H2Connection::max_streams() const {
@@ -77,7 +77,7 @@ bool H2Connection::can_open_stream() const {
       probed_us_ && (loop().now_us() - *probed_us_) / 1000 > options().connect_timeout_ms;
   return is_ready_ && !is_in_doubt && !is_overloaded_ && !is_unwritable_ && streams_.size() < max_streams() &&
          session_.pending_output_bytes() < kCloggedBytes &&
-         nghttp2_session_check_request_allowed(session_.get()) != 0;
+         nghttp2_session_check_request_allowed(session_.native_handle()) != 0;
 }
 
 // Limits the stream window by the RTT, because a slow client pins a full window of memory and nearby origins
@@ -97,7 +97,7 @@ void H2Connection::detach_stream(H2Stream& stream, bool is_unanswered) {
   // Reset the stream if it is still open at the origin.
   if (find_stream(stream.id()) != nullptr) {
     stream_entries_[stream.id()]->stream = nullptr;
-    nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
+    nghttp2_submit_rst_stream(session_.native_handle(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
     // Check that the origin is alive, but only after a period of silence, because servers rate-limit their
     // replies to probes.
     if (is_unanswered && loop().now_ms() - last_read_ms_ >= options().connect_timeout_ms)
@@ -117,11 +117,11 @@ H2Stream* H2Connection::find_stream(std::int32_t id) const {
 std::int32_t H2Connection::submit_request(H2Stream& stream, const http::h2::HeaderNvList& fields,
                                           bool has_body) {
   auto entry = std::make_unique<StreamEntry>();
-  entry->session = session_.get();
+  entry->session = session_.native_handle();
   entry->stream = &stream;
   const nghttp2_data_provider body = http::h2::Session::data_provider_for(*entry);
-  const std::int32_t id = nghttp2_submit_request(session_.get(), nullptr, fields.data(), fields.size(),
-                                                 has_body ? &body : nullptr, nullptr);
+  const std::int32_t id = nghttp2_submit_request(session_.native_handle(), nullptr, fields.data(),
+                                                 fields.size(), has_body ? &body : nullptr, nullptr);
   if (id < 0) return 0;
   stream_entries_.emplace(id, std::move(entry));
   deferred_flush_.schedule();
@@ -142,12 +142,12 @@ http::h2::BodySource::NextChunk H2Connection::StreamEntry::peek_next_chunk(std::
 }
 
 void H2Connection::resume_request_body(std::int32_t id) {
-  nghttp2_session_resume_data(session_.get(), id);
+  nghttp2_session_resume_data(session_.native_handle(), id);
   deferred_flush_.schedule();
 }
 
 void H2Connection::send_window_update(std::int32_t id, const http::h2::ReceiveWindow& window) {
-  window.submit_window_update(session_.get(), id);
+  window.submit_window_update(session_.native_handle(), id);
   deferred_flush_.schedule();
 }
 
@@ -197,16 +197,16 @@ void H2Connection::send_goaway() {
 
 void H2Connection::on_readable() {
   ReadBuffer buffer = context_.blocks.acquire();
-  const std::optional<Error> failure = receive(buffer);
+  const std::optional<Error> failure = read_and_parse_frames(buffer);
   context_.blocks.recycle(std::move(buffer));
   if (failure) return close_with_error(*failure);
-  window_.submit_window_update(session_.get(), 0);
+  window_.submit_window_update(session_.native_handle(), 0);
   last_read_ms_ = loop().now_ms();
   if (is_ready_) restart_timeout();
   deferred_flush_.schedule();
 }
 
-std::optional<Error> H2Connection::receive(ReadBuffer& buffer) {
+std::optional<Error> H2Connection::read_and_parse_frames(ReadBuffer& buffer) {
   for (int i = 0; i < kMaxH2ReadsPerEvent; ++i) {
     const IoResult result = stream_->read(buffer.write_ptr(), buffer.free_bytes());
     if (result.kind == IoResult::Kind::kWouldBlock) break;
@@ -247,7 +247,7 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
                        (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
   // Detach the stream if it is closed in both directions, so that no RST_STREAM is sent for it.
   if (is_reset ||
-      (is_last && nghttp2_session_get_stream_local_close(session_.get(), frame.hd.stream_id) == 1))
+      (is_last && nghttp2_session_get_stream_local_close(session_.native_handle(), frame.hd.stream_id) == 1))
     stream_entries_[frame.hd.stream_id]->stream = nullptr;
   if (frame.hd.type == NGHTTP2_HEADERS) stream->on_header_block_end(is_last);
   if (frame.hd.type == NGHTTP2_DATA && is_last) stream->on_data_end();
@@ -278,7 +278,7 @@ void H2Connection::on_stream_closed(std::int32_t id, std::uint32_t error_code) {
 void H2Connection::send_liveness_probe() {
   if (probed_us_) return;
   probed_us_ = loop().now_us();
-  nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, nullptr, 0);
+  nghttp2_submit_settings(session_.native_handle(), NGHTTP2_FLAG_NONE, nullptr, 0);
   restart_timeout();
   deferred_flush_.schedule();
 }

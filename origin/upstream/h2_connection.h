@@ -14,7 +14,7 @@
 #include "lib/net/event_loop.h"
 #include "lib/net/stream.h"
 #include "origin/upstream/read_buffer_pool.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::upstream {
 
@@ -106,7 +106,7 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
 
   std::uint32_t remote_setting(nghttp2_settings_id id) const;
   H2Stream* find_stream(std::int32_t id) const;
-  std::optional<Error> receive(ReadBuffer& buffer);
+  std::optional<Error> read_and_parse_frames(ReadBuffer& buffer);
   void flush_and_notify_owner();
   void send_liveness_probe();
   void restart_timeout();

@@ -6,7 +6,7 @@
 
 namespace meridian::upstream {
 
-class H2Pool::Waiter final : public Operation {
+class H2Pool::Waiter final : public AsyncOperation {
  public:
   Waiter(H2Pool& pool, Done done)
       : pool_(pool),
@@ -51,7 +51,7 @@ std::unique_ptr<H2Stream> H2Pool::try_open_stream(bool checks_idle) {
   return nullptr;
 }
 
-std::unique_ptr<Operation> H2Pool::wait_for_stream(Done done) {
+std::unique_ptr<AsyncOperation> H2Pool::wait_for_stream(Done done) {
   auto waiter = std::make_unique<Waiter>(*this, std::move(done));
   open_connections_for_waiters();
   return waiter;
@@ -75,7 +75,7 @@ void H2Pool::open_connections_for_waiters() {
 
 void H2Pool::on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t deadline_ms) {
   if (!stream) return fail_waiters(stream.error());
-  const TlsInfo* const tls = (*stream)->tls();
+  const TlsInfo* const tls = (*stream)->tls_info();
   if (tls == nullptr || tls->alpn == "h2") {
     const std::int64_t left_ms = std::max<std::int64_t>(deadline_ms - context_.loop.now_ms(), 1);
     H2ConnectionOwner& owner = *this;
@@ -99,7 +99,7 @@ void H2Pool::fail_waiters(const Error& why) {
 
 void H2Pool::on_ready(H2Connection& connection) {
   expected_streams_ = connection.max_streams();
-  const TlsInfo* const tls = connection.stream().tls();
+  const TlsInfo* const tls = connection.stream().tls_info();
   while (!waiters_.empty() && connection.can_open_stream()) {
     waiters_.front()->deliver_result(AcquiredTransport{std::make_unique<H2Stream>(connection), nullptr,
                                                        tls == nullptr ? 0 : tls->handshake_us});

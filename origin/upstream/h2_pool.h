@@ -36,7 +36,7 @@ class H2Pool final : private H2ConnectionOwner {
   std::unique_ptr<H2Stream> try_open_stream(bool checks_idle);
   // Waits for a new connection. `done` is called once, never inside wait_for_stream(); it may destroy the
   // pool.
-  [[nodiscard]] std::unique_ptr<Operation> wait_for_stream(Done done);
+  [[nodiscard]] std::unique_ptr<AsyncOperation> wait_for_stream(Done done);
   // Closes the idle connections now, and the others after their last stream.
   void close();
 

@@ -36,12 +36,12 @@ void H2ResponseBuffer::end_header_block(bool is_last) {
 // Allocates a block sized to the remaining body. If the length is unknown, blocks grow with the body.
 void H2ResponseBuffer::ensure_capacity(std::size_t bytes) {
   constexpr std::uint64_t kFirstBytes = 1024;
-  if (buffer_.block && buffer_.block->unique()) buffer_.used = 0;
+  if (buffer_.block && buffer_.block->has_one_ref()) buffer_.used = 0;
   if (buffer_.free_bytes() > 0) return;
   const std::uint64_t expected = length_ > received_ ? length_ - received_ : std::max(received_, kFirstBytes);
   const std::uint64_t size =
       std::min<std::uint64_t>(std::max<std::uint64_t>(expected, bytes), ReadBufferPool::kBlockBytes);
-  buffer_ = {Block::allocate(static_cast<std::size_t>(size)), 0};
+  buffer_ = {RefCountedBuffer::allocate(static_cast<std::size_t>(size)), 0};
 }
 
 void H2ResponseBuffer::add_body(std::string_view bytes) {

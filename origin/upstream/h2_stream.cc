@@ -63,7 +63,7 @@ std::size_t H2Stream::build_header_list(std::string& timeout, http::h2::HeaderNv
   return bytes;
 }
 
-void H2Stream::begin(const Exchange& exchange) {
+void H2Stream::start_exchange(const Exchange& exchange) {
   exchange_ = exchange;
   if (connection_ == nullptr) return deferred_dispatch_.schedule();
   std::string timeout;
@@ -182,12 +182,12 @@ void H2Stream::dispatch_events() {
   exchange_.callbacks->on_complete(trailers, false);
 }
 
-void H2Stream::pause() {
+void H2Stream::pause_response_body() {
   is_paused_ = true;
   update_timeout();
 }
 
-void H2Stream::resume() {
+void H2Stream::resume_response_body() {
   if (!std::exchange(is_paused_, false)) return;
   deferred_dispatch_.schedule();
   update_timeout();

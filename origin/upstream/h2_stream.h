@@ -31,13 +31,13 @@ class H2Stream final : public ExchangeTransport {
   H2Stream(const H2Stream&) = delete;
   H2Stream& operator=(const H2Stream&) = delete;
 
-  void begin(const Exchange& exchange) override;
+  void start_exchange(const Exchange& exchange) override;
   void send_pending_request_data() override;
-  void pause() override;
-  void resume() override;
+  void pause_response_body() override;
+  void resume_response_body() override;
 
   // --- Interface for H2Connection; these functions invoke no callbacks
-  std::int32_t id() const { return id_; }  // the HTTP/2 stream ID; 0 before begin()
+  std::int32_t id() const { return id_; }  // the HTTP/2 stream ID; 0 before start_exchange()
   void on_head_sent() { is_sent_ = true; }
   OutgoingRequest::BodyPiece next_body_piece(std::size_t max_bytes);
   const std::string& request_trailers() const { return exchange_.request->trailer_block(); }

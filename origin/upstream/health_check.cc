@@ -7,7 +7,7 @@
 #include "lib/base/version.h"
 #include "lib/stats/table.h"
 #include "origin/upstream/grpc_health.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::upstream {
 namespace {
@@ -50,13 +50,13 @@ void HealthCheck::send_probe() {
   head.method_name = options.grpc_service ? "POST" : "GET";
   head.method = http::parse_method(head.method_name);
   head.path = options.grpc_service ? kGrpcHealthPath : options.path;
-  static const std::string agent = "Meridian (health check) " + user_agent("meridian-edge");
+  static const std::string agent = "Meridian (health check) " + make_user_agent("meridian-edge");
   head.fields.add("User-Agent", agent);
   if (options.grpc_service)
     head.fields.add(http::FieldId::kContentType, http::kGrpcType);
   else
     head.fields.add("Accept", "*/*");
-  Request request;
+  UpstreamRequest request;
   request.head = &head;
   request.authority = options.host;
   request.has_body = request.accepts_trailers = options.grpc_service.has_value();
@@ -69,28 +69,29 @@ void HealthCheck::send_probe() {
 void HealthCheck::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
   code_ = http::parse_grpc_status(head.fields);
   if (is_expected(head.status, health_->options().grpc_service ? 200 : health_->options().status)) return;
-  finish("status " + std::to_string(head.status));
+  finish_check("status " + std::to_string(head.status));
 }
 
 void HealthCheck::on_body(SharedBytes bytes) {
   body_.append(bytes.view().substr(0, kMaxText - body_.size()));
   if (body_.size() == kMaxText && !health_->options().grpc_service)
-    finish(body_has_expected_text() ? "" : "the first 64 KiB of the body do not contain the expected text");
+    finish_check(body_has_expected_text() ? ""
+                                          : "the first 64 KiB of the body do not contain the expected text");
 }
 
 void HealthCheck::on_done(const http::FieldList& trailers) {
   if (!health_->options().grpc_service)
-    return finish(body_has_expected_text() ? "" : "the body does not contain the expected text");
+    return finish_check(body_has_expected_text() ? "" : "the body does not contain the expected text");
   if (!code_) code_ = http::parse_grpc_status(trailers);
   evaluate_grpc_result();
 }
 
 void HealthCheck::evaluate_grpc_result() {
-  if (!code_) return finish("the response has no gRPC status");
+  if (!code_) return finish_check("the response has no gRPC status");
   if (*code_ == http::GrpcCode::kOk)
-    return finish(is_grpc_status_serving(body_) ? "" : "the service is not serving");
+    return finish_check(is_grpc_status_serving(body_) ? "" : "the service is not serving");
   const auto& codes = stats::label_set_definition(stats::LabelSet::kGrpcCode).values;
-  finish("gRPC status " + std::string(codes[static_cast<std::size_t>(*code_)]));
+  finish_check("gRPC status " + std::string(codes[static_cast<std::size_t>(*code_)]));
 }
 
 void HealthCheck::on_error(const Error& error) {
@@ -98,14 +99,14 @@ void HealthCheck::on_error(const Error& error) {
   const std::string& url = health_->health_check_group()->options().targets.front().url;
   std::string why = error.context;
   if (why.starts_with(url + ": ")) why.erase(0, url.size() + 2);
-  finish(error.code == ErrorCode::kTimeout
-             ? "no whole response within " + std::to_string(health_->options().timeout_ms) + " ms"
-             : std::move(why));
+  finish_check(error.code == ErrorCode::kTimeout
+                   ? "no whole response within " + std::to_string(health_->options().timeout_ms) + " ms"
+                   : std::move(why));
 }
 
-void HealthCheck::finish(std::string why) {
+void HealthCheck::finish_check(std::string why) {
   // Release the fetch when this function returns. Destroying a fetch inside its own callback is allowed.
-  const std::unique_ptr<Fetch> ended = std::move(fetch_);
+  const std::unique_ptr<UpstreamFetch> ended = std::move(fetch_);
   if (health_->record_check_result(std::move(why), loop_.now_ms())) changed_(*health_);
 }
 

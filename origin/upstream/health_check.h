@@ -22,7 +22,7 @@ class HealthCheck final : private FetchHandler {
   HealthCheck(const HealthCheck&) = delete;
   HealthCheck& operator=(const HealthCheck&) = delete;
 
-  const std::shared_ptr<ServerHealth>& health() const { return health_; }
+  const std::shared_ptr<ServerHealth>& server_health() const { return health_; }
   // Sets the minimum interval between this edge's checks, so that all edges together stay within the server's
   // check rate.
   void set_min_interval(std::int64_t ms);
@@ -42,7 +42,7 @@ class HealthCheck final : private FetchHandler {
   void on_timer();
   void send_probe();
   void evaluate_grpc_result();
-  void finish(std::string why);
+  void finish_check(std::string why);
   bool body_has_expected_text() const { return body_.find(health_->options().text) != std::string::npos; }
 
   EventLoop& loop_;
@@ -51,7 +51,7 @@ class HealthCheck final : private FetchHandler {
   const std::unique_ptr<UpstreamGroup> group_;
   std::int64_t min_interval_ms_ = -1;  // minimum time between checks; -1 until set_min_interval() is called
   std::int64_t last_probe_ms_ = 0;
-  std::unique_ptr<Fetch> fetch_;
+  std::unique_ptr<UpstreamFetch> fetch_;
   std::string body_;
   std::optional<http::GrpcCode> code_;  // status of a gRPC health check
   Timer timer_;

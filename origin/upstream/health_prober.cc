@@ -5,7 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::upstream {
 
@@ -19,9 +19,9 @@ HealthProber::HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegi
 void HealthProber::sync_checks() {
   timer_.arm(kSyncIntervalMs);
   // Drop checks whose server no group references any more.
-  std::erase_if(checks_, [](const auto& check) { return check->health().use_count() == 1; });
+  std::erase_if(checks_, [](const auto& check) { return check->server_health().use_count() == 1; });
   std::unordered_set<const ServerHealth*> known;
-  for (const auto& check : checks_) known.insert(check->health().get());
+  for (const auto& check : checks_) known.insert(check->server_health().get());
   for (std::shared_ptr<ServerHealth>& health : registry_.servers_in_use()) {
     if (known.contains(health.get())) continue;
     checks_.push_back(
@@ -34,13 +34,14 @@ void HealthProber::sync_checks() {
 // Divides each server's check rate among all edges and all distinct checks of that server.
 void HealthProber::update_min_intervals() {
   const auto authority_of = [](const HealthCheck& check) -> const std::string& {
-    return check.health()->health_check_group()->target(0).url().authority;
+    return check.server_health()->health_check_group()->target(0).url().authority;
   };
   std::unordered_map<std::string, std::size_t> checks_per_server;
   for (const auto& check : checks_) ++checks_per_server[authority_of(*check)];
   for (const auto& check : checks_) {
     const std::size_t prober_count = checks_per_server[authority_of(*check)] * registry_.edge_count();
-    check->set_min_interval(static_cast<std::int64_t>(prober_count * 1000 / check->health()->options().rate));
+    check->set_min_interval(
+        static_cast<std::int64_t>(prober_count * 1000 / check->server_health()->options().rate));
   }
 }
 

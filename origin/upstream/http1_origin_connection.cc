@@ -48,7 +48,7 @@ Http1OriginConnection::Http1OriginConnection(EventLoop& loop, ReadBufferPool& bl
   stream_->set_handler(this);
 }
 
-void Http1OriginConnection::begin(const Exchange& exchange) {
+void Http1OriginConnection::start_exchange(const Exchange& exchange) {
   DCHECK(phase_ == Phase::kIdle);
   exchange_ = exchange;
   idle_owner_ = nullptr;
@@ -78,8 +78,8 @@ void Http1OriginConnection::on_sent(const IoResult& result) {
 }
 
 void Http1OriginConnection::update_poll_events() {
-  const bool blocked = exchange_.request->progress() == OutgoingRequest::Progress::kBlocked;
-  stream_->set_interest(!paused_, blocked && !batched_.scheduled());
+  const bool blocked = exchange_.request->send_progress() == OutgoingRequest::Progress::kBlocked;
+  stream_->set_interest(!paused_, blocked && !batched_.is_scheduled());
 }
 
 // Arms the response timeout, or cancels it while reading is paused.
@@ -92,14 +92,14 @@ void Http1OriginConnection::update_timeout() {
     deadline_.arm(*wait_ms);
 }
 
-void Http1OriginConnection::pause() {
+void Http1OriginConnection::pause_response_body() {
   if (phase_ == Phase::kIdle || paused_) return;
   paused_ = true;
   update_poll_events();
   update_timeout();
 }
 
-void Http1OriginConnection::resume() {
+void Http1OriginConnection::resume_response_body() {
   if (phase_ == Phase::kIdle || !paused_) return;
   paused_ = false;
   update_poll_events();
@@ -193,7 +193,8 @@ void Http1OriginConnection::ensure_read_buffer() {
   if (read_buffer_.free_bytes() >= ReadBufferPool::kMinFreeBytes) return;
   // Copy the unparsed bytes to a new buffer. The copy is small, because only incomplete framing is left
   // unparsed here.
-  ReadBuffer larger{Block::allocate(std::max(ReadBufferPool::kBlockBytes, 2 * unread.size())), unread.size()};
+  ReadBuffer larger{RefCountedBuffer::allocate(std::max(ReadBufferPool::kBlockBytes, 2 * unread.size())),
+                    unread.size()};
   std::memcpy(larger.block->data(), unread.data(), unread.size());
   read_buffer_ = std::move(larger);
   begin_ = 0;
@@ -203,7 +204,7 @@ void Http1OriginConnection::ensure_read_buffer() {
 void Http1OriginConnection::replace_buffered_head(std::string_view head, std::size_t instead_of) {
   const std::string_view rest = unparsed_bytes().substr(instead_of);
   const std::size_t size = head.size() + rest.size();
-  ReadBuffer buffer{Block::allocate(std::max(ReadBufferPool::kBlockBytes, 2 * size)), size};
+  ReadBuffer buffer{RefCountedBuffer::allocate(std::max(ReadBufferPool::kBlockBytes, 2 * size)), size};
   std::memcpy(buffer.block->data(), head.data(), head.size());
   std::memcpy(buffer.block->data() + head.size(), rest.data(), rest.size());
   read_buffer_ = std::move(buffer);
@@ -226,12 +227,12 @@ Http1OriginConnection::Flow Http1OriginConnection::parse_buffered_bytes() {
   bool progress = true;
   while (progress && !paused_ && !unparsed_bytes().empty()) {
     progress = false;
-    if (parse_step(progress) == Flow::kStop) return Flow::kStop;
+    if (parse_next_response_part(progress) == Flow::kStop) return Flow::kStop;
   }
   return Flow::kContinue;
 }
 
-Http1OriginConnection::Flow Http1OriginConnection::parse_step(bool& progress) {
+Http1OriginConnection::Flow Http1OriginConnection::parse_next_response_part(bool& progress) {
   switch (phase_) {
     case Phase::kHead:
       return read_response_head(progress);
@@ -281,7 +282,7 @@ Http1OriginConnection::Flow Http1OriginConnection::handle_informational() {
   update_timeout();
   if (head_.status == 100) return Flow::kContinue;
   const http::ResponseHead head = std::move(head_);
-  const Ref<Block> keep = read_buffer_.block;
+  const Ref<RefCountedBuffer> keep = read_buffer_.block;
   const DestructionGuard::Scope scope(life_);
   exchange_.callbacks->on_informational(head);
   return scope.alive() ? Flow::kContinue : Flow::kStop;
@@ -289,7 +290,7 @@ Http1OriginConnection::Flow Http1OriginConnection::handle_informational() {
 
 Http1OriginConnection::Flow Http1OriginConnection::switch_protocols() {
   if (!exchange_.upgrade) return fail(ErrorCode::kInvalid, "switched protocols without being asked");
-  if (exchange_.request->progress() != OutgoingRequest::Progress::kAllSent)
+  if (exchange_.request->send_progress() != OutgoingRequest::Progress::kAllSent)
     return fail(ErrorCode::kInvalid, "switched protocols before it had the whole request");
   const http::ResponseHead head = std::move(head_);
   const std::string_view unread = unparsed_bytes();
@@ -323,7 +324,7 @@ Http1OriginConnection::Flow Http1OriginConnection::handle_final_head() {
   event_stream_ = is_event_stream(head_);
   if (phase_ == Phase::kChunked) chunks_.reset();
   http::ResponseHead head = std::move(head_);
-  const Ref<Block> keep = read_buffer_.block;
+  const Ref<RefCountedBuffer> keep = read_buffer_.block;
   {
     const DestructionGuard::Scope scope(life_);
     std::optional<std::uint64_t> length;
@@ -383,10 +384,10 @@ Http1OriginConnection::Flow Http1OriginConnection::deliver_body(std::string_view
 
 void Http1OriginConnection::complete_response(const http::FieldList& trailers) {
   const http::FieldList kept = trailers;
-  const Ref<Block> keep = kept.empty() ? Ref<Block>() : read_buffer_.block;
+  const Ref<RefCountedBuffer> keep = kept.empty() ? Ref<RefCountedBuffer>() : read_buffer_.block;
   // Do not reuse the connection after unexpected bytes or an incompletely sent request.
   const bool reusable = keep_alive_ && unparsed_bytes().empty() &&
-                        exchange_.request->progress() == OutgoingRequest::Progress::kAllSent;
+                        exchange_.request->send_progress() == OutgoingRequest::Progress::kAllSent;
   ExchangeCallbacks* user = exchange_.callbacks;
   end_exchange();
   begin_ = read_buffer_.used;

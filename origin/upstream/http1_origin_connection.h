@@ -39,13 +39,13 @@ class Http1OriginConnection final : public ExchangeTransport,
   Http1OriginConnection(const Http1OriginConnection&) = delete;
   Http1OriginConnection& operator=(const Http1OriginConnection&) = delete;
 
-  void begin(const Exchange& exchange) override;
+  void start_exchange(const Exchange& exchange) override;
   void send_pending_request_data() override;
-  void pause() override;
-  void resume() override;
+  void pause_response_body() override;
+  void resume_response_body() override;
   void enter_idle_state(IdleConnectionOwner& owner, std::int64_t timeout_ms);
   // Returns true if the peer sent data or disconnected while the connection was idle. Costs a system call.
-  bool is_stale() const { return stream_->is_unfit_for_reuse(); }
+  bool is_unfit_for_reuse() const { return stream_->is_unfit_for_reuse(); }
 
   Stream& stream() { return *stream_; }
   // Releases the underlying stream to the caller. Call after on_protocol_switched().
@@ -73,7 +73,7 @@ class Http1OriginConnection final : public ExchangeTransport,
     return {read_buffer_.block ? read_buffer_.block->data() + begin_ : nullptr, read_buffer_.used - begin_};
   }
   Flow parse_buffered_bytes();
-  Flow parse_step(bool& progress);
+  Flow parse_next_response_part(bool& progress);
   Flow read_response_head(bool& progress);
   void repair_response_head(http::ParseResult& parsed);
   Flow handle_final_head();

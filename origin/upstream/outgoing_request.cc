@@ -45,7 +45,7 @@ void append_length(std::string& to, std::uint64_t length) {
 
 }  // namespace
 
-OutgoingRequest::OutgoingRequest(const Request& request, std::string head_memory)
+OutgoingRequest::OutgoingRequest(const UpstreamRequest& request, std::string head_memory)
     : head_(std::move(head_memory)),
       own_host_(request.authority.empty()),
       asterisk_(request.head->path == "*"),
@@ -56,7 +56,7 @@ OutgoingRequest::OutgoingRequest(const Request& request, std::string head_memory
   write_head(request);
 }
 
-void OutgoingRequest::write_head(const Request& request) {
+void OutgoingRequest::write_head(const UpstreamRequest& request) {
   constexpr std::string_view kVersionAndHost = " HTTP/1.1\r\nHost: ";
   const http::RequestHead& from = *request.head;
   base_at_ = from.method_name.size() + 1;
@@ -168,7 +168,7 @@ void OutgoingRequest::discard_sent_body_bytes() {
   }
 }
 
-bool OutgoingRequest::finish(std::string_view trailer_block) {
+bool OutgoingRequest::finish_body(std::string_view trailer_block) {
   if (is_finished_) return true;
   if (body_left_ && *body_left_ != 0) return false;
   is_finished_ = true;
@@ -177,14 +177,14 @@ bool OutgoingRequest::finish(std::string_view trailer_block) {
   return true;
 }
 
-OutgoingRequest::Progress OutgoingRequest::progress() const {
+OutgoingRequest::Progress OutgoingRequest::send_progress() const {
   if (broken_) return Progress::kFailed;
   if (head_sent_ < head_.size() || queue_sent_ < queue_.size()) return Progress::kBlocked;
   return is_finished_ ? Progress::kAllSent : Progress::kWaitsForBody;
 }
 
 OutgoingRequest::Progress OutgoingRequest::flush(Stream& stream) {
-  while (progress() == Progress::kBlocked) {
+  while (send_progress() == Progress::kBlocked) {
     iovec parts[2];
     int count = 0;
     if (head_sent_ < head_.size()) parts[count++] = {head_.data() + head_sent_, head_.size() - head_sent_};
@@ -195,7 +195,7 @@ OutgoingRequest::Progress OutgoingRequest::flush(Stream& stream) {
     record_write_result(result);
   }
   if (dropped_) discard_sent_body_bytes();
-  return progress();
+  return send_progress();
 }
 
 std::string_view OutgoingRequest::unsent_head() const {

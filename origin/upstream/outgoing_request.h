@@ -23,7 +23,7 @@ class OutgoingRequest {
   static constexpr std::size_t kQueueBytes = 64 * 1024;
 
   // `head_memory` is a recycled buffer for the serialized head.
-  OutgoingRequest(const Request& request, std::string head_memory);
+  OutgoingRequest(const UpstreamRequest& request, std::string head_memory);
   // Writes the target's base path and Host into the request head. Call before each attempt.
   void set_target_url(const OriginUrl& url);
   // Writes the traceparent header value. Call before each attempt, and only for a traced request.
@@ -34,7 +34,7 @@ class OutgoingRequest {
   // kExceedsLength if the body exceeds its declared length.
   [[nodiscard]] AddBodyResult add_body(std::string_view bytes, Stream* stream);
   // Ends the body. Returns false if it is shorter than its declared length.
-  [[nodiscard]] bool finish(std::string_view trailer_block);
+  [[nodiscard]] bool finish_body(std::string_view trailer_block);
 
   enum class Progress : std::uint8_t { kAllSent, kBlocked, kWaitsForBody, kFailed };
   Progress flush(Stream& stream);
@@ -43,7 +43,7 @@ class OutgoingRequest {
   // After the write, pass its result to record_write_result().
   std::string_view unsent_head() const;
   void record_write_result(const IoResult& result);
-  Progress progress() const;
+  Progress send_progress() const;
 
   // --- Interface for HTTP/2. The bytes that consume_head() and consume_body() return count as sent, and stay
   // valid until the next call.
@@ -64,15 +64,15 @@ class OutgoingRequest {
   bool has_sent_any_bytes() const { return head_sent_ > 0 || broken_; }
   // Returns true if all sent bytes are still buffered, so the request can be retried.
   bool is_replayable() const { return !dropped_; }
-  bool writable() const { return broken_ || queue_.size() - queue_sent_ < kQueueBytes; }
+  bool can_accept_body_bytes() const { return broken_ || queue_.size() - queue_sent_ < kQueueBytes; }
   void rewind() { head_sent_ = queue_sent_ = chunk_left_ = 0, broken_ = false; }
-  int error() const { return error_; }
+  int write_errno() const { return error_; }
   // Returns a nonzero hash of the request path, excluding the query and the target's base path.
   std::uint64_t path_hash() const;
   std::string release_head_buffer() { return std::move(head_); }
 
  private:
-  void write_head(const Request& request);
+  void write_head(const UpstreamRequest& request);
   void write_body_directly(const std::array<std::string_view, 3>& pieces, Stream& stream);
   void discard_sent_body_bytes();
 

@@ -13,7 +13,7 @@ constexpr std::size_t kMaxPinnedIdle = 6;
 
 }  // namespace
 
-void PinnedConnectionPool::bind(const std::shared_ptr<WorkerGroupState>& core) {
+void PinnedConnectionPool::bind_to_upstream_group(const std::shared_ptr<PerWorkerUpstreamState>& core) {
   CHECK(!core_ || core_ == core);
   if (core_) return;
   core_ = core;
@@ -22,7 +22,7 @@ void PinnedConnectionPool::bind(const std::shared_ptr<WorkerGroupState>& core) {
 
 std::optional<std::size_t> PinnedConnectionPool::last_target_index() const {
   const bool may_be_connected = (idle_ && idle_->size() > 0) || h2_pools_.contains(target_);
-  if (!may_be_connected || core_->shared().target(target_).is_down()) return std::nullopt;
+  if (!may_be_connected || core_->shared_group().target(target_).is_down()) return std::nullopt;
   return target_;
 }
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "origin/upstream/worker_group_state.h"
+#include "origin/upstream/per_worker_upstream_state.h"
 
 namespace meridian::upstream {
 
@@ -24,7 +24,7 @@ class PinnedConnectionPool {
   explicit PinnedConnectionPool(KeepPolicy keep) : keep_(keep) {}
 
   // Associates the pool with its upstream group. Each fetch calls this first, always with the same group.
-  void bind(const std::shared_ptr<WorkerGroupState>& core);
+  void bind_to_upstream_group(const std::shared_ptr<PerWorkerUpstreamState>& core);
   // Returns the index of the target that sent the last response, or nullopt if no connection to it was kept.
   std::optional<std::size_t> last_target_index() const;
   // Removes and returns an idle HTTP/1.1 connection to `target`, or nullptr if there is none.
@@ -34,16 +34,17 @@ class PinnedConnectionPool {
   // nullptr.
   void on_response_complete(std::size_t target, std::unique_ptr<Http1OriginConnection> connection);
   // Returns true if authentication has finished and the connections must not be reused.
-  bool is_retired() const { return is_retired_; }
+  bool has_pinning_ended() const { return is_retired_; }
   // Records a response's status code. With kDuringLogin, a status other than 401 means that the login has
-  // ended, so the connections are not reused (see is_retired()).
+  // ended, so the connections are not reused (see has_pinning_ended()).
   void record_status(int status) {
     is_retired_ = is_retired_ || (keep_ == KeepPolicy::kDuringLogin && status != 401);
   }
 
  private:
   const KeepPolicy keep_;
-  std::shared_ptr<WorkerGroupState> core_;  // outlives the connections, which use its buffers and options
+  std::shared_ptr<PerWorkerUpstreamState>
+      core_;                                // outlives the connections, which use its buffers and options
   std::optional<IdleConnectionPool> idle_;  // idle HTTP/1.1 connections to `target_`
   std::map<std::size_t, std::unique_ptr<H2Pool>> h2_pools_;  // HTTP/2 connection pools, keyed by target index
   std::size_t target_ = 0;

@@ -9,7 +9,7 @@ namespace meridian::upstream {
 
 // A read buffer: a memory block and the offset at which its free space begins.
 struct ReadBuffer {
-  Ref<Block> block;
+  Ref<RefCountedBuffer> block;
   std::size_t used = 0;  // filled bytes at the start, which may still be referenced
 
   char* write_ptr() { return block->data() + used; }
@@ -34,8 +34,8 @@ class ReadBufferPool {
   // Returns a buffer with at least kMinFreeBytes free. If nothing else references the memory block of
   // `buffer`, that block is emptied and reused. A new block is allocated if too little space is free.
   static ReadBuffer ensure_free_space(ReadBuffer buffer) {
-    if (buffer.block && buffer.block->unique()) buffer.used = 0;
-    if (buffer.free_bytes() < kMinFreeBytes) buffer = ReadBuffer{Block::allocate(kBlockBytes), 0};
+    if (buffer.block && buffer.block->has_one_ref()) buffer.used = 0;
+    if (buffer.free_bytes() < kMinFreeBytes) buffer = ReadBuffer{RefCountedBuffer::allocate(kBlockBytes), 0};
     return buffer;
   }
 

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "origin/upstream/rate_window.h"
+#include "origin/upstream/sliding_ratio_counter.h"
 
 namespace meridian::upstream {
 
@@ -16,7 +16,7 @@ class RetryBudget {
   void count_request(std::int64_t now_ms) { window_.increment_total(now_ms); }
   // Counts a retry and returns true if the budget allows it.
   bool try_consume(std::int64_t now_ms) {
-    const RateWindow::WindowCounts sums = window_.window_counts(now_ms);
+    const SlidingRatioCounter::WindowCounts sums = window_.window_counts(now_ms);
     const double share = share_ * static_cast<double>(sums.total);
     if (sums.subset >= kAlwaysAllowed && static_cast<double>(sums.subset) + 1 > share) return false;
     window_.increment_subset(now_ms);
@@ -25,7 +25,7 @@ class RetryBudget {
 
  private:
   double share_;
-  RateWindow window_;
+  SlidingRatioCounter window_;
 };
 
 }  // namespace meridian::upstream

@@ -14,7 +14,7 @@ constexpr std::int64_t kDeadlineSlackMs = 5;
 
 }  // namespace
 
-RunningFetch::RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request& request,
+RunningFetch::RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const UpstreamRequest& request,
                            FetchHandler& handler)
     : core_(std::move(core)),
       pinned_(request.pinned),
@@ -36,14 +36,14 @@ RunningFetch::RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request
       total_(core_->loop(), [this] { on_total_timeout(); }),
       stall_(*core_, [this] { abandon_unreachable_target(); }),
       failing_(core_->loop(), [this] { finish_with_error(*std::exchange(failure_, std::nullopt)); }) {
-  if (pinned_) pinned_->bind(core_);
+  if (pinned_) pinned_->bind_to_upstream_group(core_);
   std::int64_t total_ms = core_->options().total_timeout_ms;
   if (call_ && call_->deadline_ms) {
     const std::int64_t left_ms = std::max<std::int64_t>(*call_->deadline_ms - core_->loop().now_ms(), 1);
     if (total_ms == 0 || left_ms < total_ms) total_ms = left_ms;
   }
   if (total_ms > 0) total_.arm(total_ms);
-  core_->shared().retry_budget().count_request(core_->loop().now_ms());
+  core_->shared_group().retry_budget().count_request(core_->loop().now_ms());
   if (!is_buffering_body_) begin_attempt();
 }
 
@@ -64,11 +64,11 @@ void RunningFetch::begin_attempt() {
   }
   choice_ = *choice;
   chosen_ = true;
-  reporter_.begin(outgoing_);
+  reporter_.report_attempt_start(outgoing_);
   stall_.start(choice_.target);
-  info_.target = target().options().url;
+  info_.target = chosen_target().options().url;
   info_.trial = choice_.admission == CircuitBreaker::Admission::kTrial;
-  if (target().request_pacer().is_limited()) return wait_for_rate_limit();
+  if (chosen_target().request_pacer().is_limited()) return wait_for_rate_limit();
   acquire_slot();
 }
 
@@ -77,37 +77,38 @@ std::optional<TargetChoice> RunningFetch::select_target() {
   if (const std::optional<std::size_t> own =
           pinned_ && tried_.empty() ? pinned_->last_target_index() : std::nullopt) {
     const CircuitBreaker::Admission pass =
-        core_->shared().target(*own).breaker().try_admit(core_->loop().now_ms());
+        core_->shared_group().target(*own).breaker().try_admit(core_->loop().now_ms());
     if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{*own, pass};
   }
   const std::uint64_t path =
-      core_->shared().needs_path_hash(AttemptOutcome::kGood) ? outgoing_.path_hash() : 0;
+      core_->shared_group().needs_path_hash(AttemptOutcome::kGood) ? outgoing_.path_hash() : 0;
   return core_->choose_target({hash_, path, last_unreachable_}, tried_);
 }
 
 // Pinned requests avoid HTTP/2, because IIS rejects connection authentication over it.
 bool RunningFetch::uses_http2() {
   if (!core_->options().http2 || upgrade_) return false;
-  return !pinned_ || call_ || !target().url().tls;
+  return !pinned_ || call_ || !chosen_target().url().tls;
 }
 
 void RunningFetch::wait_for_rate_limit() {
-  const std::optional<std::int64_t> wait_ms =
-      target().request_pacer().reserve_send_time(core_->loop().now_ms(), core_->options().queue_timeout_ms);
+  const std::optional<std::int64_t> wait_ms = chosen_target().request_pacer().reserve_send_time(
+      core_->loop().now_ms(), core_->options().queue_timeout_ms);
   if (!wait_ms)
-    return reject_request(add_target_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
-                                          "this edge's share of the origin's budget is used up"}));
+    return reject_request(
+        record_error_and_prefix_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
+                                     "this edge's share of the origin's budget is used up"}));
   if (*wait_ms == 0) return acquire_slot();
   awaits_budget_ = true;
   timer_.arm(*wait_ms);
 }
 
 void RunningFetch::acquire_slot() {
-  slot_ = target().slots().try_acquire(quota_.queue_class());
+  slot_ = chosen_target().concurrency_limiter().try_acquire(quota_.queue_class());
   if (slot_) return reuse_or_connect(false);
-  ticket_ = target().slots().enqueue_waiter(core_->loop(), *this, quota_.queue_class());
+  ticket_ = chosen_target().concurrency_limiter().enqueue_waiter(core_->loop(), *this, quota_.queue_class());
   if (!ticket_)
-    return reject_request(add_target_url(
+    return reject_request(record_error_and_prefix_url(
         {ErrorCode::kRefused, ErrorSource::kEdge, false, "too many requests are waiting for this origin"}));
   wait_until_ms_ = core_->loop().now_ms() + core_->options().queue_timeout_ms;
   timer_.arm(
@@ -125,12 +126,12 @@ void RunningFetch::reuse_or_connect(bool fresh_only) {
   end_phase();
   ++info_.attempts;
   last_unreachable_ = false;
-  target().counters().requests.fetch_add(1, std::memory_order_relaxed);
-  outgoing_.set_target_url(target().url());
+  chosen_target().counters().requests.fetch_add(1, std::memory_order_relaxed);
+  outgoing_.set_target_url(chosen_target().url());
   if (fresh_only || !try_reuse_connection()) return connect();
-  target().counters().reuses.fetch_add(1, std::memory_order_relaxed);
+  chosen_target().counters().reuses.fetch_add(1, std::memory_order_relaxed);
   info_.reused = true;
-  run_exchange();
+  start_exchange_on_transport();
 }
 
 // Reuses a pooled connection. Skips the staleness system call if the request can be resent.
@@ -141,7 +142,8 @@ bool RunningFetch::try_reuse_connection() {
   // A gRPC call cannot use the client's pinned HTTP/1.1 connection.
   if (pinned_ && uses_http2()) return false;
   connection_ = take_idle_connection();
-  while (connection_ && !may_repeat && connection_->is_stale()) connection_ = take_idle_connection();
+  while (connection_ && !may_repeat && connection_->is_unfit_for_reuse())
+    connection_ = take_idle_connection();
   return connection_ != nullptr;
 }
 
@@ -153,15 +155,15 @@ void RunningFetch::connect() {
         [this](Result<H2Pool::AcquiredTransport> granted) { on_connected(std::move(granted)); });
     return;
   }
-  target().counters().connects.fetch_add(1, std::memory_order_relaxed);
-  connector_ =
-      std::make_unique<Connector>(core_->loop(), core_->resolver(), target(), core_->shared().http1_tls(),
-                                  core_->options(), [this](Result<std::unique_ptr<Stream>> stream) {
-                                    if (!stream) return on_connected(Failure(std::move(stream.error())));
-                                    const TlsInfo* const tls = (*stream)->tls();
-                                    on_connected(H2Pool::AcquiredTransport{
-                                        nullptr, *std::move(stream), tls == nullptr ? 0 : tls->handshake_us});
-                                  });
+  chosen_target().counters().connects.fetch_add(1, std::memory_order_relaxed);
+  connector_ = std::make_unique<Connector>(
+      core_->loop(), core_->resolver(), chosen_target(), core_->shared_group().http1_tls_context(),
+      core_->options(), [this](Result<std::unique_ptr<Stream>> stream) {
+        if (!stream) return on_connected(Failure(std::move(stream.error())));
+        const TlsInfo* const tls = (*stream)->tls_info();
+        on_connected(
+            H2Pool::AcquiredTransport{nullptr, *std::move(stream), tls == nullptr ? 0 : tls->handshake_us});
+      });
 }
 
 void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
@@ -173,8 +175,8 @@ void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
   end_phase();
   last_unreachable_ = !granted;
   if (!granted) {
-    Error error = add_target_url(std::move(granted.error()));
-    if (error.code == ErrorCode::kTimeout) stall_.probe();
+    Error error = record_error_and_prefix_url(std::move(granted.error()));
+    if (error.code == ErrorCode::kTimeout) stall_.probe_target_now();
     finish_attempt(AttemptOutcome::kUnreachable);
     const NetworkPathFault fault = classify_connect_error(error);
     return retry_or_fail(std::move(error), true, fault);
@@ -183,26 +185,27 @@ void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
   stream_ = std::move(granted->stream);
   if (!stream_) {
     connection_ = std::make_unique<Http1OriginConnection>(
-        core_->loop(), core_->read_buffers(), std::move(granted->http1), target().options().limits);
+        core_->loop(), core_->read_buffers(), std::move(granted->http1), chosen_target().options().limits);
   }
-  run_exchange();
+  start_exchange_on_transport();
 }
 
-void RunningFetch::run_exchange() {
+void RunningFetch::start_exchange_on_transport() {
   const UpstreamGroupOptions& options = core_->options();
   begin_phase(stats::OriginPhase::kFirstByte);
   info_.is_sent = true;
-  active_transport()->begin({.callbacks = this,
-                             .request = &outgoing_,
-                             .is_head_request = is_head_request_,
-                             .upgrade = upgrade_,
-                             .timeouts = {options.first_byte_timeout_ms, options.between_bytes_timeout_ms},
-                             .interim_responses = options.interim_responses,
-                             .accepts_trailers = accepts_trailers_,
-                             .call = call_});
-  if (paused_) active_transport()->pause();
+  active_transport()->start_exchange(
+      {.callbacks = this,
+       .request = &outgoing_,
+       .is_head_request = is_head_request_,
+       .upgrade = upgrade_,
+       .timeouts = {options.first_byte_timeout_ms, options.between_bytes_timeout_ms},
+       .interim_responses = options.interim_responses,
+       .accepts_trailers = accepts_trailers_,
+       .call = call_});
+  if (paused_) active_transport()->pause_response_body();
   start_slow_client_check();
-  // begin() may have drained the body queue, so let the handler send more of the body.
+  // start_exchange() may have drained the body queue, so let the handler send more of the body.
   on_request_progress();
 }
 
@@ -220,14 +223,14 @@ void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   slow_client_.unmark_preemptible();
   slot_.reset();
   if (!std::exchange(chosen_, false)) return;
-  reporter_.end(info_, status_, core_->loop().now_us());
-  SharedGroup& shared = core_->shared();
+  reporter_.report_attempt_end(info_, status_, core_->loop().now_us());
+  SharedUpstreamGroup& shared = core_->shared_group();
   const std::uint64_t path = shared.needs_path_hash(outcome) ? outgoing_.path_hash() : 0;
   shared.record_outcome(choice_.target, choice_.admission, outcome, path, core_->loop().now_ms());
 }
 
 void RunningFetch::on_header_lines_dropped(std::size_t count) {
-  target().counters().dropped_lines.fetch_add(count, std::memory_order_relaxed);
+  chosen_target().counters().dropped_lines.fetch_add(count, std::memory_order_relaxed);
 }
 
 void RunningFetch::on_informational(const http::ResponseHead& head) {
@@ -246,7 +249,7 @@ void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::ui
   head_delivered_ = true;
   if (pinned_) pinned_->record_status(status_);
   if (choice_.admission != CircuitBreaker::Admission::kNormal) {
-    target().record_success(choice_.admission, core_->loop().now_ms());
+    chosen_target().record_success(choice_.admission, core_->loop().now_ms());
     choice_.admission = CircuitBreaker::Admission::kNormal;
   }
   handler_.on_head(head, length, no_body);
@@ -266,7 +269,7 @@ void RunningFetch::on_complete(const http::FieldList& trailers, bool reusable) {
     // An HTTP/2 group does not pool the HTTP/1.1 connection opened for an upgrade request.
     core_->return_to_pool(choice_.target, std::move(connection_));
   }
-  finish_attempt(core_->shared().classify_response(choice_.target, status_));
+  finish_attempt(core_->shared_group().classify_response(choice_.target, status_));
   handler_.on_done(trailers);
 }
 
@@ -310,7 +313,8 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   const bool is_of_target = failure.error.source == ErrorSource::kOrigin;
   reporter_.record_error(failure.error.code);
   // Add the origin's URL only to origin failures, because clients can see the other errors.
-  Error error = is_of_target ? add_target_url(std::move(failure.error)) : std::move(failure.error);
+  Error error =
+      is_of_target ? record_error_and_prefix_url(std::move(failure.error)) : std::move(failure.error);
   // Ignore failures of requests that force HTTP/1.1, or clients could mark HTTP/2-only origins unhealthy.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
@@ -321,7 +325,7 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
 }
 
 void RunningFetch::on_request_progress() {
-  if (!sender_blocked_ || !writable()) return;
+  if (!sender_blocked_ || !can_accept_body_bytes()) return;
   sender_blocked_ = false;
   handler_.on_request_writable();
 }
@@ -329,12 +333,12 @@ void RunningFetch::on_request_progress() {
 bool RunningFetch::may_retry() {
   if (retries_ >= core_->options().retries) return false;
   return (last_unreachable_ && core_->has_untried_target(tried_, choice_.target)) ||
-         core_->shared().retry_budget().try_consume(core_->loop().now_ms());
+         core_->shared_group().retry_budget().try_consume(core_->loop().now_ms());
 }
 
 // Returns true if it retries elsewhere after a 502, 503 or 504. The last retry uses a backup server.
 bool RunningFetch::try_failover() {
-  SharedGroup& shared = core_->shared();
+  SharedUpstreamGroup& shared = core_->shared_group();
   const std::int64_t now_ms = core_->loop().now_ms();
   if (shared.classify_response(choice_.target, status_) != AttemptOutcome::kUnavailable ||
       !http::is_safe_method(method_) || pinned_ || !outgoing_.is_replayable() ||
@@ -375,7 +379,7 @@ void RunningFetch::abandon_unreachable_target() {
 }
 
 void RunningFetch::schedule_retry() {
-  target().counters().retries.fetch_add(1, std::memory_order_relaxed);
+  chosen_target().counters().retries.fetch_add(1, std::memory_order_relaxed);
   outgoing_.rewind();
   tried_.push_back(choice_.target);
   const std::int64_t max_ms = core_->options().retry_backoff_ms << std::min(retries_++, kBackoffDoublings);
@@ -385,17 +389,17 @@ void RunningFetch::schedule_retry() {
 void RunningFetch::on_timer() {
   if (active_transport() != nullptr) {
     const bool waits =
-        paused_ || (!call_ && outgoing_.progress() == OutgoingRequest::Progress::kWaitsForBody);
-    slow_client_.end_measurement(waits, *core_, target(), *this);
+        paused_ || (!call_ && outgoing_.send_progress() == OutgoingRequest::Progress::kWaitsForBody);
+    slow_client_.end_measurement(waits, *core_, chosen_target(), *this);
     return start_slow_client_check();
   }
   if (std::exchange(awaits_budget_, false)) return acquire_slot();
   if (!ticket_) return begin_attempt();
   if (const std::int64_t left_ms = wait_until_ms_ - core_->loop().now_ms(); left_ms > 0) {
-    target().preemptible_slots().preempt_oldest();
+    chosen_target().preemptible_slots().preempt_oldest();
     return timer_.arm(preemption_poll_interval_ms(left_ms, core_->options().queue_timeout_ms));
   }
-  reject_request(add_target_url(
+  reject_request(record_error_and_prefix_url(
       {ErrorCode::kRefused, ErrorSource::kEdge, false, "the request waited too long for a free connection"}));
 }
 
@@ -408,7 +412,7 @@ void RunningFetch::fail_on_grpc_deadline() {
 
 void RunningFetch::on_total_timeout() {
   if (call_ && call_->is_past_deadline(core_->loop().now_ms())) return fail_on_grpc_deadline();
-  Error error = add_target_url(
+  Error error = record_error_and_prefix_url(
       {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the exchange took longer than total_timeout"});
   // A timeout in the edge's own queue does not count against the target.
   finish_attempt(slot_ ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
@@ -416,7 +420,7 @@ void RunningFetch::on_total_timeout() {
 }
 
 void RunningFetch::reject_request(Error error) {
-  target().counters().refused.fetch_add(1, std::memory_order_relaxed);
+  chosen_target().counters().refused.fetch_add(1, std::memory_order_relaxed);
   finish_attempt(AttemptOutcome::kUnknown);
   schedule_failure(std::move(error));
 }
@@ -435,16 +439,17 @@ void RunningFetch::finish_with_error(Error error) {
   handler_.on_error(error);
 }
 
-Error RunningFetch::add_target_url(Error error) {
+Error RunningFetch::record_error_and_prefix_url(Error error) {
   reporter_.record_error(error.code);
-  error.context = target().options().url + ": " + error.context;
+  error.context = chosen_target().options().url + ": " + error.context;
   return error;
 }
 
 // Starts measuring the client's speed while it uploads (except in gRPC) or is not reading.
 void RunningFetch::start_slow_client_check() {
   const bool may_wait = paused_ || (!call_ && !outgoing_.is_finished());
-  if (active_transport() == nullptr || !may_wait || timer_.armed() || core_->options().slow_client_bytes == 0)
+  if (active_transport() == nullptr || !may_wait || timer_.is_armed() ||
+      core_->options().slow_client_bytes == 0)
     return;
   slow_client_.begin_measurement();
   timer_.arm(SlowClientDetector::kPeriodMs);
@@ -453,10 +458,10 @@ void RunningFetch::start_slow_client_check() {
 void RunningFetch::on_slot_preempted() {
   slow_client_.unmark_preemptible();
   if (is_finished_ || !slot_) return;
-  target().counters().yielded.fetch_add(1, std::memory_order_relaxed);
-  finish_with_error(
-      add_target_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
-                      "the client was slow, and other requests waited for its connection to the origin"}));
+  chosen_target().counters().yielded.fetch_add(1, std::memory_order_relaxed);
+  finish_with_error(record_error_and_prefix_url(
+      {ErrorCode::kRefused, ErrorSource::kEdge, false,
+       "the client was slow, and other requests waited for its connection to the origin"}));
 }
 
 void RunningFetch::send_body(std::string_view bytes) {
@@ -468,12 +473,12 @@ void RunningFetch::send_body(std::string_view bytes) {
         {ErrorCode::kInvalid, ErrorSource::kClient, false, "the request's body is longer than announced"});
   }
   if (ExchangeTransport* const to = active_transport()) to->send_pending_request_data();
-  sender_blocked_ = !writable();
+  sender_blocked_ = !can_accept_body_bytes();
 }
 
 void RunningFetch::finish_body(std::string_view trailer_block) {
   if (is_finished_ || failure_) return;
-  if (!outgoing_.finish(trailer_block)) {
+  if (!outgoing_.finish_body(trailer_block)) {
     return schedule_failure(
         {ErrorCode::kInvalid, ErrorSource::kClient, false, "the request's body is shorter than announced"});
   }
@@ -486,13 +491,13 @@ void RunningFetch::finish_body(std::string_view trailer_block) {
 
 void RunningFetch::pause() {
   paused_ = true;
-  if (ExchangeTransport* const from = active_transport()) from->pause();
+  if (ExchangeTransport* const from = active_transport()) from->pause_response_body();
   start_slow_client_check();
 }
 
 void RunningFetch::resume() {
   paused_ = false;
-  if (ExchangeTransport* const from = active_transport()) from->resume();
+  if (ExchangeTransport* const from = active_transport()) from->resume_response_body();
 }
 
 }  // namespace meridian::upstream

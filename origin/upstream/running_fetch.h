@@ -11,10 +11,10 @@
 #include "origin/upstream/connector.h"
 #include "origin/upstream/http1_origin_connection.h"
 #include "origin/upstream/outgoing_request.h"
+#include "origin/upstream/per_worker_upstream_state.h"
 #include "origin/upstream/pinned_connection_pool.h"
 #include "origin/upstream/slow_client_detector.h"
 #include "origin/upstream/stall_detector.h"
-#include "origin/upstream/worker_group_state.h"
 
 namespace meridian::upstream {
 
@@ -43,23 +43,26 @@ namespace meridian::upstream {
 // Slow clients do not block slots:
 // - A small body is buffered before a slot is acquired.
 // - Waiting requests may preempt the slot of a client that is slow in the middle of a body.
-class RunningFetch final : public Fetch,
+class RunningFetch final : public UpstreamFetch,
                            private ExchangeCallbacks,
                            private SlotWaiter,
                            private PreemptibleRequest,
                            public FreeListAllocated<RunningFetch> {
  public:
-  RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request& request, FetchHandler& handler);
+  RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const UpstreamRequest& request,
+               FetchHandler& handler);
   ~RunningFetch() override;
   RunningFetch(const RunningFetch&) = delete;
   RunningFetch& operator=(const RunningFetch&) = delete;
 
   void send_body(std::string_view bytes) override;
   void finish_body(std::string_view trailer_block) override;
-  bool writable() const override { return is_buffering_body_ || outgoing_.writable(); }
+  bool can_accept_body_bytes() const override {
+    return is_buffering_body_ || outgoing_.can_accept_body_bytes();
+  }
   void pause() override;
   void resume() override;
-  const FetchInfo& info() const override { return info_; }
+  const FetchDiagnostics& diagnostics() const override { return info_; }
 
  private:
   // ExchangeCallbacks overrides, called by the transport as the response arrives.
@@ -76,7 +79,7 @@ class RunningFetch final : public Fetch,
   // Implements PreemptibleRequest.
   void on_slot_preempted() override;
 
-  SharedTargetState& target() { return core_->shared().target(choice_.target); }
+  SharedTargetState& chosen_target() { return core_->shared_group().target(choice_.target); }
   void begin_attempt();
   std::optional<TargetChoice> select_target();
   bool uses_http2();
@@ -96,9 +99,9 @@ class RunningFetch final : public Fetch,
     return connection_ ? static_cast<ExchangeTransport*>(connection_.get()) : stream_.get();
   }
   bool should_resend_immediately(const ExchangeFailure& failure);
-  void run_exchange();
+  void start_exchange_on_transport();
   void begin_phase(stats::OriginPhase phase) { phase_.begin(phase, core_->loop().now_us()); }
-  void end_phase() { phase_.end(core_->loop().now_us(), core_->phase_histograms()); }
+  void end_phase() { phase_.end_phase(core_->loop().now_us(), core_->phase_histograms()); }
   void on_timer();
   void start_slow_client_check();
   void abandon_unreachable_target();
@@ -112,13 +115,13 @@ class RunningFetch final : public Fetch,
   void reject_request(Error error);
   void schedule_failure(Error error);
   void finish_with_error(Error error);
-  Error add_target_url(Error error);
+  Error record_error_and_prefix_url(Error error);
 
-  const std::shared_ptr<WorkerGroupState> core_;
+  const std::shared_ptr<PerWorkerUpstreamState> core_;
   const std::shared_ptr<PinnedConnectionPool> pinned_;
   FetchHandler& handler_;
-  const ClientFetchQuota quota_;
-  FetchInfo info_;
+  const PerConnectionFetchQuota quota_;
+  FetchDiagnostics info_;
   AttemptPhaseTimer phase_{info_.phases};
   OutgoingRequest outgoing_;
   AttemptReporter reporter_;
@@ -128,7 +131,7 @@ class RunningFetch final : public Fetch,
   const bool is_head_request_;
   const bool upgrade_;
   const bool accepts_trailers_;
-  const std::optional<GrpcCall> call_;
+  const std::optional<GrpcCallOptions> call_;
 
   TargetChoice choice_;
   bool chosen_ = false;            // `choice_` is valid and its outcome must still be recorded
@@ -149,7 +152,7 @@ class RunningFetch final : public Fetch,
   std::int64_t wait_until_ms_ = 0;  // deadline for acquiring a concurrency slot
   SlowClientDetector slow_client_;
   std::unique_ptr<Connector> connector_;
-  std::unique_ptr<Operation> awaited_stream_;
+  std::unique_ptr<AsyncOperation> awaited_stream_;
   std::unique_ptr<Http1OriginConnection> connection_;  // either this or `stream_` carries the exchange
   std::unique_ptr<H2Stream> stream_;
   Timer timer_;  // rate limit delay, queue poll, retry backoff or slow-client check

@@ -18,10 +18,10 @@ class ServerHealth {
   using State = TargetStateSnapshot::Health;
 
   // `group` is the single-server group through which health checks are sent.
-  ServerHealth(std::shared_ptr<SharedGroup> group, HealthCheckOptions options)
+  ServerHealth(std::shared_ptr<SharedUpstreamGroup> group, HealthCheckOptions options)
       : health_check_group_(std::move(group)), options_(std::move(options)) {}
 
-  const std::shared_ptr<SharedGroup>& health_check_group() const { return health_check_group_; }
+  const std::shared_ptr<SharedUpstreamGroup>& health_check_group() const { return health_check_group_; }
   const HealthCheckOptions& options() const { return options_; }
 
   static constexpr std::int64_t kNever = INT64_MIN / 2;
@@ -47,7 +47,7 @@ class ServerHealth {
   }
 
  private:
-  const std::shared_ptr<SharedGroup> health_check_group_;
+  const std::shared_ptr<SharedUpstreamGroup> health_check_group_;
   const HealthCheckOptions options_;
   std::atomic<State> state_{State::kUnknown};
   std::atomic<std::int64_t> recovered_at_ms_{kNever};

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::upstream {
 namespace {

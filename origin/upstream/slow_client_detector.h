@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "origin/upstream/per_worker_upstream_state.h"
 #include "origin/upstream/preemptible_slot_list.h"
-#include "origin/upstream/worker_group_state.h"
 
 namespace meridian::upstream {
 
@@ -20,7 +20,7 @@ class SlowClientDetector {
   void count_bytes(std::size_t bytes) { bytes_ += bytes; }
   // Ends the measurement that begin_measurement() started. If the client was slow, marks the request's
   // concurrency slot as preemptible. `waits` is true if the exchange is blocked on the client.
-  void end_measurement(bool waits, WorkerGroupState& core, SharedTargetState& target,
+  void end_measurement(bool waits, PerWorkerUpstreamState& core, SharedTargetState& target,
                        PreemptibleRequest& holder) {
     if (!waits || bytes_ >= core.options().slow_client_bytes * kPeriodMs / 1000)
       unmark_preemptible();

@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "lib/net/event_loop.h"
-#include "origin/upstream/worker_group_state.h"
+#include "origin/upstream/per_worker_upstream_state.h"
 
 namespace meridian::upstream {
 
@@ -14,7 +14,7 @@ class StallDetector {
  public:
   // `on_unreachable` is called repeatedly while the target is unreachable, until stop(). `core` must outlive
   // the detector.
-  StallDetector(WorkerGroupState& core, std::function<void()> on_unreachable);
+  StallDetector(PerWorkerUpstreamState& core, std::function<void()> on_unreachable);
 
   void start(std::size_t target);
   void stop() { timer_.cancel(); }
@@ -23,12 +23,12 @@ class StallDetector {
   void record_response();
   // Probes the target now. Does nothing unless the group has another healthy target to which requests could
   // move.
-  void probe();
+  void probe_target_now();
 
  private:
   void on_stalled();
 
-  WorkerGroupState& core_;
+  PerWorkerUpstreamState& core_;
   const std::function<void()> on_unreachable_;
   std::size_t target_ = 0;
   bool has_connected_ = false;

@@ -32,7 +32,7 @@ struct TargetCounters {
   std::atomic<std::uint64_t> requests{0}, failures{0}, retries{0}, refused{0}, connects{0}, reuses{0},
       forbidden{0}, dropped_lines{0}, yielded{0};
 
-  TargetCountersSnapshot read() const {
+  TargetCountersSnapshot snapshot() const {
     TargetCountersSnapshot to;
     to.requests = requests.load(std::memory_order_relaxed);
     to.failures = failures.load(std::memory_order_relaxed);

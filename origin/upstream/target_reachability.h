@@ -5,7 +5,7 @@
 
 namespace meridian::upstream {
 
-// Whether packets from this process reach one target, as determined by TargetProber. Thread-safe and
+// Whether packets from this process reach one target, as determined by TcpReachabilityProber. Thread-safe and
 // lock-free.
 class TargetReachability {
  public:
@@ -24,7 +24,7 @@ class TargetReachability {
     return !is_probed_.load(std::memory_order_relaxed) &&
            !is_probed_.exchange(true, std::memory_order_relaxed);
   }
-  void release_probe() { is_probed_.store(false, std::memory_order_relaxed); }
+  void release_probe_claim() { is_probed_.store(false, std::memory_order_relaxed); }
 
  private:
   std::atomic<bool> is_unreachable_{false};

@@ -118,11 +118,11 @@ struct UpstreamGroupOptions {
 
 // The state of an upstream group that all workers share: active request counts, circuit breakers, ejection
 // and retry budget. Thread-safe.
-class SharedGroup;
+class SharedUpstreamGroup;
 // make_shared_group() creates the state of an upstream group that all workers share. `health_registry`
 // supplies the server health state for groups with `health_check`; nullptr disables health checks.
 class ServerHealthRegistry;
-[[nodiscard]] Result<std::shared_ptr<SharedGroup>> make_shared_group(
+[[nodiscard]] Result<std::shared_ptr<SharedUpstreamGroup>> make_shared_group(
     const UpstreamGroupOptions& options, ServerHealthRegistry* health_registry = nullptr);
 
 class AttemptTracer;         // defined in origin/upstream/attempt_tracer.h
@@ -130,7 +130,7 @@ class PinnedConnectionPool;  // defined in origin/upstream/pinned_connection_poo
 
 // Marks a request as a gRPC call. Over HTTP/2, `grpc_idle_timeout_ms` replaces the first-byte and
 // between-bytes timeouts.
-struct GrpcCall {
+struct GrpcCallOptions {
   // The client's deadline on the event loop's clock. The remaining time is sent to the target in
   // grpc-timeout.
   std::optional<std::int64_t> deadline_ms = {};
@@ -138,7 +138,7 @@ struct GrpcCall {
   bool is_past_deadline(std::int64_t now_ms) const { return deadline_ms && now_ms >= *deadline_ms; }
 };
 
-struct Request {
+struct UpstreamRequest {
   // Method, path and headers to send; copied before start_fetch() returns. Host, Connection, Expect and
   // framing headers are dropped, because the upstream client controls them.
   const http::RequestHead* head = nullptr;
@@ -155,9 +155,9 @@ struct Request {
   std::shared_ptr<AttemptTracer> tracer = {};
   std::string_view tier = "origin";  // the tier name reported to `watcher`; must have static lifetime
   bool accepts_trailers = false;     // send "te: trailers" over HTTP/2
-  std::optional<GrpcCall> call = {};
+  std::optional<GrpcCallOptions> call = {};
   // Identifies the client connection, so that one connection cannot occupy all connections to the origin (see
-  // ClientFetchQuota). 0 if it carries only one request at a time and so needs no such limit.
+  // PerConnectionFetchQuota). 0 if it carries only one request at a time and so needs no such limit.
   std::uint64_t client_connection = 0;
   // Connections pinned to this client, used instead of the group's pools. nullptr uses the shared pools.
   std::shared_ptr<PinnedConnectionPool> pinned = {};
@@ -186,7 +186,7 @@ enum class NetworkPathFault : std::uint8_t {
 };
 
 // Target, timing and retry details of one fetch, for logs and traces.
-struct FetchInfo {
+struct FetchDiagnostics {
   std::string_view target;  // URL of the target of the last attempt
   unsigned attempts = 0;
   bool reused = false;
@@ -204,7 +204,8 @@ struct FetchInfo {
 };
 
 // Receives the events of a fetch on the event loop that started it, never from inside start_fetch().
-// on_done(), on_error() and on_upgraded() are final. A handler may destroy its Fetch inside any callback.
+// on_done(), on_error() and on_upgraded() are final. A handler may destroy its UpstreamFetch inside any
+// callback.
 class FetchHandler {
  public:
   // Called for a 1xx response other than 100 and 101.
@@ -239,45 +240,46 @@ class FetchHandler {
 };
 
 // A running upstream request. Destroying it cancels the request.
-class Fetch {
+class UpstreamFetch {
  public:
-  virtual ~Fetch() = default;
-  // Sends request body bytes. When writable() is false, wait for on_request_writable(). A request with a body
-  // is retried only while the whole body is still buffered.
+  virtual ~UpstreamFetch() = default;
+  // Sends request body bytes. When can_accept_body_bytes() is false, wait for on_request_writable(). A
+  // request with a body is retried only while the whole body is still buffered.
   virtual void send_body(std::string_view bytes) = 0;
   virtual void finish_body(std::string_view trailer_block = {}) = 0;
-  virtual bool writable() const = 0;
+  virtual bool can_accept_body_bytes() const = 0;
   // Applies backpressure to the response: on_body() is not called until resume(), but on_done() may be. Body
   // pieces reference 56 KiB blocks and keep them alive, so avoid retaining many small pieces.
   virtual void pause() = 0;
   virtual void resume() = 0;
-  virtual const FetchInfo& info() const = 0;
+  virtual const FetchDiagnostics& diagnostics() const = 0;
 };
 
 // One worker's handle to an upstream group and its idle connection pools. Used on one event loop. It may be
 // destroyed while fetches run, as on a reload: idle connections close at once, and fetches run to completion.
 // The loop and the resolver must outlive both. To change shared options or breakers, create a new
-// SharedGroup; the old instance lives while a group or fetch references it.
+// SharedUpstreamGroup; the old instance lives while a group or fetch references it.
 class UpstreamGroup {
  public:
   [[nodiscard]] static std::unique_ptr<UpstreamGroup> create(EventLoop& loop, Resolver& resolver,
-                                                             std::shared_ptr<SharedGroup> shared);
+                                                             std::shared_ptr<SharedUpstreamGroup> shared);
   virtual ~UpstreamGroup() = default;
   // Starts a fetch. The handler must outlive the fetch or destroy it.
-  [[nodiscard]] virtual std::unique_ptr<Fetch> start_fetch(const Request& request, FetchHandler& handler) = 0;
+  [[nodiscard]] virtual std::unique_ptr<UpstreamFetch> start_fetch(const UpstreamRequest& request,
+                                                                   FetchHandler& handler) = 0;
   virtual const UpstreamGroupOptions& options() const = 0;
-  // Checks in the background whether any target accepts connections; see ConnectProber.
+  // Checks in the background whether any target accepts connections; see GroupConnectivityProber.
   virtual void probe_connectivity() = 0;
   // Records the phase durations of all further attempts in `cells`, including attempts that end early.
   virtual void set_phase_histograms(std::shared_ptr<PhaseHistograms> cells) = 0;
 };
 
 // Sets the fraction of the targets' rate and connection budgets that this process may use. The default is 1.
-void set_origin_budget_share(SharedGroup& shared, double share);
+void set_origin_budget_share(SharedUpstreamGroup& shared, double share);
 
 // Consumes one retry from the group's budget, to resume a truncated response. Returns false if the budget is
 // exhausted.
-bool try_consume_retry(SharedGroup& shared, std::int64_t now_ms);
+bool try_consume_retry(SharedUpstreamGroup& shared, std::int64_t now_ms);
 
 // A snapshot of one upstream target's state, for /metrics and the admin API.
 struct TargetStateSnapshot : TargetCountersSnapshot {
@@ -301,7 +303,7 @@ std::string_view name_of(
     TargetStateSnapshot::Health health);  // returns "unchecked", "unknown", "up" or "down"
 
 // Returns the state of each target. `now_ms` is monotonic time on the workers' clock.
-std::vector<TargetStateSnapshot> snapshot_targets(const SharedGroup& shared,
+std::vector<TargetStateSnapshot> snapshot_targets(const SharedUpstreamGroup& shared,
                                                   std::int64_t now_ms = system_clock().mono_ms());
 
 }  // namespace meridian::upstream

@@ -33,7 +33,7 @@ TEST(AcmeMessages, Base64UrlComesBack) {
   std::mt19937_64 random(15);
   for (std::string bytes; bytes.size() < 100; bytes += static_cast<char>(random())) {
     EXPECT_EQ(decode_base64url(to_base64url(bytes)), bytes);
-    EXPECT_EQ(decode_base64url(base64(bytes)), bytes);
+    EXPECT_EQ(decode_base64url(to_base64(bytes)), bytes);
     EXPECT_EQ(is_challenge_token(to_base64url(bytes)), bytes.size() >= 16);
   }
   EXPECT_EQ(decode_base64url("a b"), std::nullopt);

@@ -18,15 +18,15 @@ class AcmeSchedule : public testing::Test {
   }
   OrderAttempt next() const { return plan_next_order_attempt(record_, settings_, kBeginMs); }
   void fail_with(const OrderFailure& trouble) {
-    record_ = record_after_failure(record_, settings_, next().ca->directory, trouble, kBeginMs, 0);
+    record_ = apply_order_failure(record_, settings_, next().ca->directory, trouble, kBeginMs, 0);
   }
   void place() { record_.order = {"url", next().ca->directory, "key", "", 0}; }
   void issue() {
     place();
-    record_ = record_after_issuance(record_, "chain", kBeginMs, kBeginMs + 90 * kDayMs, kBeginMs);
+    record_ = apply_issued_certificate(record_, "chain", kBeginMs, kBeginMs + 90 * kDayMs, kBeginMs);
   }
 
-  Settings settings_;
+  AcmeSettings settings_;
   Record record_ = new_certificate_record("a.test", false, false, kBeginMs);
 };
 
@@ -131,20 +131,20 @@ TEST_F(AcmeSchedule, AClockThatJumpsAheadDropsNoCertificate) {
 
 TEST_F(AcmeSchedule, PausesOfAClockThatWasAheadDoNotCount) {
   for (const char* authority : {"first", "second"})
-    record_ = record_after_failure(record_, settings_, authority, {"no", true, kHourMs},
-                                   kBeginMs + 365 * kDayMs, 0);
+    record_ =
+        apply_order_failure(record_, settings_, authority, {"no", true, kHourMs}, kBeginMs + 365 * kDayMs, 0);
   EXPECT_LE(next().at_ms, kBeginMs);
 }
 
 TEST_F(AcmeSchedule, TheBudgetIsForAnHour) {
   OnDemandQuota count(kBeginMs);
-  count.add(record_);
-  count.add(new_certificate_record("old.test", true, false, kBeginMs - kHourMs));
+  count.count_host(record_);
+  count.count_host(new_certificate_record("old.test", true, false, kBeginMs - kHourMs));
   EXPECT_TRUE(count.is_within_limits({"", 1, 2, 0}));
   EXPECT_FALSE(count.is_within_limits({"", 1, 1, 0}));
-  count.add(new_certificate_record("ahead.test", true, false, kBeginMs + 365 * kDayMs));
+  count.count_host(new_certificate_record("ahead.test", true, false, kBeginMs + 365 * kDayMs));
   EXPECT_TRUE(count.is_within_limits({"", 1, 9, 0}));
-  count.add(new_certificate_record("new.test", true, false, kBeginMs - 1));
+  count.count_host(new_certificate_record("new.test", true, false, kBeginMs - 1));
   EXPECT_FALSE(count.is_within_limits({"", 1, 9, 0}));
 }
 

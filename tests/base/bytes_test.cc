@@ -28,12 +28,12 @@ TEST(Ref, TheLastOneDestroys) {
   std::atomic<int> gone{0};
   {
     Ref<Counted> first = Ref<Counted>::adopt(new Counted(gone));
-    EXPECT_TRUE(first->unique());
+    EXPECT_TRUE(first->has_one_ref());
     const Ref<Counted> second = first;
-    EXPECT_FALSE(first->unique());
+    EXPECT_FALSE(first->has_one_ref());
     first.reset();
     EXPECT_FALSE(first);
-    EXPECT_TRUE(second->unique());
+    EXPECT_TRUE(second->has_one_ref());
     EXPECT_EQ(gone, 0);
   }
   EXPECT_EQ(gone, 1);
@@ -43,12 +43,12 @@ TEST(Ref, MovingAndAssigningKeepTheCount) {
   std::atomic<int> gone{0};
   Ref<Counted> a = Ref<Counted>::adopt(new Counted(gone));
   Ref<Counted> b = std::move(a);
-  EXPECT_TRUE(b->unique());
+  EXPECT_TRUE(b->has_one_ref());
   Ref<Counted>& same = b;
   b = same;
-  EXPECT_TRUE(b->unique());
+  EXPECT_TRUE(b->has_one_ref());
   const Ref<const RefCounted> base = b;
-  EXPECT_FALSE(b->unique());
+  EXPECT_FALSE(b->has_one_ref());
   b = Ref<Counted>::adopt(new Counted(gone));
   EXPECT_EQ(gone, 0);
   b.reset();
@@ -64,7 +64,7 @@ TEST(Ref, IsCountedRightlyFromManyThreads) {
       threads.emplace_back([shared] {
         for (int j = 0; j < 10'000; ++j) {
           const Ref<Counted> copy = shared;
-          ASSERT_FALSE(copy->unique());
+          ASSERT_FALSE(copy->has_one_ref());
         }
       });
     }
@@ -81,7 +81,7 @@ TEST(Slice, KeepsItsBytesAlive) {
     part = whole.subrange(7, 5);
   }
   EXPECT_EQ(part.view(), "world");
-  EXPECT_TRUE(part.owner->unique());
+  EXPECT_TRUE(part.owner->has_one_ref());
   EXPECT_TRUE(SharedBytes::copy_of("").view().empty());
 }
 
@@ -92,7 +92,7 @@ TEST(Slice, OfStaticBytesOwnsNothing) {
 }
 
 TEST(Block, HasRoomForWhatWasAskedFor) {
-  const Ref<Block> block = Block::allocate(1000);
+  const Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(1000);
   std::string bytes(block->capacity(), 'x');
   bytes.copy(block->data(), bytes.size());
   EXPECT_EQ(std::string(block->data(), block->capacity()), bytes);

@@ -25,7 +25,7 @@ TEST(CancellationTest, CancelAlsoAffectsLaterTokens) {
 TEST(CancellationTest, RenewCancelsOnlyEarlierTokens) {
   CancellationSource source;
   const CancellationToken earlier = source.token();
-  source.renew();
+  source.cancel_and_reset();
   EXPECT_TRUE(earlier.is_cancelled());
   EXPECT_FALSE(source.token().is_cancelled());
 }

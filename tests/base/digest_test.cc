@@ -21,12 +21,12 @@ TEST(Digest, Base64) {
                                                                    {"foobar", "Zm9vYmFy"},
                                                                    {"\xFF\xEF\xFE", "/+/+"}};
   for (const auto& [bytes, text] : vectors) {
-    EXPECT_EQ(base64(bytes), text);
+    EXPECT_EQ(to_base64(bytes), text);
     EXPECT_EQ(from_base64(text), bytes) << text;
   }
   std::string all;
   for (int i = 0; i < 256; ++i) all += static_cast<char>(i);
-  EXPECT_EQ(from_base64(base64(all)), all);
+  EXPECT_EQ(from_base64(to_base64(all)), all);
 }
 
 TEST(Digest, Base64IsReadStrictly) {

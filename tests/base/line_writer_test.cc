@@ -60,9 +60,9 @@ TEST(LineWriter, CountsTheLinesThatAFullDiskRefuses) {
   EXPECT_TRUE((*log)->write("one\ntwo\n"));
   EXPECT_TRUE((*log)->write("three\n"));
   std::uint64_t lost = 0;
-  while (lost < 3) lost += (*log)->reset_lost_line_count();
+  while (lost < 3) lost += (*log)->get_and_reset_lost_line_count();
   EXPECT_EQ(lost, 3U);
-  EXPECT_EQ((*log)->reset_lost_line_count(), 0U);
+  EXPECT_EQ((*log)->get_and_reset_lost_line_count(), 0U);
 }
 
 TEST(LineWriter, SaysWhichFileCannotBeOpened) {

@@ -75,10 +75,10 @@ TEST(JournalStream, MatchesOnlyDeviceAndInodeOfTheDescriptor) {
   struct stat status {};
   ASSERT_EQ(::fstat(ends[1], &status), 0);
   const std::string stream = std::to_string(status.st_dev) + ":" + std::to_string(status.st_ino);
-  EXPECT_TRUE(is_journal_stream(ends[1], stream));
-  EXPECT_FALSE(is_journal_stream(ends[1], stream + "0"));
-  EXPECT_FALSE(is_journal_stream(ends[1], ""));
-  EXPECT_FALSE(is_journal_stream(-1, stream));
+  EXPECT_TRUE(is_systemd_journal_fd(ends[1], stream));
+  EXPECT_FALSE(is_systemd_journal_fd(ends[1], stream + "0"));
+  EXPECT_FALSE(is_systemd_journal_fd(ends[1], ""));
+  EXPECT_FALSE(is_systemd_journal_fd(-1, stream));
   ::close(ends[0]);
   ::close(ends[1]);
 }

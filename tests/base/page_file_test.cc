@@ -81,7 +81,7 @@ TEST_F(PageFileTest, MemoryIsTakenByWritingAndGivenBackByTheLastSlice) {
   EXPECT_LT(memory_of(fd), 1'000'000U) << "room that is not written takes no memory";
   EXPECT_GE(run->footprint_bytes(), memory_of(fd));
   EXPECT_LT(run->footprint_bytes(), memory_of(fd) + file_->page_bytes());
-  run->close();
+  run->release_unused_capacity();
   run.reset();
   EXPECT_GE(memory_of(fd), 100'000U);
   const std::string kept(slice.view());
@@ -110,11 +110,11 @@ TEST_F(PageFileTest, MappingsFollowWhatIsKeptAndNotWhatCame) {
     for (int j = 0; j < 16; ++j) {
       PageWriter broken(file_, PageFile::kExtentMaxBytes);
       SharedBytes bytes = SharedBytes::copy_of("x");
-      EXPECT_GE(broken.consume_prefix(bytes).owner->footprint_bytes(), file_->page_bytes());
+      EXPECT_GE(broken.move_prefix_to_file(bytes).owner->footprint_bytes(), file_->page_bytes());
     }
     PageWriter writer(file_, 40'000);
     SharedBytes bytes = SharedBytes::copy_of(std::string(40'000, 'k'));
-    kept.push_back(writer.consume_prefix(bytes));
+    kept.push_back(writer.move_prefix_to_file(bytes));
   }
   EXPECT_LE(mapped_bytes(), std::size_t{512} << 20U);
 }
@@ -169,7 +169,7 @@ TEST_F(PageFileTest, RunsNeverShareALargePage) {
   for (int i = 0; i < 20; ++i) {
     PageWriter writer(file, i % 2 == 0 ? 0 : 40'000);
     SharedBytes bytes = SharedBytes::copy_of(std::string(40'000, 'x'));
-    const SharedBytes& copy = kept.emplace_back(writer.consume_prefix(bytes));
+    const SharedBytes& copy = kept.emplace_back(writer.move_prefix_to_file(bytes));
     EXPECT_EQ(copy.owner->file_location(copy.data).offset % kLargeBytes, 0U);
     EXPECT_GE(copy.owner->footprint_bytes(), kLargeBytes);
   }
@@ -230,7 +230,7 @@ TEST_F(PageFileTest, AWriterCopiesABodyRunAfterRun) {
       all += bytes;
       SharedBytes rest = SharedBytes::copy_of(bytes);
       while (rest.size > 0) {
-        const SharedBytes piece = writer.consume_prefix(rest);
+        const SharedBytes piece = writer.move_prefix_to_file(rest);
         EXPECT_GE(piece.owner->file_location(piece.data).fd, 0);
         copied += piece.view();
       }

@@ -126,11 +126,11 @@ TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
 TEST(CrossSite, ADeltaIsForPagesThatMayReadTheResponse) {
   const auto cors =
       fields_in("Sec-Fetch-Site: same-site\r\nSec-Fetch-Mode: cors\r\nOrigin: https://a.test\r\n");
-  EXPECT_TRUE(is_delta_response_safe(cors, "*"));
-  EXPECT_TRUE(is_delta_response_safe(cors, "https://a.test"));
-  EXPECT_FALSE(is_delta_response_safe(cors, ""));
-  EXPECT_FALSE(
-      is_delta_response_safe(fields_in("Sec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: no-cors\r\n"), "*"));
+  EXPECT_TRUE(is_dictionary_compression_safe(cors, "*"));
+  EXPECT_TRUE(is_dictionary_compression_safe(cors, "https://a.test"));
+  EXPECT_FALSE(is_dictionary_compression_safe(cors, ""));
+  EXPECT_FALSE(is_dictionary_compression_safe(
+      fields_in("Sec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: no-cors\r\n"), "*"));
   EXPECT_TRUE(is_cross_site_subrequest(fields_in("Origin: null\r\n"), "a.test"));
   EXPECT_TRUE(is_cross_site_subrequest(fields_in("Referer: https://a.test.b.test/\r\n"), "a.test"));
 }

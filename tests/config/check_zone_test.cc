@@ -35,7 +35,7 @@ std::string zone_findings(std::string_view records, std::string_view zones = "")
 bool last_record_points_to(std::string_view target, std::string_view records, std::string_view zones = "") {
   const auto fleet = parse_fleet_config(fleet_with_records(records, zones), "fleet.yaml");
   return fleet && dns::record_target(build_zone_layout(*fleet).records.back()) ==
-                      dns::Name::parse(target)->wire_format();
+                      dns::DomainName::parse(target)->wire_format();
 }
 
 TEST(CheckZone, ConflictsAreErrorsThatNameThePlace) {

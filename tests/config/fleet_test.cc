@@ -118,7 +118,7 @@ TEST(EffectiveConfig, PlacesOfTheEdgeComeBehindThoseOfTheFleet) {
   const auto config = build_effective_edge_config(own, document, "v", "eu-2", kMembers);
   ASSERT_TRUE(config) << config.error().context;
   ASSERT_EQ(config->places.size(), 2U);
-  EXPECT_EQ(config->places[0].country.text(), "NO") << "which is no `no`";
+  EXPECT_EQ(config->places[0].country.iso_code(), "NO") << "which is no `no`";
   EXPECT_EQ(config->places[0].region, "eu");
   EXPECT_EQ(config->places[0].location, (geo::Coordinates{59.9F, 10.7F}));
   EXPECT_NE(

@@ -8,7 +8,7 @@ namespace {
 std::string control_problem(std::string_view text) {
   const auto config = parse_control_config(text, "/etc/meridian/control.yaml");
   if (!config) return config.error().context;
-  const auto checked = check_control_link_config(*config);
+  const auto checked = validate_control_config(*config);
   return checked ? "" : checked.error().context;
 }
 
@@ -16,7 +16,7 @@ TEST(LoadControl, Minimal) {
   const auto config =
       parse_control_config("{listen: '127.0.0.1:7400', data: data}", "/etc/meridian/control.yaml");
   ASSERT_TRUE(config) << config.error().context;
-  EXPECT_TRUE(check_control_link_config(*config));
+  EXPECT_TRUE(validate_control_config(*config));
   EXPECT_EQ(config->data_folder, "/etc/meridian/data");
   EXPECT_FALSE(config->etcd);
   EXPECT_EQ(config->command_timeout_ms, 8000);
@@ -28,7 +28,7 @@ TEST(LoadControl, Etcd) {
       "lease: 2s}}",
       "/etc/meridian/control.yaml");
   ASSERT_TRUE(config) << config.error().context;
-  EXPECT_TRUE(check_control_link_config(*config));
+  EXPECT_TRUE(validate_control_config(*config));
   EXPECT_EQ(config->etcd->ca_file, "/etc/meridian/ca.pem");
   EXPECT_EQ(config->etcd->endpoints.size(), 2U);
   EXPECT_EQ(config->etcd->lease_ms, 2000);

@@ -34,7 +34,7 @@ TEST(LoadEdge, MinimalFileHasTheDefaults) {
   ASSERT_EQ(config.listen.size(), 1U);
   EXPECT_EQ(config.listen[0].address.to_string(), "127.0.0.1:8080");
   EXPECT_FALSE(config.listen[0].tls.has_value());
-  EXPECT_FALSE(config.admin.address.valid());
+  EXPECT_FALSE(config.admin.address.is_valid());
   EXPECT_EQ(config.workers, 0U);
   EXPECT_EQ(config.cache.ram_bytes, 256 * kMiB);
   ASSERT_EQ(config.sites.size(), 1U);

@@ -26,7 +26,7 @@ TEST(RegionHosts, LeadToTheSitesOwnHost) {
        site_with_names("", {exact_host("plain.test")})},
       {"eu", "eu-west", "us"});
   const auto found = [&](std::string_view name) {
-    const auto meaning = hosts.find(name);
+    const auto meaning = hosts.split_regional_name(name);
     return meaning ? std::string(meaning->region) + " " + std::string(meaning->host) : "";
   };
   EXPECT_EQ(found("eu.shop.test"), "eu shop.test");
@@ -49,7 +49,7 @@ TEST(RegionHosts, NeverLeadToAnotherHost) {
   const RegionalHostNames hosts(
       {site_with_names("{region}-{host}", {exact_host("shop.test"), exact_host("west-shop.test")})},
       {"eu", "eu-west"});
-  EXPECT_EQ(hosts.find("eu-west-shop.test")->host, "shop.test");
+  EXPECT_EQ(hosts.split_regional_name("eu-west-shop.test")->host, "shop.test");
   EXPECT_EQ(hosts.regional_name("eu-west", "shop.test"), "eu-west-shop.test");
   EXPECT_EQ(hosts.regional_name("eu", "west-shop.test"), "");
 }

@@ -96,8 +96,8 @@ TEST(Nearest, ByEditDistance) {
 }
 
 TEST(InQuotes, CutsAndCleans) {
-  EXPECT_EQ(in_quotes("a\nb\x7f"), "\"a?b?\"");
-  EXPECT_EQ(in_quotes(std::string(100, 'x')), "\"" + std::string(80, 'x') + "...\"");
+  EXPECT_EQ(quote_for_error_message("a\nb\x7f"), "\"a?b?\"");
+  EXPECT_EQ(quote_for_error_message(std::string(100, 'x')), "\"" + std::string(80, 'x') + "...\"");
 }
 
 }  // namespace

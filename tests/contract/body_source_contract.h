@@ -64,7 +64,8 @@ class RandomDelivery final : public BodyListener, public FillReader {
     Progress progress = Progress::kWaiting;
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(120);
     while (std::chrono::steady_clock::now() < deadline) {
-      if (std::exchange(is_woken_, false) && progress == Progress::kWaiting) progress = writer.write();
+      if (std::exchange(is_woken_, false) && progress == Progress::kWaiting)
+        progress = writer.write_until_blocked();
       if (progress == Progress::kAborted) return progress;
       if (progress == Progress::kComplete && exchange.queued_bytes() == 0) return progress;
       // Bursts on either side make the client fall behind and catch up repeatedly.

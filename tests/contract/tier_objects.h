@@ -15,7 +15,7 @@ namespace meridian::test {
 inline std::string bytes_of(std::string_view key, std::uint64_t version, std::string_view what,
                             std::size_t size) {
   const std::string seed_text = std::string(key) + "|" + std::to_string(version) + "|" + std::string(what);
-  std::uint64_t state = hash_of_key(seed_text);
+  std::uint64_t state = hash_cache_key(seed_text);
   // Word by word: tests are not optimized, and a sanitizer looks at every step.
   std::vector<std::uint64_t> words(size / sizeof state + 1);
   for (std::uint64_t *word = words.data(), *const end = word + words.size(); word != end; ++word) {
@@ -29,7 +29,7 @@ inline std::string bytes_of(std::string_view key, std::uint64_t version, std::st
 inline ObjectMeta meta_of(std::string_view key, std::uint64_t version) {
   ObjectMeta meta;
   meta.fill_seq = version;
-  meta.response_time_s = static_cast<std::int64_t>(hash_of_key(key) >> 8U);
+  meta.response_time_s = static_cast<std::int64_t>(hash_cache_key(key) >> 8U);
   meta.initial_age_s = 1;
   meta.lifetime_s = static_cast<std::uint32_t>(version * 7);
   meta.stale_revalidate_s = 3;
@@ -45,7 +45,7 @@ inline std::vector<SharedBytes> slices_of(std::string_view bytes, std::size_t bl
   std::vector<SharedBytes> slices;
   while (!bytes.empty()) {
     const std::string_view part = bytes.substr(0, block_bytes);
-    Ref<Block> block = Block::allocate(block_bytes);
+    Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(block_bytes);
     part.copy(block->data(), part.size());
     const char* data = block->data();
     slices.push_back({std::move(block), data, part.size()});

@@ -29,7 +29,7 @@ class ApiConfigTest : public ApiTest {
     append("rollout", serialize(step));
   }
   std::string newest() { return answered(first_.ask("GET", "/v1/config", viewer_.text))->text(); }
-  const ConfigHistory& config() const { return first_.log.state()->config(); }
+  const ConfigHistory& config() const { return first_.log.state()->config_history(); }
 };
 
 // Each asks for the version before, as he sees it: the fleet goes back once, and not to what it has left.
@@ -158,7 +158,7 @@ TEST_F(ApiConfigTest, DocumentsAreCheckedBesideTheLoop) {
 
 // Why a stage waits anew.
 TEST_F(ApiConfigTest, ARollOutTellsOfCrashes) {
-  ObservedEdge& edge = first_.edges.emplace_back();
+  RolloutEdgeStatus& edge = first_.edges.emplace_back();
   edge.name = "e", edge.region = "eu";
   edge.report.emplace().config_version = 1;
   EXPECT_EQ(apply(body("a", R"(,"stages":[{"regions":["eu"],"wait_ms":60000}])"), 0)->status(), 201);

@@ -52,7 +52,7 @@ class Client final : private StreamHandler {
 };
 
 struct Node {
-  Node(EventLoop& on, MemoryCluster& cluster, const std::string& name, stats::Registry& registry,
+  Node(EventLoop& on, MemoryCluster& cluster, const std::string& name, stats::MetricsRegistry& registry,
        const ApiServer::Limits& limits = {})
       : loop(on),
         thread(loop),
@@ -66,7 +66,7 @@ struct Node {
         sessions(Aes256Gcm::Key{1}, false),
         console(loop, log, sessions, {}),
         handlers(parts(registry)),
-        api(loop, log, rates, handlers.table_by_group(), &sessions),
+        api(loop, log, rates, handlers.handlers_by_route_group(), &sessions),
         server(loop, api, limits) {
     log.start();
   }
@@ -78,7 +78,7 @@ struct Node {
     if (!body.empty()) fields += "Content-Length: " + std::to_string(body.size()) + "\r\n";
     return send(method, path, fields, body);
   }
-  RouteHandlers::Dependencies parts(stats::Registry& registry) {
+  RouteHandlers::Dependencies parts(stats::MetricsRegistry& registry) {
     RouteHandlers::Dependencies parts{loop,  store,   log,     streams,      registry,
                                       rates, rollout, &thread, &purge_thread};
     parts.console = &console;
@@ -95,7 +95,7 @@ struct Node {
   }
 
   EventLoop& loop;
-  std::vector<ObservedEdge> edges;
+  std::vector<RolloutEdgeStatus> edges;
   std::vector<std::string> said;  // on standard error
   BlockingThread thread;
   BlockingThread purge_thread;
@@ -115,7 +115,7 @@ struct Node {
 class ApiTest : public LoopTest {
  protected:
   ApiTest()
-      : registry_(stats::Registry::create(stats::Program::kControl, "test")),
+      : registry_(stats::MetricsRegistry::create(stats::Program::kControl, "test")),
         first_(*loop_, cluster_, "n1", *registry_),
         second_(*loop_, cluster_, "n2", *registry_),
         admin_(make_api_token("admin", TokenRole::kAdmin, {})),
@@ -123,7 +123,7 @@ class ApiTest : public LoopTest {
     cluster_.lease_ms = 3'600'000;  // a pause of the machine must not end a leader's term
     append("token", serialize(admin_.token));
     append("token", serialize(viewer_.token));
-    turn_until([&] { return second_.log.is_current() && second_.log.state()->tokens().size() == 2; });
+    turn_until([&] { return second_.log.is_up_to_date() && second_.log.state()->tokens().size() == 2; });
   }
   std::uint64_t append(const std::string& kind, const std::string& payload) {
     LogCommand command;
@@ -142,14 +142,16 @@ class ApiTest : public LoopTest {
     turn_until([&] { return client->status() != 0; });
     return client;
   }
-  void revoke(const NewToken& token) { append("token-revoked", R"({"id":")" + token.token.id + R"("})"); }
+  void revoke(const ApiTokenWithSecret& token) {
+    append("token-revoked", R"({"id":")" + token.token.id + R"("})");
+  }
 
   MemoryCluster cluster_;
-  std::unique_ptr<stats::Registry> registry_;
+  std::unique_ptr<stats::MetricsRegistry> registry_;
   Node first_;
   Node second_;
-  const NewToken admin_;
-  const NewToken viewer_;
+  const ApiTokenWithSecret admin_;
+  const ApiTokenWithSecret viewer_;
 };
 
 }  // namespace meridian::control

@@ -14,12 +14,13 @@ TEST_F(ApiTest, AnEdgeThatIsAMomentAheadIsNotTakenBack) {
   // The second node is not told, and believes that it is current.
   second_.store.is_deaf = true;
   const std::uint64_t seq = purge();
-  ASSERT_TRUE(second_.log.is_current());
+  ASSERT_TRUE(second_.log.is_up_to_date());
   ASSERT_LT(second_.log.state()->last_seq_sent_to_edges(), seq);
-  const auto edge = second_.ask("GET",
-                                "/v1/stream?after=" + std::to_string(seq) + "&chain=" +
-                                    wire::format_chain_checksum(first_.log.state()->chain_checksum()),
-                                viewer_.text);
+  const auto edge = second_.ask(
+      "GET",
+      "/v1/stream?after=" + std::to_string(seq) +
+          "&chain=" + wire::format_chain_checksum(first_.log.state()->edge_entries_running_checksum()),
+      viewer_.text);
   turn_until([&] { return edge->status() != 0; });
   EXPECT_EQ(edge->status(), 200);
   const std::uint64_t next = purge();
@@ -47,10 +48,10 @@ TEST_F(ApiTest, ASnapshotIsNoOlderThanWhoAsksForIt) {
   turn_until([&] { return fresh->count(R"("event":"snapshot")") == 1; });
   const std::uint64_t seq = purge();
   turn_until([&] { return second_.log.state()->last_seq_sent_to_edges() == seq; });
-  const std::string at = "/v1/stream?after=" + std::to_string(seq) +
-                         "&chain=" + wire::format_chain_checksum(first_.log.state()->chain_checksum());
+  const std::string at = "/v1/stream?after=" + std::to_string(seq) + "&chain=" +
+                         wire::format_chain_checksum(first_.log.state()->edge_entries_running_checksum());
   const std::string snapshot =
-      R"({"event":"snapshot","epoch":)" + std::to_string(first_.log.state()->epoch()) + R"(,"seq":)";
+      R"({"event":"snapshot","epoch":)" + std::to_string(first_.log.state()->leader_epoch()) + R"(,"seq":)";
   const auto lacking = second_.ask("GET", at + "&snapshot=true", viewer_.text);
   turn_until([&] { return lacking->count(R"("event":"snapshot")") == 1; });
   EXPECT_EQ(lacking->count(snapshot + std::to_string(seq)), 1U) << lacking->text();
@@ -64,7 +65,7 @@ TEST_F(ApiTest, WhoKnowsLostEntriesBeginsANewEra) {
   const std::uint64_t seq = purge();
   turn_until([&] { return second_.log.state()->last_seq_sent_to_edges() == seq; });
   const std::uint64_t era = first_.log.state()->era();
-  const std::string chain = wire::format_chain_checksum(first_.log.state()->chain_checksum());
+  const std::string chain = wire::format_chain_checksum(first_.log.state()->edge_entries_running_checksum());
   const auto place = [](std::uint64_t at, const std::string& sum, std::uint64_t in) {
     return "/v1/stream?after=" + std::to_string(at) + "&chain=" + sum + "&era=" + std::to_string(in);
   };
@@ -95,19 +96,19 @@ TEST_F(ApiTest, WhoKnowsLostEntriesBeginsANewEra) {
 // As in a log that was restored from a backup. An edge would take none of them, and ask again for ever.
 TEST_F(ApiTest, WhoHasHeardOfALaterLeaderGetsNoLinesOfAnOlderOne) {
   const std::uint64_t seq = purge();
-  const std::string chain = wire::format_chain_checksum(first_.log.state()->chain_checksum());
+  const std::string chain = wire::format_chain_checksum(first_.log.state()->edge_entries_running_checksum());
   const std::string at = "/v1/stream?after=" + std::to_string(seq) + "&chain=" + chain;
   purge();
-  const std::uint64_t epoch = first_.log.state()->epoch();
+  const std::uint64_t epoch = first_.log.state()->leader_epoch();
   first_.leadership.start();
-  turn_until([&] { return first_.log.state()->epoch() > epoch; });
+  turn_until([&] { return first_.log.state()->leader_epoch() > epoch; });
   const auto ask = [&](std::uint64_t heard, std::string_view awaited) {
     const auto edge = first_.ask("GET", at + "&epoch=" + std::to_string(heard), viewer_.text);
     turn_until([&] { return edge->count(R"("event":)") > 0; });
     EXPECT_EQ(edge->count(awaited), 1U) << edge->text();
   };
   ask(epoch, R"("event":"delta")");
-  ask(first_.log.state()->epoch(), R"("event":"snapshot")");
+  ask(first_.log.state()->leader_epoch(), R"("event":"snapshot")");
 }
 
 // Edges that come back while new ones come: each of these would have it made anew.
@@ -118,13 +119,14 @@ TEST_F(ApiTest, WhoComesBackLeavesTheSnapshotToOthers) {
   };
   follow("", R"("event":"snapshot")");
   const std::string seq = std::to_string(purge());
-  follow("?after=" + seq + "&chain=" + wire::format_chain_checksum(first_.log.state()->chain_checksum()),
+  follow("?after=" + seq +
+             "&chain=" + wire::format_chain_checksum(first_.log.state()->edge_entries_running_checksum()),
          "HTTP/1.1 200");
   follow("", R"("event":"delta")");
-  EXPECT_EQ(first_.streams.counts().encoded_snapshots, 1U);
+  EXPECT_EQ(first_.streams.stream_counters().encoded_snapshots, 1U);
   // Nor is there a newer one for who says to be ahead of everything.
   for (int i = 0; i < 5; ++i) follow("?after=18446744073709551615", R"("event":"snapshot")");
-  EXPECT_EQ(first_.streams.counts().encoded_snapshots, 2U);
+  EXPECT_EQ(first_.streams.stream_counters().encoded_snapshots, 2U);
 }
 
 TEST_F(ApiTest, WhatARevokedTokenFollowsEnds) {
@@ -149,7 +151,7 @@ TEST_F(ApiTest, WhatARevokedTokenFollowsEnds) {
 
 // Whoever is told 401 takes its token for revoked; a node that cannot look does not say so.
 TEST_F(ApiTest, ATokenThatCannotBeLookedForIsNotRefused) {
-  const NewToken unknown = make_api_token("unknown", TokenRole::kViewer, {});
+  const ApiTokenWithSecret unknown = make_api_token("unknown", TokenRole::kViewer, {});
   const auto refused = second_.ask("GET", "/v1/state", unknown.text);
   turn_until([&] { return refused->status() != 0; });
   EXPECT_EQ(refused->status(), 401);
@@ -161,9 +163,9 @@ TEST_F(ApiTest, ATokenThatCannotBeLookedForIsNotRefused) {
 
 // Two nodes let one administrator each revoke the other: one of them stays.
 TEST_F(ApiTest, OneAdministratorStays) {
-  const NewToken other = make_api_token("other", TokenRole::kAdmin, {});
+  const ApiTokenWithSecret other = make_api_token("other", TokenRole::kAdmin, {});
   append("token", serialize(other.token));
-  turn_until([&] { return second_.log.state()->token(other.token.id) != nullptr; });
+  turn_until([&] { return second_.log.state()->find_api_token(other.token.id) != nullptr; });
   const auto one = first_.ask("DELETE", "/v1/tokens/" + other.token.id, admin_.text);
   const auto two = second_.ask("DELETE", "/v1/tokens/" + admin_.token.id, other.text);
   turn_until([&] { return one->status() != 0 && two->status() != 0; });
@@ -171,7 +173,7 @@ TEST_F(ApiTest, OneAdministratorStays) {
   EXPECT_GE(std::max(one->status(), two->status()), 401);
   EXPECT_TRUE(first_.log.state()->has_admin_token());
   // And two that would leave none, by the same one's token.
-  const auto last = first_.log.state()->token(admin_.token.id) != nullptr ? admin_ : other;
+  const auto last = first_.log.state()->find_api_token(admin_.token.id) != nullptr ? admin_ : other;
   const auto refused = first_.ask("DELETE", "/v1/tokens/" + last.token.id, last.text);
   turn_until([&] { return refused->status() != 0; });
   EXPECT_EQ(refused->status(), 409);
@@ -218,14 +220,14 @@ TEST_F(ApiTest, TheLogIsReadForOneAfterTheOther) {
 // One at a time; some wait; and nothing is read for who has gone.
 TEST_F(ApiTest, PastStatesAreReadOneAfterTheOther) {
   for (int i = 0; i < 10; ++i) purge();
-  PastStateReader past(first_.store, nullptr, 8);
+  HistoricalStateReader past(first_.store, nullptr, 8);
   cluster_.holds_reads = true;
   std::vector<Result<std::uint64_t>> ends;
   bool others_are_there = true;
   for (std::uint64_t i = 0; i < 12; ++i) {
     const auto is_wanted = [&, i] { return i == 0 || i == 8 || others_are_there; };
     past.read(i, is_wanted, [&](const Result<ClusterState>& state) {
-      ends.push_back(state ? Result<std::uint64_t>(state->seq()) : Failure(state.error()));
+      ends.push_back(state ? Result<std::uint64_t>(state->last_applied_seq()) : Failure(state.error()));
     });
   }
   ASSERT_EQ(ends.size(), 3U);
@@ -235,7 +237,8 @@ TEST_F(ApiTest, PastStatesAreReadOneAfterTheOther) {
   // There is room again, as some have gone.
   others_are_there = false;
   past.read(
-      5, [] { return true; }, [&](const Result<ClusterState>& state) { ends.emplace_back(state->seq()); });
+      5, [] { return true; },
+      [&](const Result<ClusterState>& state) { ends.emplace_back(state->last_applied_seq()); });
   const std::uint64_t reads = cluster_.reads;
   cluster_.release_reads();
   turn_until([&] { return ends.size() == 6; });
@@ -271,7 +274,7 @@ TEST_F(ApiTest, AKeyOfAnotherRequestAppendsNothing) {
 // Who asks without a token learns that it does not work, and nothing of where and how.
 TEST_F(ApiTest, StrangersLearnNothingOfTheStore) {
   cluster_.is_down = true;
-  turn_until([&] { return !first_.log.is_current(); });
+  turn_until([&] { return !first_.log.is_up_to_date(); });
   const auto ready = first_.ask("GET", "/readyz", "none");
   turn_until([&] { return ready->status() != 0; });
   EXPECT_EQ(ready->status(), 503);
@@ -344,7 +347,7 @@ TEST_F(ApiTest, LargeBodiesTakeHalfOfTheRoom) {
   ApiServer::Limits limits;
   limits.bodies = std::size_t{1024} * 1024;
   Node node(*loop_, cluster_, "n3", *registry_, limits);
-  turn_until([&] { return node.log.is_current(); });
+  turn_until([&] { return node.log.is_up_to_date(); });
   const std::string fields = "Authorization: Bearer " + viewer_.text + "\r\nContent-Length: 900000\r\n";
   const std::string half(std::size_t{400} * 1024, ' ');
   const auto first = node.send("POST", "/v1/config/plan", fields, half);

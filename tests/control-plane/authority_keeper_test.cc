@@ -23,7 +23,7 @@ class AuthorityKeeperTest : public testing::Test {
       loop_->run_once();
     }
   }
-  const Membership& members() const { return log_.state()->members(); }
+  const Membership& members() const { return log_.state()->membership(); }
   void add(const std::string& kind, const std::string& payload) {
     LogCommand command;
     command.kind = kind, command.payload = payload, command.author = "a";
@@ -35,7 +35,7 @@ class AuthorityKeeperTest : public testing::Test {
     edge.name = "fra-1", edge.region = "eu";
     edge.token = JoinToken{std::string(64, 'a'), until_ms, ""};
     add("edge-added", make_edge_added_payload(edge));
-    EdgeRecord joined = *members().edge("fra-1");
+    EdgeRecord joined = *members().find_edge("fra-1");
     joined.serials = {"a1"}, joined.key = std::string(64, 'b'), joined.until_ms = until_ms;
     add("edge", make_edge_change_payload(joined, EdgeChangeKind::kJoin));
   }
@@ -59,7 +59,8 @@ TEST_F(AuthorityKeeperTest, AnOldOneStaysWhileAnEdgeHasALongCertificateOfIt) {
   pass(29 * kDayMs);
   EXPECT_EQ(members().ca_records().size(), 2U);
   // What the state is made of again says so too.
-  EXPECT_EQ(ClusterState::parse(log_.state()->to_text())->members().ca_records(), members().ca_records());
+  EXPECT_EQ(ClusterState::parse(log_.state()->to_snapshot_json())->membership().ca_records(),
+            members().ca_records());
   pass(2 * kDayMs);
   EXPECT_EQ(members().ca_records().size(), 1U);
 }
@@ -83,8 +84,8 @@ TEST_F(AuthorityKeeperTest, AFailedAppendIsRepeatedAfterAPause) {
   const CaRotationController keeper(*loop_, log_, leadership_, authority_, kDayMs);
   // 80 s, in each of which at most one append begins; it is given up after half a second.
   pass(0);
-  EXPECT_GT(log_.counts().expired, 30U);
-  EXPECT_LT(log_.counts().expired, 60U);
+  EXPECT_GT(log_.statistics().expired, 30U);
+  EXPECT_LT(log_.statistics().expired, 60U);
   log_.remove_observer(filler);
   cluster_.is_full = false;
   pass(0);

@@ -22,10 +22,11 @@ std::string request() { return make_csr(make_private_key().value(), "fra-1").val
 class ClusterAuthorityTest : public testing::Test {
  protected:
   void add(const std::string& kind, const std::string& payload) {
-    const LogEntry entry{state_.seq() + 1, state_.seq(), 1, 5, "n", "a", "", "", kind, payload};
+    const LogEntry entry{
+        state_.last_applied_seq() + 1, state_.last_applied_seq(), 1, 5, "n", "a", "", "", kind, payload};
     ASSERT_EQ(state_.apply(entry), std::nullopt);
   }
-  const Membership& members() const { return state_.members(); }
+  const Membership& members() const { return state_.membership(); }
   // Made, and announced beside those that are trusted.
   void rotate() {
     std::vector<CaRecord> trusted = members().ca_records();
@@ -69,7 +70,7 @@ TEST_F(ClusterAuthorityTest, AnotherNodeWithTheSameKeySignsToo) {
   EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
   EXPECT_NE(refused.error().context.find("another cluster key"), std::string::npos);
   // The log has nothing that can sign.
-  EXPECT_EQ(state_.to_text().find("PRIVATE KEY"), std::string::npos);
+  EXPECT_EQ(state_.to_snapshot_json().find("PRIVATE KEY"), std::string::npos);
 }
 
 TEST_F(ClusterAuthorityTest, AKeyIsBoundToItsCertificate) {
@@ -124,15 +125,16 @@ class EdgesCertificate : public test::TlsTest {
  protected:
   static std::int64_t now_ms() { return system_clock().wall_ms(); }
   void SetUp() override {
-    CaRecord first = authority_.create_next_ca(state_.members(), now_ms()).value();
+    CaRecord first = authority_.create_next_ca(state_.membership(), now_ms()).value();
     for (const auto& [kind, payload] :
          {std::pair("authority-key", make_ca_key_payload(first)),
           std::pair("authority", make_ca_announcement_payload(0, first.number, {first}))}) {
-      const LogEntry entry{state_.seq() + 1, state_.seq(), 1, 5, "n", "a", "", "", kind, payload};
+      const LogEntry entry{
+          state_.last_applied_seq() + 1, state_.last_applied_seq(), 1, 5, "n", "a", "", "", kind, payload};
       ASSERT_EQ(state_.apply(entry), std::nullopt);
     }
     TlsClientOptions trusting;
-    trusting.ca_pem = state_.members().trusted_ca_pem();
+    trusting.ca_pem = state_.membership().trusted_ca_pem();
     trust(trusting);
   }
   void show_certificate_of(const std::string& edge) {
@@ -141,7 +143,9 @@ class EdgesCertificate : public test::TlsTest {
     options.key_pem = make_private_key().value();
     const std::string request = make_csr(options.key_pem, edge).value();
     options.certificate_pem =
-        authority_.issue_edge_certificate(state_.members(), edge, request, now_ms(), kMsOfDay).value().chain;
+        authority_.issue_edge_certificate(state_.membership(), edge, request, now_ms(), kMsOfDay)
+            .value()
+            .chain;
     listen(options);
   }
   ClusterState state_;

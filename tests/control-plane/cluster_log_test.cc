@@ -12,12 +12,12 @@ class Watcher final : public LogObserver {
   void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                           std::span<const LogEntry> entries) override {
     EXPECT_EQ(entries.front().prev, seq);
-    EXPECT_EQ(entries.back().seq, state->seq());
-    seq = state->seq();
+    EXPECT_EQ(entries.back().seq, state->last_applied_seq());
+    seq = state->last_applied_seq();
   }
   void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override {
-    EXPECT_GT(state->seq(), seq);
-    seq = state->seq();
+    EXPECT_GT(state->last_applied_seq(), seq);
+    seq = state->last_applied_seq();
     ++resets;
   }
   std::uint64_t seq = 0;
@@ -29,7 +29,7 @@ TEST_F(ClusterLogTest, AppendsInOrderAndPublishes) {
   const auto log = open(store);
   Watcher watcher;
   log->add_observer(watcher);
-  EXPECT_FALSE(log->is_current());
+  EXPECT_FALSE(log->is_up_to_date());
   std::vector<std::uint64_t> seqs;
   for (int i = 0; i < 200; ++i) {
     log->append(tag_purge(std::to_string(i)), [&](Result<AppendReceipt> receipt) {
@@ -43,7 +43,7 @@ TEST_F(ClusterLogTest, AppendsInOrderAndPublishes) {
   EXPECT_EQ(watcher.seq, 200U);
   EXPECT_EQ(log->state()->purges().size(), 200U);
   // What waited together went together.
-  EXPECT_LE(log->counts().appends, 5U);
+  EXPECT_LE(log->statistics().appends, 5U);
   log->remove_observer(watcher);
 }
 
@@ -90,7 +90,7 @@ TEST_F(ClusterLogTest, AFullStoreIsSaidAtOnceAndTheLeaderWaitsForRoom) {
   EXPECT_EQ(refused.error().code, ErrorCode::kTooLarge);
   EXPECT_TRUE(refused.error().retryable);
   EXPECT_FALSE(leaders);
-  EXPECT_TRUE(log->is_current());
+  EXPECT_TRUE(log->is_up_to_date());
   cluster_.is_full = false;
   pass_until([&] { return leaders.has_value(); });
   EXPECT_EQ((*leaders)->seq, 2U);
@@ -102,7 +102,7 @@ TEST_F(ClusterLogTest, OfTwoNodesThatUseAKeyAtOnceOneRepeatsTheOther) {
   MemoryStore first_store(*loop_, cluster_), second_store(*loop_, cluster_);
   const auto first = open(first_store, "n1");
   const auto second = open(second_store, "n2");
-  pass_until([&] { return first->is_current() && second->is_current(); });
+  pass_until([&] { return first->is_up_to_date() && second->is_up_to_date(); });
   std::vector<AppendReceipt> receipts;
   for (ClusterLog* log : {first.get(), second.get()}) {
     log->append(tag_purge("a", "k"), [&](Result<AppendReceipt> receipt) {
@@ -131,9 +131,12 @@ TEST_F(ClusterLogTest, NodesThatAppendAtOnceMakeOneHistory) {
     log2->append(tag_purge("b" + std::to_string(i)), count);
     loop_->run_once();
   }
-  pass_until([&] { return answered == 200 && log1->state()->seq() == 200 && log2->state()->seq() == 200; });
-  EXPECT_EQ(log1->state()->to_text(), log2->state()->to_text());
-  EXPECT_GT(log1->counts().conflicts + log2->counts().conflicts, 0U);
+  pass_until([&] {
+    return answered == 200 && log1->state()->last_applied_seq() == 200 &&
+           log2->state()->last_applied_seq() == 200;
+  });
+  EXPECT_EQ(log1->state()->to_snapshot_json(), log2->state()->to_snapshot_json());
+  EXPECT_GT(log1->statistics().conflicts + log2->statistics().conflicts, 0U);
 }
 
 TEST_F(ClusterLogTest, AnAnswerThatWasLostIsFoundAgain) {
@@ -147,7 +150,7 @@ TEST_F(ClusterLogTest, AnAnswerThatWasLostIsFoundAgain) {
   EXPECT_EQ(receipt->seq, 2U);
   EXPECT_FALSE(receipt->repeated);
   EXPECT_EQ(cluster_.entries.size(), 2U);
-  EXPECT_EQ(log->counts().unavailable, 1U);
+  EXPECT_EQ(log->statistics().unavailable, 1U);
   // It is not appended.
   cluster_.fail_appends = 1;
   EXPECT_EQ(append(*log, tag_purge("c"))->seq, 3U);
@@ -165,18 +168,18 @@ TEST_F(ClusterLogTest, WithoutTheStoreCommandsWaitAndAreGivenUp) {
   const Result<AppendReceipt> late = append(*log, tag_purge("b", "key-b"));
   ASSERT_FALSE(late);
   EXPECT_EQ(late.error().code, ErrorCode::kUnavailable);
-  EXPECT_FALSE(log->is_current());
+  EXPECT_FALSE(log->is_up_to_date());
   EXPECT_FALSE(log->not_current_reason().empty());
-  EXPECT_EQ(log->state()->seq(), 1U);
+  EXPECT_EQ(log->state()->last_applied_seq(), 1U);
   std::vector<ErrorCode> ends;
   for (int i = 0; i < 4; ++i)
     log->append(tag_purge("c"), [&](Result<AppendReceipt> receipt) { ends.push_back(receipt.error().code); });
   pass_until([&] { return ends.size() == 4; });
   EXPECT_EQ(std::count(ends.begin(), ends.end(), ErrorCode::kRefused), 1);
-  EXPECT_EQ(log->counts().full, 1U);
+  EXPECT_EQ(log->statistics().full, 1U);
   cluster_.is_down = false;
   EXPECT_EQ(append(*log, tag_purge("b", "key-b"))->seq, 2U);
-  EXPECT_TRUE(log->is_current());
+  EXPECT_TRUE(log->is_up_to_date());
 }
 
 // Also one that is under way in the store: whoever waits for it is told in time, and once.
@@ -185,17 +188,17 @@ TEST_F(ClusterLogTest, ACommandThatIsUnderWayIsGivenUpInTime) {
   ClusterLog::Limits limits;
   limits.command_ms = 200;
   const auto log = open(store, "n1", limits);
-  pass_until([&] { return log->is_current(); });
+  pass_until([&] { return log->is_up_to_date(); });
   cluster_.holds_appends = true;
   std::vector<Result<AppendReceipt>> ends;
   for (int i = 0; i < 2; ++i)
     log->append(tag_purge("a"), [&](Result<AppendReceipt> receipt) { ends.push_back(std::move(receipt)); });
   pass_until([&] { return ends.size() == 2; });
   for (const auto& end : ends) EXPECT_EQ(end.error().code, ErrorCode::kUnavailable);
-  EXPECT_EQ(log->counts().expired, 2U);
+  EXPECT_EQ(log->statistics().expired, 2U);
   // The store was slow, and no more than that.
   cluster_.release_appends();
-  pass_until([&] { return log->state()->seq() == 2; });
+  pass_until([&] { return log->state()->last_applied_seq() == 2; });
   EXPECT_TRUE(append(*log, tag_purge("b")));
   EXPECT_EQ(ends.size(), 2U);
 }
@@ -235,11 +238,11 @@ TEST_F(ClusterLogTest, WhoIsBehindACompactionTakesTheBase) {
   store2.is_cut_off = false;
   pass_until([&] { return watcher.seq == 20; });
   EXPECT_EQ(watcher.resets, 1);
-  EXPECT_EQ(log2->state()->to_text(), log1->state()->to_text());
+  EXPECT_EQ(log2->state()->to_snapshot_json(), log1->state()->to_snapshot_json());
   MemoryStore store3(*loop_, cluster_);
   const auto log3 = open(store3, "n3");
-  pass_until([&] { return log3->is_current(); });
-  EXPECT_EQ(log3->state()->to_text(), log1->state()->to_text());
+  pass_until([&] { return log3->is_up_to_date(); });
+  EXPECT_EQ(log3->state()->to_snapshot_json(), log1->state()->to_snapshot_json());
   log2->remove_observer(watcher);
 }
 
@@ -249,8 +252,8 @@ TEST_F(ClusterLogTest, WhatHappensInEachLookHoldsUpNoCommand) {
   ClusterLog::Limits limits;
   limits.command_ms = 2000;
   const auto log = open(store, "n1", limits);
-  pass_until([&] { return log->is_current(); });
-  const std::function<void()> causes[] = {[&] { store.tell(); }, [&] { log->refresh([] {}); }};
+  pass_until([&] { return log->is_up_to_date(); });
+  const std::function<void()> causes[] = {[&] { store.tell(); }, [&] { log->poll_for_new_entries([] {}); }};
   for (const auto& cause : causes) {
     bool is_over = false;
     const std::function<void()> again = [&] {
@@ -274,7 +277,7 @@ TEST_F(ClusterLogTest, AStateThatIsStillBeingReadIsNone) {
   MemoryStore writers_store(*loop_, cluster_), store(*loop_, cluster_);
   const auto writer = open(writers_store, "n1");
   for (int i = 0; i < 300; ++i) writer->append(tag_purge("a"), [](const Result<AppendReceipt>&) {});
-  pass_until([&] { return writer->state()->seq() == 300; });
+  pass_until([&] { return writer->state()->last_applied_seq() == 300; });
   const auto log = open(store, "n2");
   struct Reader final : LogObserver {
     explicit Reader(ClusterLog& of) : log(of) { log.add_observer(*this); }
@@ -288,7 +291,7 @@ TEST_F(ClusterLogTest, AStateThatIsStillBeingReadIsNone) {
     int batches = 0;
   } reader(*log);
   pass_until([&] { return log->has_loaded_state(); });
-  EXPECT_EQ(log->state()->seq(), 300U);
+  EXPECT_EQ(log->state()->last_applied_seq(), 300U);
   EXPECT_EQ(reader.batches, 2);
 }
 
@@ -300,7 +303,7 @@ TEST_F(ClusterLogTest, ACommandDoesNotStandBehindTheRevocationOfItsToken) {
   LogCommand making = tag_purge("");
   making.kind = "token", making.payload = serialize(token);
   ASSERT_TRUE(append(*log1, making));
-  pass_until([&] { return log2->state()->token(token.id) != nullptr; });
+  pass_until([&] { return log2->state()->find_api_token(token.id) != nullptr; });
   LogCommand command = tag_purge("a");
   command.token = token.id;
   EXPECT_TRUE(append(*log2, command));
@@ -321,11 +324,11 @@ TEST_F(ClusterLogTest, ACommandDoesNotStandBehindTheRevocationOfItsToken) {
 TEST_F(ClusterLogTest, RefreshesShareLooks) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  pass_until([&] { return log->is_current(); });
+  pass_until([&] { return log->is_up_to_date(); });
   const std::uint64_t heads = cluster_.heads;
   int refreshed = 0;
   for (int i = 0; i < 100; ++i) {
-    log->refresh([&] { ++refreshed; });
+    log->poll_for_new_entries([&] { ++refreshed; });
     loop_->run_once();
   }
   pass_until([&] { return refreshed == 100; });
@@ -340,10 +343,10 @@ TEST_F(ClusterLogTest, AnEntryOfALaterVersionStopsItAndIsSaid) {
   LogEntry odd = cluster_.entries[0];
   odd.seq = 2, odd.prev = 1, odd.kind = "novelty", odd.key = "";
   cluster_.add(odd);
-  pass_until([&] { return !log->is_current(); });
+  pass_until([&] { return !log->is_up_to_date(); });
   EXPECT_NE(log->not_current_reason().find("novelty"), std::string::npos);
   EXPECT_FALSE(append(*log, tag_purge("b")));
-  EXPECT_EQ(log->state()->seq(), 1U);
+  EXPECT_EQ(log->state()->last_applied_seq(), 1U);
   EXPECT_EQ(cluster_.entries.size(), 2U);
 }
 

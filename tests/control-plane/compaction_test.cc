@@ -49,17 +49,17 @@ TEST_F(CompactionTest, LargeEntriesAreCompactedSooner) {
   constexpr std::uint64_t kMost = 2 * kBytes + 5000;  // the last ones are there before it is compacted
   auto first =
       std::make_unique<Node>(*loop_, cluster_, "n1", LeaderElection::RetentionWindow{10'000, kBytes});
-  pass_until([&] { return first->log.state()->leader() == "n1"; });
+  pass_until([&] { return first->log.state()->leader_node_name() == "n1"; });
   for (int i = 0; i < 100; ++i) {
     append(*first, 1);
     ASSERT_LE(bytes(), kMost);
   }
-  EXPECT_GE(first->leadership.compactions(), 3U);
+  EXPECT_GE(first->leadership.successful_compaction_count(), 3U);
   // Whoever starts, or leads next, knows what lies there.
   first.reset();
   cluster_.end_lease();
   Node second(*loop_, cluster_, "n2", {10'000, kBytes});
-  pass_until([&] { return second.log.state()->leader() == "n2"; });
+  pass_until([&] { return second.log.state()->leader_node_name() == "n2"; });
   for (int i = 0; i < 100; ++i) {
     append(second, 1);
     // It does not know where in what it has found there the next base would have been.
@@ -71,7 +71,7 @@ TEST_F(CompactionTest, LargeEntriesAreCompactedSooner) {
 // Nothing need come for that: a store that is full takes nothing else.
 TEST_F(CompactionTest, OneThatHasFailedIsTriedAgain) {
   Node node(*loop_, cluster_, "n1", {.entries = 20});
-  pass_until([&] { return node.log.state()->leader() == "n1"; });
+  pass_until([&] { return node.log.state()->leader_node_name() == "n1"; });
   cluster_.refuses_bases = true;
   append(node, 50);
   const std::uint64_t failed = node.leadership.failed_compactions();
@@ -86,7 +86,7 @@ TEST_F(CompactionTest, OneThatHasFailedIsTriedAgain) {
 // The one before was not able to.
 TEST_F(CompactionTest, ANewLeaderCompactsWhatIsDue) {
   Node first(*loop_, cluster_, "n1", {.entries = 20});
-  pass_until([&] { return first.log.state()->leader() == "n1"; });
+  pass_until([&] { return first.log.state()->leader_node_name() == "n1"; });
   Node second(*loop_, cluster_, "n2", {.entries = 20});
   cluster_.refuses_bases = true;
   append(first, 50);

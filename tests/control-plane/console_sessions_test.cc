@@ -106,7 +106,7 @@ class ConsoleTest : public ApiTest {
  protected:
   static constexpr const char* kOwn = "Meridian-Console: 1\r\nSec-Fetch-Site: same-origin\r\n";
 
-  std::string signed_in(Node& node, const NewToken& token) {
+  std::string signed_in(Node& node, const ApiTokenWithSecret& token) {
     const auto answer = answered(node.ask("POST", "/v1/session", token.text));
     EXPECT_EQ(answer->status(), 201) << answer->text();
     const std::size_t at = answer->text().find("Set-Cookie: ");

@@ -27,7 +27,9 @@ EdgeRecord joined(const std::string& name) {
 
 class EdgeReportsTest : public testing::Test, protected EdgeReportObserver {
  protected:
-  void say(const wire::EdgeStatusReport& report) { reports_.add(report, "192.0.2.1", now_, kWall + now_); }
+  void say(const wire::EdgeStatusReport& report) {
+    reports_.record_status_report(report, "192.0.2.1", now_, kWall + now_);
+  }
   void on_report(const std::string& edge) override { told_.push_back(edge); }
   EdgeReports reports_{{5000, 2000}};
   std::int64_t now_ = 1'000'000;

@@ -32,7 +32,7 @@ class SlowClient final : private StreamHandler {
 class EdgeStreamsTest : public SteppedTest {
  protected:
   EdgeStreamsTest()
-      : registry_(stats::Registry::create(stats::Program::kControl, "test")),
+      : registry_(stats::MetricsRegistry::create(stats::Program::kControl, "test")),
         node_(*loop_, cluster_, "n1", *registry_),
         viewer_(make_api_token("viewer", TokenRole::kViewer, {})) {
     append("token", serialize(viewer_.token));
@@ -65,9 +65,9 @@ class EdgeStreamsTest : public SteppedTest {
   }
 
   MemoryCluster cluster_;
-  std::unique_ptr<stats::Registry> registry_;
+  std::unique_ptr<stats::MetricsRegistry> registry_;
   Node node_;
-  const NewToken viewer_;
+  const ApiTokenWithSecret viewer_;
 };
 
 // An edge waits for it before it says that a purge is in force.
@@ -113,7 +113,7 @@ TEST_F(EdgeStreamsTest, WhoTakesNothingHoldsNoMoreThanAFewSnapshots) {
     pass(500);
   }
   EXPECT_EQ(node_.streams.follower_count(), 10U);
-  const EdgeEventStreams::Counts& counts = node_.streams.counts();
+  const EdgeEventStreams::Counts& counts = node_.streams.stream_counters();
   EXPECT_EQ(counts.encoded_snapshots, 5U);
   // A few bytes a minute keep a connection, and not the snapshot that others wait for.
   for (int i = 0; i < 4; ++i) {
@@ -141,8 +141,8 @@ TEST_F(EdgeStreamsTest, WhoTakesItsSnapshotMakesRoomForOthers) {
       followers.back()->take(100'000);
     }
   }
-  EXPECT_EQ(node_.streams.counts().encoded_snapshots, 10U);
-  EXPECT_EQ(node_.streams.counts().cut_off, 0U);
+  EXPECT_EQ(node_.streams.stream_counters().encoded_snapshots, 10U);
+  EXPECT_EQ(node_.streams.stream_counters().cut_off, 0U);
   EXPECT_EQ(node_.streams.follower_count(), 10U);
 }
 

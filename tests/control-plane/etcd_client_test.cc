@@ -98,7 +98,7 @@ TEST_F(EtcdClientTest, WhatEtcdCallsTooMuchMayBeInTheLog) {
       "429 Too Many Requests", R"({"message":"etcdserver: mvcc: database space exceeded"})");
   const std::vector<LogEntry> entries = entries_after({}, 1);
   const auto found = [](const std::string& value) {
-    return R"({"response_range":{"kvs":[{"key":"","value":")" + base64(value) + R"("}]}})";
+    return R"({"response_range":{"kvs":[{"key":"","value":")" + to_base64(value) + R"("}]}})";
   };
   const std::string nothing = R"({"response_range":{}})";
   const auto append_to = [&](const std::string& there) {

@@ -20,7 +20,7 @@ class EtcdCompaction : public StoreTest {
     options.budget_ms = options.attempt_ms = 20'000;
     return std::make_unique<EtcdStore>(*loop_, *resolver_, options);
   }
-  static std::string putting(std::string_view key) { return R"("request_put":{"key":")" + base64(key); }
+  static std::string putting(std::string_view key) { return R"("request_put":{"key":")" + to_base64(key); }
 
   HeldNetwork network_;
   EtcdServers servers_;

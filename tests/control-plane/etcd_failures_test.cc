@@ -42,8 +42,8 @@ class EtcdFailures : public StoreTest {
       const auto json = wait<Result<wire::Json>>(
           [&](auto done) { client.send_request("/v3/maintenance/status", "{}", done); });
       if (!json) continue;
-      members[*etcd::parse_number(*json->find("header"), "member_id")] = i;
-      leader = *etcd::parse_number(*json, "leader");
+      members[*etcd::parse_json_integer_member(*json->find("header"), "member_id")] = i;
+      leader = *etcd::parse_json_integer_member(*json, "leader");
     }
     EXPECT_TRUE(members.contains(leader));
     return members[leader];
@@ -156,7 +156,7 @@ TEST_F(EtcdFailures, AWatchOutlivesItsServer) {
   const auto reader = open();
   const auto writer = open();
   std::uint64_t seen = 0;
-  reader->watch([&] {
+  reader->set_change_callback([&] {
     reader->read_log_head(ReadConsistency::kLatest, [&](Result<LogHead> at) {
       if (at) seen = std::max(seen, at->seq);
       loop_->stop();

@@ -47,7 +47,7 @@ TEST_F(EtcdLearnerTest, IsLeftForOthersAndNamedUntilItVotes) {
 
   const auto both = open({learner_, 0});
   bool has_changed = false;
-  both->watch([&] { has_changed = true; });
+  both->set_change_callback([&] { has_changed = true; });
   fill(*both, 3);
   turn_until([&] { return has_changed; });
   EXPECT_EQ(read_all(*both).size(), 3U);

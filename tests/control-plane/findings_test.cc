@@ -62,7 +62,7 @@ TEST_F(FindingsTest, TheWorstComesFirst) {
 TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
   LogEntry entry;
   entry.seq = 1, entry.kind = "verdict";
-  entry.payload = serialize(wire::Verdict{"eu", wire::RegionHealthState::kDead, {}, 0, {}});
+  entry.payload = serialize(wire::RegionHealthVerdict{"eu", wire::RegionHealthState::kDead, {}, 0, {}});
   ASSERT_EQ(state_.apply(entry), std::nullopt);
   const std::vector<FleetProblem> findings = found({{"eu", region(0, 3)}, {"us", region(0, 3)}});
   ASSERT_EQ(findings.size(), 1U);
@@ -76,7 +76,7 @@ TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
 
 TEST_F(FindingsTest, ASiteWithErrorsSaysWhoseTheyAre) {
   pass(120'000);
-  wire::SiteCounts counts;
+  wire::SiteRequestCounters counts;
   counts.requests = 1000, counts.client_errors = 500, counts.origin_errors = 100, counts.edge_errors = 1;
   sites_.add({"shop", 60'000, counts});
   counts.origin_errors = 0;

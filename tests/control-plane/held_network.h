@@ -11,7 +11,7 @@ namespace meridian::control {
 
 // The system's network, of which one answer can be held back: of the connection on which, after hold_after(),
 // a request with that text goes out, nothing more comes until release(). On one loop.
-class HeldNetwork final : public Network {
+class HeldNetwork final : public StreamConnector {
  public:
   void hold_after(std::string text) { awaited_ = std::move(text); }
   bool holds() const { return held_ != nullptr; }
@@ -19,8 +19,8 @@ class HeldNetwork final : public Network {
     if (held_ != nullptr) std::exchange(held_, nullptr)->wake();
   }
 
-  std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, ConnectCallback done) override {
+  std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
+                                          const ConnectOptions& options, ConnectCallback done) override {
     return system_network().connect(loop, address, options,
                                     [this, done = std::move(done)](Result<std::unique_ptr<Stream>> stream) {
                                       if (!stream) return done(std::move(stream));
@@ -58,9 +58,9 @@ class HeldNetwork final : public Network {
     }
     void shutdown_write() override { below_->shutdown_write(); }
     void reset_on_close() override { below_->reset_on_close(); }
-    const TlsInfo* tls() const override { return below_->tls(); }
-    const SocketAddress& peer() const override { return below_->peer(); }
-    const SocketAddress& local() const override { return below_->local(); }
+    const TlsInfo* tls_info() const override { return below_->tls_info(); }
+    const SocketAddress& peer_address() const override { return below_->peer_address(); }
+    const SocketAddress& local_address() const override { return below_->local_address(); }
     bool is_unfit_for_reuse() const override { return below_->is_unfit_for_reuse(); }
     int fd() const override { return below_->fd(); }
 

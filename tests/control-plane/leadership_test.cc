@@ -17,7 +17,7 @@ TEST_F(LeadershipTest, WhoIsStuckGivesTheLeaseBack) {
   const auto log = open(store);
   LeaderElection leadership(*loop_, store, *log, 1000);
   leadership.start();
-  pass_until([&] { return leadership.is_leader() && log->state()->seq() == 1; });
+  pass_until([&] { return leadership.is_leader() && log->state()->last_applied_seq() == 1; });
   LogEntry later = cluster_.entries.back();
   later.seq = 2, later.prev = 1, later.kind = "verdict-of-the-future", later.payload = "{}";
   cluster_.add(later);
@@ -45,7 +45,7 @@ TEST_F(LeadershipTest, TheLeaderSaysSoAndItsWritesAreFenced) {
   const auto log2 = open(store2, "n2");
   LeaderElection first(*loop_, store1, *log1, 1000);
   first.start();
-  pass_until([&] { return log2->state()->leader() == "n1"; });
+  pass_until([&] { return log2->state()->leader_node_name() == "n1"; });
   EXPECT_TRUE(first.is_leader());
   LeaderElection second(*loop_, store2, *log2, 1000);
   second.start();
@@ -56,7 +56,7 @@ TEST_F(LeadershipTest, TheLeaderSaysSoAndItsWritesAreFenced) {
   // The first one is frozen for longer than its lease lives.
   store1.is_cut_off = true;
   cluster_.end_lease();
-  pass_until([&] { return log2->state()->leader() == "n2"; });
+  pass_until([&] { return log2->state()->leader_node_name() == "n2"; });
   EXPECT_GT(second.epoch(), old_epoch);
   store1.is_cut_off = false;
   const Result<AppendReceipt> late = append(*log1, fenced);
@@ -71,16 +71,16 @@ TEST_F(LeadershipTest, TheLeaderCompacts) {
   const auto log = open(store);
   LeaderElection leader(*loop_, store, *log, 50);
   leader.start();
-  pass_until([&] { return leader.is_leader() && log->state()->seq() == 1; });
+  pass_until([&] { return leader.is_leader() && log->state()->last_applied_seq() == 1; });
   for (int i = 0; i < 400; ++i) {
     ASSERT_TRUE(append(*log, tag_purge(std::to_string(i))));
     ASSERT_LE(cluster_.entries.size(), 110U);
   }
-  EXPECT_GE(leader.compactions(), 5U);
+  EXPECT_GE(leader.successful_compaction_count(), 5U);
   MemoryStore other(*loop_, cluster_);
   const auto fresh = open(other, "n2");
-  pass_until([&] { return fresh->is_current(); });
-  EXPECT_EQ(fresh->state()->to_text(), log->state()->to_text());
+  pass_until([&] { return fresh->is_up_to_date(); });
+  EXPECT_EQ(fresh->state()->to_snapshot_json(), log->state()->to_snapshot_json());
   bool has_resigned = false;
   leader.resign([&] { has_resigned = true; });
   pass_until([&] { return has_resigned; });
@@ -96,7 +96,7 @@ TEST_F(LeadershipTest, ACompactionThatFailsIsCountedAndSaidOnce) {
   LeaderElection leader(*loop_, store, *log, {.entries = 20},
                         {&thread, [&](const std::string& why) { said.push_back(why); }});
   leader.start();
-  pass_until([&] { return leader.is_leader() && log->state()->seq() == 1; });
+  pass_until([&] { return leader.is_leader() && log->state()->last_applied_seq() == 1; });
   cluster_.refuses_bases = true;
   // The thread works in order: it has written every base that was due when it answers this.
   const auto await_thread = [&] {
@@ -114,13 +114,13 @@ TEST_F(LeadershipTest, ACompactionThatFailsIsCountedAndSaidOnce) {
   EXPECT_EQ(said, std::vector<std::string>{"too large"});
   EXPECT_EQ(cluster_.first, 1U);
   cluster_.refuses_bases = false;
-  append_until([&] { return leader.compactions() >= 2; });
+  append_until([&] { return leader.successful_compaction_count() >= 2; });
   EXPECT_GT(cluster_.first, 1U);
   // What the thread has written is what the loop would have.
   MemoryStore other(*loop_, cluster_);
   const auto fresh = open(other, "n2");
-  pass_until([&] { return fresh->is_current(); });
-  EXPECT_EQ(fresh->state()->to_text(), log->state()->to_text());
+  pass_until([&] { return fresh->is_up_to_date(); });
+  EXPECT_EQ(fresh->state()->to_snapshot_json(), log->state()->to_snapshot_json());
 }
 
 // Nobody can ask for anything in a cluster without a token, so nothing comes to be reminded by.
@@ -131,14 +131,14 @@ TEST_F(LeadershipTest, TheFirstAdministratorIsMadeWhenItCanBe) {
   LeaderElection leader(*loop_, store, *log, 1000);
   AdminTokenBootstrap bootstrap(*loop_, *log, leader, folder / "later/admin.token");
   leader.start();
-  pass_until([&] { return log->state()->leader() == "n1"; });
+  pass_until([&] { return log->state()->leader_node_name() == "n1"; });
   EXPECT_FALSE(log->state()->has_admin_token());
   std::filesystem::create_directory(folder / "later");
   pass_until([&] { return log->state()->has_admin_token(); });
   std::string text;
   std::ifstream(folder / "later/admin.token") >> text;
   ASSERT_EQ(log->state()->tokens().size(), 1U);
-  EXPECT_TRUE(verify_token_text(log->state()->tokens().begin()->second, text));
+  EXPECT_TRUE(verify_token_secret(log->state()->tokens().begin()->second, text));
 }
 
 }  // namespace

@@ -9,11 +9,11 @@ namespace {
 class LiveRoutesTest : public SteppedTest {
  protected:
   LiveRoutesTest()
-      : registry_(stats::Registry::create(stats::Program::kControl, "test")),
+      : registry_(stats::MetricsRegistry::create(stats::Program::kControl, "test")),
         node_(*loop_, cluster_, "n1", *registry_),
         live_(*loop_, node_.log, reports_),
         handlers_(parts()),
-        api_(*loop_, node_.log, node_.rates, handlers_.table_by_group()),
+        api_(*loop_, node_.log, node_.rates, handlers_.handlers_by_route_group()),
         server_(*loop_, api_, {}),
         operator_(make_api_token("operator", TokenRole::kOperator, {})),
         purger_(make_api_token("purger", TokenRole::kPurger, {})) {
@@ -41,13 +41,13 @@ class LiveRoutesTest : public SteppedTest {
     edge.region = region;
     edge.token = JoinToken{std::string(64, 'a'), 1000, ""};
     append("edge-added", make_edge_added_payload(edge));
-    edge = *node_.log.state()->members().edge(name);
+    edge = *node_.log.state()->membership().find_edge(name);
     edge.serials = {"ab"};
     edge.key = std::string(64, 'b');
     edge.until_ms = 99;
     append("edge", make_edge_change_payload(edge, EdgeChangeKind::kJoin));
   }
-  std::unique_ptr<Client> ask(const std::string& target, const NewToken& token) {
+  std::unique_ptr<Client> ask(const std::string& target, const ApiTokenWithSecret& token) {
     auto [near, far] = make_memory_stream_pair(*loop_, 1024 * 1024);
     server_.accept(std::move(far));
     auto client = std::make_unique<Client>(
@@ -58,7 +58,7 @@ class LiveRoutesTest : public SteppedTest {
   }
   std::unique_ptr<Client> ask(const std::string& target) { return ask(target, operator_); }
   // The questions that an edge is asked.
-  std::vector<live::ReceivedQuery> questions(const std::string& edge) const {
+  std::vector<live::ParsedLiveQuery> questions(const std::string& edge) const {
     const std::string text = live_.queries_for_edge(edge);
     if (text.empty()) return {};
     return live::parse_live_queries(text).value();
@@ -66,19 +66,19 @@ class LiveRoutesTest : public SteppedTest {
   void report(const std::string& edge) {
     wire::EdgeStatusReport report;
     report.edge = edge;
-    reports_.add(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
+    reports_.record_status_report(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
   }
 
   MemoryCluster cluster_;
-  std::unique_ptr<stats::Registry> registry_;
+  std::unique_ptr<stats::MetricsRegistry> registry_;
   Node node_;
   EdgeReports reports_{{5000, 2000}};
   LiveQueryRoutes live_;
   RouteHandlers handlers_;
   ApiDispatcher api_;
   ApiServer server_;
-  const NewToken operator_;
-  const NewToken purger_;
+  const ApiTokenWithSecret operator_;
+  const ApiTokenWithSecret purger_;
 };
 
 TEST_F(LiveRoutesTest, AsksEdgesWhileSomebodyLooks) {
@@ -86,14 +86,15 @@ TEST_F(LiveRoutesTest, AsksEdgesWhileSomebodyLooks) {
   auto client = ask("/v1/requests?status=5xx&path=%2Fcart%2F*&region=eu&follow=true");
   EXPECT_EQ(client->status(), 200);
   ASSERT_EQ(questions("a").size(), 1U);
-  const live::ReceivedQuery asked = questions("a")[0];
+  const live::ParsedLiveQuery asked = questions("a")[0];
   EXPECT_EQ(asked.problem, "");
-  EXPECT_EQ(asked.query.filter, (std::vector<live::RawFilter>{{"path", "/cart/*"}, {"status", "5xx"}}));
+  EXPECT_EQ(asked.query.filter,
+            (std::vector<live::UnparsedRequestFilter>{{"path", "/cart/*"}, {"status", "5xx"}}));
   EXPECT_EQ(asked.query.limit, 100U);
   EXPECT_TRUE(questions("b").empty());
   EXPECT_TRUE(questions("c").empty());
 
-  live::QueryResult answer;
+  live::LiveQueryResult answer;
   answer.requests = 3;
   answer.lines = {{R"({"status":502})", 2}, {"{}", 1}};
   EXPECT_TRUE(live_.deliver_query_result("a", asked.query.id, answer));

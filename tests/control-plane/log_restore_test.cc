@@ -127,7 +127,7 @@ TEST_F(LogRestoreTest, NoWriteAheadLogIsPlayedOverABackup) {
     file = open(path_);
     EXPECT_EQ(file->head()->seq, 6U);
     ASSERT_TRUE(file->has_replaced_another_log());
-    EXPECT_EQ(*start_era_after_restore(*file, "n", 5000), 7U);
+    EXPECT_EQ(*start_log_generation_after_restore(*file, "n", 5000), 7U);
     crash(std::move(file));
     file = live(2);
     EXPECT_FALSE(file->has_replaced_another_log());

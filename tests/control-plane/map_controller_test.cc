@@ -25,7 +25,9 @@ struct LeadingNode {
     log.start();
     leadership.start();
   }
-  const std::shared_ptr<const std::string>& text() const { return log.state()->steering().map().text(); }
+  const std::shared_ptr<const std::string>& text() const {
+    return log.state()->steering_state().steering_map_assembler().text();
+  }
   SteeringMap map() const { return *meridian::steering::parse_steering_map(*text()); }
 
   MemoryStore store;
@@ -57,7 +59,7 @@ class MapControllerTest : public SteppedTest {
     pass_until([&] { return is_done; });
   }
   void say(LeadingNode& node, wire::RegionHealthState state) {
-    add(node, "verdict", serialize(wire::Verdict{"r1", state, {}, 0, {}}));
+    add(node, "verdict", serialize(wire::RegionHealthVerdict{"r1", state, {}, 0, {}}));
   }
   void drain(LeadingNode& node, std::optional<std::int64_t> until_ms) {
     add(node, wire::kRegionDrainKind, serialize(wire::RegionDrain{"r1", true, until_ms}));
@@ -130,10 +132,10 @@ TEST_F(MapControllerTest, TheNextLeaderGoesOnFromTheMapInTheLog) {
   pass(5 * kTtlMs);
   EXPECT_EQ(maps_in_log(), written) << "nobody had to move";
   // A base that replaces the entries has the map too.
-  const Result<ClusterState> again = ClusterState::parse(second.log.state()->to_text());
+  const Result<ClusterState> again = ClusterState::parse(second.log.state()->to_snapshot_json());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(*again->steering().map().text(), *second.text());
-  EXPECT_TRUE(again->steering().drains().contains("r1"));
+  EXPECT_EQ(*again->steering_state().steering_map_assembler().text(), *second.text());
+  EXPECT_TRUE(again->steering_state().drains().contains("r1"));
 }
 
 TEST_F(MapControllerTest, AMapIsWrittenAgainWhenTheStoreWasAway) {
@@ -156,8 +158,8 @@ TEST_F(MapControllerTest, ADrainEndsByItself) {
   drain(node, until_ms);
   pass_until([&] { return load(node) == 0; });
   EXPECT_LT(clock_.wall_ms(), until_ms);
-  EXPECT_FALSE(node.log.state()->steering().drains().empty());
-  pass_until([&] { return node.log.state()->steering().drains().empty(); });
+  EXPECT_FALSE(node.log.state()->steering_state().drains().empty());
+  pass_until([&] { return node.log.state()->steering_state().drains().empty(); });
   EXPECT_GE(clock_.wall_ms(), until_ms);
   // Those for whom another region is hardly farther stay there.
   pass_until([&] { return load(node) > usual / 2; });
@@ -168,7 +170,7 @@ TEST_F(MapControllerTest, NobodyHearsOfTheEndOfADrainThatWasProlonged) {
   LeadingNode node(*loop_, cluster_, "n1"), behind(*loop_, cluster_, "n2");
   const std::int64_t until_ms = clock_.wall_ms() + 3'600'000;
   drain(node, until_ms);
-  pass_until([&] { return !behind.log.state()->steering().drains().empty(); });
+  pass_until([&] { return !behind.log.state()->steering_state().drains().empty(); });
   behind.store.is_deaf = true;
   drain(node, until_ms + 1000);
   const auto end = [&](std::int64_t of_ms) {
@@ -209,7 +211,7 @@ class ClientLoadTest : public MapControllerTest {
     report_.areas = {{"BE", requests, round_trips, round_trips_us}};
     tell();
   }
-  void tell() { node_.reports.add(report_, "", loop_->now_ms(), loop_->wall_ms()); }
+  void tell() { node_.reports.record_status_report(report_, "", loop_->now_ms(), loop_->wall_ms()); }
   // So long that the node has taken the counts into account. The edge is never silent.
   void pass_minute() {
     constexpr std::int64_t kStepMs = 4000;
@@ -239,7 +241,7 @@ TEST_F(ClientLoadTest, IsWhatEdgesCount) {
   // An edge that was started again counts from 0.
   report_.started_ms = 2;
   count(6000);
-  EXPECT_FALSE(node_.maps.load().empty());
+  EXPECT_FALSE(node_.maps.measured_client_load().empty());
 }
 
 // Edges that are cut off from the control plane go on serving, and counting.
@@ -266,7 +268,7 @@ TEST_F(ClientLoadTest, AWayLeadsToTheRegionThatTheLogSays) {
   EXPECT_TRUE(std::any_of(ways.begin(), ways.end(), [this](const steering::MeasuredLatency& way) {
     return way.region == "r1" && way.area == belgium_ && way.ms == 20;
   }));
-  const auto again = steering::ClientLoad::parse(node_.maps.load().to_text());
+  const auto again = steering::ClientLoad::parse(node_.maps.measured_client_load().to_text());
   EXPECT_TRUE(again) << "the next leader cannot go on from there: " << again.error().context;
 }
 

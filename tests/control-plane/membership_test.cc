@@ -25,8 +25,8 @@ EdgeRecord edge(const std::string& name) {
 class Fold {
  public:
   std::optional<ApplyError> add(const std::string& kind, const std::string& payload) {
-    LogEntry entry{.seq = state.seq() + 1,
-                   .prev = state.seq(),
+    LogEntry entry{.seq = state.last_applied_seq() + 1,
+                   .prev = state.last_applied_seq(),
                    .epoch = 1,
                    .time_ms = 5,
                    .node = "n",
@@ -37,10 +37,10 @@ class Fold {
                    .payload = payload};
     return state.apply(entry);
   }
-  const Membership& members() const { return state.members(); }
+  const Membership& members() const { return state.membership(); }
   // As an API would do it.
   EdgeRecord joined(const std::string& name, const std::string& serial) const {
-    EdgeRecord changed = *members().edge(name);
+    EdgeRecord changed = *members().find_edge(name);
     changed.serials = {serial};
     changed.key = std::string(64, 'b');
     changed.until_ms = 99;
@@ -59,24 +59,24 @@ TEST(Membership, WhatWasPublishedStaysAsItWas) {
   const Membership::Edges* const own = &fold.members().edges();
   EXPECT_NE(own, before);
   ASSERT_EQ(fold.add("edge-added", make_edge_added_payload(edge("fra-3"))), std::nullopt);
-  ASSERT_EQ(fold.add("edge", make_edge_removed_payload(*fold.members().edge("fra-1"))), std::nullopt);
+  ASSERT_EQ(fold.add("edge", make_edge_removed_payload(*fold.members().find_edge("fra-1"))), std::nullopt);
   EXPECT_EQ(&fold.members().edges(), own) << "copied once for several entries";
   EXPECT_EQ(fold.members().edges().size(), 2U);
-  EXPECT_EQ(published.members().edges().size(), 1U);
+  EXPECT_EQ(published.membership().edges().size(), 1U);
 }
 
 TEST(Membership, AnEdgeIsDeclaredJoinsChangesAndGoes) {
   Fold fold;
   ASSERT_EQ(fold.add("edge-added", make_edge_added_payload(edge("fra-1"))), std::nullopt);
-  ASSERT_NE(fold.members().edge("fra-1"), nullptr);
-  EXPECT_FALSE(fold.members().edge("fra-1")->has_joined());
+  ASSERT_NE(fold.members().find_edge("fra-1"), nullptr);
+  EXPECT_FALSE(fold.members().find_edge("fra-1")->has_joined());
   // Other edges hear of it when it has come.
   EXPECT_EQ(fold.state.last_seq_sent_to_edges(), 0U);
   EXPECT_EQ(fold.state.snapshot_for_edges().find("fra-1"), std::string::npos);
   ASSERT_EQ(fold.add("edge", make_edge_change_payload(fold.joined("fra-1", "ab"), EdgeChangeKind::kJoin)),
             std::nullopt);
   EXPECT_EQ(fold.state.last_seq_sent_to_edges(), 2U);
-  const EdgeRecord& known = *fold.members().edge("fra-1");
+  const EdgeRecord& known = *fold.members().find_edge("fra-1");
   EXPECT_TRUE(known.has_certificate_serial("ab"));
   EXPECT_FALSE(known.has_certificate_serial("a"));
   EXPECT_EQ(known.token->used_key, std::string(64, 'b'));
@@ -84,10 +84,10 @@ TEST(Membership, AnEdgeIsDeclaredJoinsChangesAndGoes) {
   EdgeRecord drained = known;
   drained.draining = true;
   ASSERT_EQ(fold.add("edge", make_edge_change_payload(drained)), std::nullopt);
-  EXPECT_TRUE(fold.members().edge("fra-1")->draining);
-  EXPECT_EQ(fold.members().edge("fra-1")->token->used_key, std::string(64, 'b'));
-  ASSERT_EQ(fold.add("edge", make_edge_removed_payload(*fold.members().edge("fra-1"))), std::nullopt);
-  EXPECT_EQ(fold.members().edge("fra-1"), nullptr);
+  EXPECT_TRUE(fold.members().find_edge("fra-1")->draining);
+  EXPECT_EQ(fold.members().find_edge("fra-1")->token->used_key, std::string(64, 'b'));
+  ASSERT_EQ(fold.add("edge", make_edge_removed_payload(*fold.members().find_edge("fra-1"))), std::nullopt);
+  EXPECT_EQ(fold.members().find_edge("fra-1"), nullptr);
 }
 
 // Not in the base, at which nodes of the first release would stop.
@@ -97,8 +97,8 @@ TEST(Membership, EdgesHearSinceWhenAnEdgeTakesKeys) {
   ASSERT_EQ(fold.add("edge", make_edge_change_payload(fold.joined("fra-1", "ab"), EdgeChangeKind::kJoin)),
             std::nullopt);
   EXPECT_NE(fold.state.snapshot_for_edges().find(R"("since_ms":5)"), std::string::npos);
-  EXPECT_EQ(fold.state.to_text().find("since_ms"), std::string::npos);
-  ASSERT_EQ(fold.add("edge", make_edge_removed_payload(*fold.members().edge("fra-1"))), std::nullopt);
+  EXPECT_EQ(fold.state.to_snapshot_json().find("since_ms"), std::string::npos);
+  ASSERT_EQ(fold.add("edge", make_edge_removed_payload(*fold.members().find_edge("fra-1"))), std::nullopt);
   ASSERT_EQ(fold.add("edge-added", make_edge_added_payload(edge("fra-1"))), std::nullopt);
   EXPECT_EQ(fold.state.snapshot_for_edges().find("since_ms"), std::string::npos);
 }
@@ -111,10 +111,10 @@ TEST(Membership, ARevokedEdgeHasNoTokenLeft) {
       ASSERT_EQ(fold.add("edge", make_edge_change_payload(fold.joined("a", "11"), EdgeChangeKind::kJoin)),
                 std::nullopt);
     }
-    EdgeRecord revoked = *fold.members().edge("a");
+    EdgeRecord revoked = *fold.members().find_edge("a");
     revoked.serials.clear(), revoked.key.clear();
     ASSERT_EQ(fold.add("edge", make_edge_change_payload(revoked, EdgeChangeKind::kRevoke)), std::nullopt);
-    EXPECT_FALSE(fold.members().edge("a")->token);
+    EXPECT_FALSE(fold.members().find_edge("a")->token);
   }
 }
 
@@ -127,11 +127,11 @@ TEST(Membership, WhatWasMadeFromAnOlderVersionDoesNotFollow) {
   const std::string other = make_edge_change_payload(fold.joined("a", "22"), EdgeChangeKind::kJoin);
   ASSERT_EQ(fold.add("edge", one), std::nullopt);
   EXPECT_EQ(fold.add("edge", other), ApplyError::kInvalidPayload);
-  EXPECT_TRUE(fold.members().edge("a")->has_certificate_serial("11"));
-  const EdgeRecord old = *fold.members().edge("a");
+  EXPECT_TRUE(fold.members().find_edge("a")->has_certificate_serial("11"));
+  const EdgeRecord old = *fold.members().find_edge("a");
   ASSERT_EQ(fold.add("edge-token", make_join_token_payload(old, {std::string(64, 'c'), 7, ""})),
             std::nullopt);
-  EXPECT_EQ(fold.members().edge("a")->token->used_key, "");
+  EXPECT_EQ(fold.members().find_edge("a")->token->used_key, "");
   EXPECT_EQ(fold.add("edge", make_edge_removed_payload(old)), ApplyError::kInvalidPayload);
   EXPECT_EQ(fold.add("edge-token", make_join_token_payload(old, {std::string(64, 'd'), 7, ""})),
             ApplyError::kInvalidPayload);
@@ -201,7 +201,7 @@ TEST(Membership, AuthoritiesFollowEachOther) {
             std::nullopt);
   EXPECT_EQ(fold.members().trusted_ca_pem(), "TWO");
   EXPECT_EQ(fold.members().unannounced_ca()->number, 3U);
-  EXPECT_EQ(fold.state.to_text().find("a2V5MQ=="), std::string::npos);
+  EXPECT_EQ(fold.state.to_snapshot_json().find("a2V5MQ=="), std::string::npos);
 }
 
 TEST(Membership, TheTextMakesTheSameState) {
@@ -214,13 +214,14 @@ TEST(Membership, TheTextMakesTheSameState) {
   ASSERT_EQ(fold.add("authority", make_ca_announcement_payload(0, 1, {{1, "ONE", "", ""}})), std::nullopt);
   ASSERT_EQ(fold.add("authority-key", make_ca_key_payload({2, "TWO", "X", "a2V5Mg=="})), std::nullopt);
   ASSERT_EQ(fold.add("dead-letter", make_dead_letter_payload({0, 0, 9, "a", "all", "why"})), std::nullopt);
-  const auto again = ClusterState::parse(fold.state.to_text());
+  const auto again = ClusterState::parse(fold.state.to_snapshot_json());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(again->to_text(), fold.state.to_text());
-  EXPECT_EQ(again->members().edges(), fold.members().edges());
-  EXPECT_EQ(again->members().ca_records(), fold.members().ca_records());
-  EXPECT_EQ(*again->members().dead_letter_purges()[0], (DeadLetterPurge{7, 5, 9, "a", "all", "why"}));
-  EXPECT_EQ(again->members().unannounced_ca()->number, 2U);
+  EXPECT_EQ(again->to_snapshot_json(), fold.state.to_snapshot_json());
+  EXPECT_EQ(again->membership().edges(), fold.members().edges());
+  EXPECT_EQ(again->membership().ca_records(), fold.members().ca_records());
+  EXPECT_EQ(*again->membership().dead_letter_purges()[0],
+            (UnparsablePurgeReport{7, 5, 9, "a", "all", "why"}));
+  EXPECT_EQ(again->membership().unannounced_ca()->number, 2U);
 }
 
 TEST(Membership, ABaseOfBeforeThereWereEdgesIsRead) {
@@ -228,7 +229,7 @@ TEST(Membership, ABaseOfBeforeThereWereEdgesIsRead) {
       R"({"format":1,"seq":0,"epoch":0,"leader":"","edge_seq":0,"chain":"0000000000000000",)"
       R"("purge_floor":0,"tokens":[],"purges":[[3,{"mode":"hard","targets":[{"all":true}]}]],"keys":[]})");
   ASSERT_TRUE(old) << old.error().context;
-  EXPECT_TRUE(old->members().edges().empty());
+  EXPECT_TRUE(old->membership().edges().empty());
   EXPECT_EQ(old->purges().size(), 1U);
 }
 

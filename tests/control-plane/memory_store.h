@@ -59,7 +59,7 @@ struct MemoryCluster {
     for (const LogEntry& entry : entries) {
       if (entry.seq <= at) (void)state.apply(entry);
     }
-    return state.to_text();
+    return state.to_snapshot_json();
   }
   void tell();
 };
@@ -101,8 +101,8 @@ class MemoryStore final : public LogStore {
       cluster_.tell();
     });
   }
-  void read(std::uint64_t after, std::size_t most, ReadConsistency,
-            Done<std::vector<LogEntry>> done) override {
+  void read_entries_after(std::uint64_t after, std::size_t most, ReadConsistency,
+                          Done<std::vector<LogEntry>> done) override {
     later([this, after, most, done = std::move(done)] {
       if (is_away()) return done(away());
       if (after < cluster_.first - 1)
@@ -121,7 +121,7 @@ class MemoryStore final : public LogStore {
       done(cluster_.head());
     });
   }
-  void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
+  void set_change_callback(std::function<void()> changed) override { changed_ = std::move(changed); }
   void compact(LogSnapshot base, Done<void> done) override {
     later([this, base = std::move(base), done = std::move(done)] {
       if (is_away()) return done(away());
@@ -147,7 +147,8 @@ class MemoryStore final : public LogStore {
       done(cluster_.base);
     });
   }
-  void restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) override {
+  void initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
+                             Done<LogHead> done) override {
     later([this, base = std::move(base), epoch, done = std::move(done)] {
       if (is_away()) return done(away());
       if (cluster_.head() != LogHead())

@@ -33,10 +33,10 @@ class NodeIdentityTest : public testing::Test {
   void begin() {
     identity_.emplace(*loop_, log_, shown_, TlsServerOptions(), folder_ / "ca.pem",
                       NodeTlsIdentity::ClusterCertOptions(authority_, {"control.test"}, 30 * 24 * kHourMs));
-    const CaRecord first = authority_.create_next_ca(log_.state()->members(), clock_.wall_ms()).value();
+    const CaRecord first = authority_.create_next_ca(log_.state()->membership(), clock_.wall_ms()).value();
     add("authority-key", make_ca_key_payload(first));
     add("authority",
-        make_ca_announcement_payload(log_.state()->members().ca_list_version(), first.number, {first}));
+        make_ca_announcement_payload(log_.state()->membership().ca_list_version(), first.number, {first}));
   }
   void add(const std::string& kind, const std::string& payload) {
     cluster_.add({cluster_.seq + 1, cluster_.seq, 0, clock_.wall_ms(), "n1", "a", "", "", kind, payload});

@@ -13,7 +13,7 @@ class ObserverRegistryTest : public testing::Test {
     registry_.set_allowed_addresses({endpoint("192.0.2.53:0"), endpoint("[2001:db8::53]:0")});
   }
   static SocketAddress endpoint(std::string_view text) { return *SocketAddress::parse(text); }
-  probe::ObserverGroup join(std::string_view peer, std::uint16_t port, std::int64_t now_ms = 0) {
+  probe::ObserverDiscoveryResponse join(std::string_view peer, std::uint16_t port, std::int64_t now_ms = 0) {
     return registry_.register_observer(endpoint(peer), port, now_ms);
   }
 
@@ -23,7 +23,7 @@ class ObserverRegistryTest : public testing::Test {
 
 TEST_F(ObserverRegistryTest, UnlistedCallerLearnsNothingAndIsNotRegistered) {
   join("192.0.2.53:999", 7453);
-  const probe::ObserverGroup group = join("192.0.2.54:999", 7453);
+  const probe::ObserverDiscoveryResponse group = join("192.0.2.54:999", 7453);
   EXPECT_EQ(group.secret, "");
   EXPECT_TRUE(group.members.empty());
   EXPECT_THAT(group.refusal, testing::HasSubstr("192.0.2.54"));
@@ -31,7 +31,7 @@ TEST_F(ObserverRegistryTest, UnlistedCallerLearnsNothingAndIsNotRegistered) {
 }
 
 TEST_F(ObserverRegistryTest, MappedPeerIsRegisteredByItsIpv4Address) {
-  const probe::ObserverGroup group = join("[::ffff:192.0.2.53]:999", 7453);
+  const probe::ObserverDiscoveryResponse group = join("[::ffff:192.0.2.53]:999", 7453);
   EXPECT_EQ(group.secret, secret_);
   EXPECT_EQ(group.self, endpoint("192.0.2.53:7453"));
 }
@@ -39,7 +39,7 @@ TEST_F(ObserverRegistryTest, MappedPeerIsRegisteredByItsIpv4Address) {
 TEST_F(ObserverRegistryTest, RegistrationEndsByExpiryOrRemovalFromTheList) {
   EXPECT_FALSE(join("192.0.2.53:999", 7453).is_complete);
   const std::int64_t later_ms = ObserverRegistry::kExpiryMs + 1;
-  const probe::ObserverGroup group = join("[2001:db8::53]:999", 7453, later_ms);
+  const probe::ObserverDiscoveryResponse group = join("[2001:db8::53]:999", 7453, later_ms);
   EXPECT_TRUE(group.is_complete);
   EXPECT_THAT(group.members, testing::ElementsAre(group.self));
   registry_.set_allowed_addresses({endpoint("192.0.2.53:0")});
@@ -52,13 +52,13 @@ TEST_F(ObserverRegistryTest, OneAddressHasALimitedNumberOfPorts) {
 }
 
 TEST_F(ObserverRegistryTest, AnswersRoundTripAlsoAfterRandomDamage) {
-  const probe::ObserverGroup group = join("192.0.2.53:999", 7453);
+  const probe::ObserverDiscoveryResponse group = join("192.0.2.53:999", 7453);
   EXPECT_EQ(*probe::parse_observer_group(serialize(group)), group);
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
     sim::Dice dice(seed, "damage");
     std::string text = serialize(group);
     text[dice.below(text.size())] = static_cast<char>(dice.between(32, 126));
-    const Result<probe::ObserverGroup> read = probe::parse_observer_group(text);
+    const Result<probe::ObserverDiscoveryResponse> read = probe::parse_observer_group(text);
     if (!read) continue;
     EXPECT_EQ(*probe::parse_observer_group(serialize(*read)), *read) << "seed " << seed;
   }

@@ -89,10 +89,10 @@ TEST(PurgeRequest, APurgerMayBeLimitedToSites) {
 TEST(PurgeRequest, IdempotencyKeysAreOfOneCallerAndOnePart) {
   const ApiToken one = make_api_token("a", TokenRole::kAdmin, {}).token;
   const ApiToken two = make_api_token("a", TokenRole::kAdmin, {}).token;
-  EXPECT_NE(idempotency_key_for_part(one, "k", 0, true), idempotency_key_for_part(two, "k", 0, true));
-  EXPECT_NE(idempotency_key_for_part(one, "k", 0, true), idempotency_key_for_part(one, "k", 1, true));
-  EXPECT_NE(idempotency_key_for_part(one, "k", 0, true), idempotency_key_for_part(one, "k", 0, false));
-  EXPECT_EQ(idempotency_key_for_part(one, "", 0, true), "");
+  EXPECT_NE(purge_part_idempotency_key(one, "k", 0, true), purge_part_idempotency_key(two, "k", 0, true));
+  EXPECT_NE(purge_part_idempotency_key(one, "k", 0, true), purge_part_idempotency_key(one, "k", 1, true));
+  EXPECT_NE(purge_part_idempotency_key(one, "k", 0, true), purge_part_idempotency_key(one, "k", 0, false));
+  EXPECT_EQ(purge_part_idempotency_key(one, "", 0, true), "");
 }
 
 }  // namespace

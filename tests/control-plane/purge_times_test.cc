@@ -11,14 +11,14 @@ class PurgeTimesTest : public SteppedTest {
   PurgeTimesTest() {
     log_.start();
     other_.start();
-    pass_until([&] { return log_.is_current() && other_.is_current(); });
+    pass_until([&] { return log_.is_up_to_date() && other_.is_up_to_date(); });
     for (const std::string name : {"a", "b"}) {
       EdgeRecord edge;
       edge.name = name;
       edge.region = "eu";
       edge.token = JoinToken{std::string(64, 'a'), 1000, ""};
       append(log_, "edge-added", make_edge_added_payload(edge));
-      edge = *log_.state()->members().edge(name);
+      edge = *log_.state()->membership().find_edge(name);
       edge.serials = {"ab"};
       edge.key = std::string(64, 'b');
       edge.until_ms = 99;
@@ -32,7 +32,7 @@ class PurgeTimesTest : public SteppedTest {
     log.append(std::move(command),
                [&](const Result<AppendReceipt>& receipt) { is_in = receipt.has_value(); });
     pass_until([&] { return is_in; });
-    pass_until([&] { return log_.state()->seq() == other_.state()->seq(); });
+    pass_until([&] { return log_.state()->last_applied_seq() == other_.state()->last_applied_seq(); });
   }
   void purge(ClusterLog& log) {
     append(log, "purge", serialize(wire::Purge{wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, "a", ""}}}));
@@ -41,8 +41,8 @@ class PurgeTimesTest : public SteppedTest {
   void report(const std::string& edge) {
     wire::EdgeStatusReport report;
     report.edge = edge;
-    report.applied_seq = log_.state()->seq();
-    reports_.add(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
+    report.applied_seq = log_.state()->last_applied_seq();
+    reports_.record_status_report(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
   }
   std::uint64_t measured() const {
     std::uint64_t count = 0;

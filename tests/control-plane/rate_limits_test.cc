@@ -44,7 +44,7 @@ TEST(TokenBuckets, TheTableIsBounded) {
   EXPECT_TRUE(buckets.try_consume("d", 1, 0).allowed);
   EXPECT_FALSE(buckets.try_consume("e", 1, 0).allowed);
   EXPECT_EQ(buckets.caller_count(), 2U);
-  EXPECT_EQ(buckets.shared_bucket_uses(), 3U);
+  EXPECT_EQ(buckets.overflow_bucket_use_count(), 3U);
   EXPECT_TRUE(buckets.try_consume("b", 1, 0).allowed) << "who had a place keeps it";
   // A second later that of `a` is, and is forgotten without a loss.
   EXPECT_TRUE(buckets.try_consume("f", 2, 1000).allowed);

@@ -8,11 +8,11 @@ namespace {
 class ReceiptsTest : public SteppedTest {
  protected:
   ReceiptsTest()
-      : registry_(stats::Registry::create(stats::Program::kControl, "test")),
+      : registry_(stats::MetricsRegistry::create(stats::Program::kControl, "test")),
         node_(*loop_, cluster_, "n1", *registry_),
         receipts_(*loop_, node_.log, reports_),
         handlers_(parts()),
-        api_(*loop_, node_.log, node_.rates, handlers_.table_by_group()),
+        api_(*loop_, node_.log, node_.rates, handlers_.handlers_by_route_group()),
         server_(*loop_, api_, {}),
         viewer_(make_api_token("viewer", TokenRole::kViewer, {})) {
     append("token", serialize(viewer_.token));
@@ -21,7 +21,7 @@ class ReceiptsTest : public SteppedTest {
     edge.region = "eu";
     edge.token = JoinToken{std::string(64, 'a'), 1000, ""};
     append("edge-added", make_edge_added_payload(edge));
-    edge = *node_.log.state()->members().edge("a");
+    edge = *node_.log.state()->membership().find_edge("a");
     edge.serials = {"ab"};
     edge.key = std::string(64, 'b');
     edge.until_ms = 99;
@@ -54,18 +54,18 @@ class ReceiptsTest : public SteppedTest {
     wire::EdgeStatusReport report;
     report.edge = "a";
     report.applied_seq = applied;
-    reports_.add(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
+    reports_.record_status_report(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
   }
 
   MemoryCluster cluster_;
-  std::unique_ptr<stats::Registry> registry_;
+  std::unique_ptr<stats::MetricsRegistry> registry_;
   Node node_;
   EdgeReports reports_{{5000, 2000}};
   PurgeReceiptRoutes receipts_;
   RouteHandlers handlers_;
   ApiDispatcher api_;
   ApiServer server_;
-  const NewToken viewer_;
+  const ApiTokenWithSecret viewer_;
 };
 
 TEST_F(ReceiptsTest, WhoFollowsIsToldWhatTimeAndReportsChange) {

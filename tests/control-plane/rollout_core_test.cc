@@ -18,7 +18,7 @@ constexpr std::int64_t kSilentMs = 5'000;
 class Fleet {
  public:
   struct Edge {
-    ObservedEdge seen;
+    RolloutEdgeStatus seen;
     bool takes = true;
     bool refuses = false;
     bool is_silent = false;
@@ -39,10 +39,10 @@ class Fleet {
     edges[0].seen.labels = {{"canary", "yes"}};
     plan.stages = std::move(stages);
     if (has_old) {
-      EXPECT_TRUE(config.apply(version(1, {{}})));
+      EXPECT_TRUE(config.apply_log_entry(version(1, {{}})));
       wire::RolloutLogEntry finish;
       finish.version = 1, finish.step = RolloutStep::kFinish;
-      EXPECT_TRUE(config.apply(finish));
+      EXPECT_TRUE(config.apply_log_entry(finish));
       pass(10'000);
     }
   }
@@ -55,14 +55,16 @@ class Fleet {
     entry.baseline_ppm = core->baseline_error_rate_ppm(seen(), plan.min_requests);
     return entry;
   }
-  void begin() { EXPECT_TRUE(config.apply(version(config.version() + 1, plan.stages))); }
+  void begin() {
+    EXPECT_TRUE(config.apply_log_entry(version(config.latest_version_number() + 1, plan.stages)));
+  }
 
   // Lets time pass; the first decision that is one ends it.
   RolloutDecision pass(std::int64_t ms) {
     for (const std::int64_t end = now_ms + ms; now_ms < end;) {
       now_ms += kTickMs;
       for (Edge& edge : edges) live(edge);
-      const std::vector<ObservedEdge> all = seen();
+      const std::vector<RolloutEdgeStatus> all = seen();
       core->record_reports(now_ms, all);
       const RolloutDecision decision = core->decide_next_step(now_ms, config, all);
       if (decision.kind != Kind::kNone) return decision;
@@ -71,16 +73,16 @@ class Fleet {
   }
   void take(const RolloutDecision& decision) {
     wire::RolloutLogEntry entry;
-    entry.version = config.version();
+    entry.version = config.latest_version_number();
     entry.step = decision.kind == Kind::kStage  ? RolloutStep::kStage
                  : decision.kind == Kind::kHalt ? RolloutStep::kHalt
                                                 : RolloutStep::kFinish;
     if (decision.kind == Kind::kStage) entry.stage = config.rollout()->stage + 1;
     entry.baseline_ppm = decision.baseline_ppm;
-    EXPECT_TRUE(config.apply(entry));
+    EXPECT_TRUE(config.apply_log_entry(entry));
   }
-  std::vector<ObservedEdge> seen() const {
-    std::vector<ObservedEdge> all;
+  std::vector<RolloutEdgeStatus> seen() const {
+    std::vector<RolloutEdgeStatus> all;
     for (const Edge& edge : edges) all.push_back(edge.seen);
     return all;
   }
@@ -96,11 +98,11 @@ class Fleet {
  private:
   void live(Edge& edge) {
     if (edge.is_silent) return;
-    ObservedReport& report = *edge.seen.report;
+    RolloutEdgeReport& report = *edge.seen.report;
     const wire::FleetConfigVersion* const wanted =
         config.version_for_edge(edge.seen.region, edge.seen.labels);
     if (wanted != nullptr && wanted->version != report.config_version) {
-      if (edge.refuses) report.refused = wire::RefusedConfig{wanted->version, "no such folder"};
+      if (edge.refuses) report.refused = wire::RejectedConfigVersion{wanted->version, "no such folder"};
       if (edge.takes && !edge.refuses) report.config_version = wanted->version;
     }
     const bool crashes = edge.crashes_each_ms != 0 && report.config_version > 1 &&
@@ -213,7 +215,7 @@ TEST(RolloutCore, HaltsForWhoDoesNotTakeIt) {
   EXPECT_EQ(fleet.pass(600'000).kind, Kind::kNone);
   wire::RolloutLogEntry resume;
   resume.version = 2, resume.step = RolloutStep::kResume;
-  ASSERT_TRUE(fleet.config.apply(resume));
+  ASSERT_TRUE(fleet.config.apply_log_entry(resume));
   EXPECT_EQ(fleet.pass(600'000).kind, Kind::kStage);
 }
 
@@ -346,9 +348,9 @@ TEST(ErrorRates, AreNeverMoreThanAll) {
 
 TEST(ErrorRates, OutliveARestartOfAnEdge) {
   EdgeErrorRateTracker rates;
-  std::vector<ObservedEdge> edges(1);
+  std::vector<RolloutEdgeStatus> edges(1);
   edges[0].name = "a";
-  ObservedReport& report = edges[0].report.emplace();
+  RolloutEdgeReport& report = edges[0].report.emplace();
   report.started_ms = 1, report.requests = 1000, report.errors = 500;
   rates.record_reports(0, edges);
   EXPECT_EQ(rates.recent_counts("a").requests, 0U);  // what was before is not known to be lately

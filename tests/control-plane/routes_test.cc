@@ -124,7 +124,7 @@ TEST(OpenApi, IsTheRoutingTable) {
 // Every reference within the document leads somewhere.
 void each_reference(const Json& json, const std::function<void(const std::string&)>& see) {
   for (std::size_t i = 0; i < json.items().size(); ++i) {
-    if (json.is(Json::Kind::kObject) && json.member_names()[i] == "$ref") see(json.items()[i].text());
+    if (json.is_kind(Json::Kind::kObject) && json.member_names()[i] == "$ref") see(json.items()[i].text());
     each_reference(json.items()[i], see);
   }
 }

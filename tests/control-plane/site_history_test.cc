@@ -14,17 +14,18 @@ class SiteHistoryTest : public SteppedTest {
     wire::EdgeStatusReport report;
     report.edge = "a";
     report.started_ms = 1;
-    wire::SiteCounts counts;
+    wire::SiteRequestCounters counts;
     counts.requests = requests, counts.origin_errors = errors;
     report.sites = {{"shop", static_cast<std::uint64_t>(span_ms), counts}};
-    reports_.add(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
+    reports_.record_status_report(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
   }
   std::vector<std::uint64_t> requests(std::string_view site) const {
     std::vector<std::uint64_t> requests;
-    for (const wire::SiteCounts& step : history_.counts_per_interval(site)) requests.push_back(step.requests);
+    for (const wire::SiteRequestCounters& step : history_.counts_per_interval(site))
+      requests.push_back(step.requests);
     return requests;
   }
-  static bool has_errors(const wire::SiteCounts& counts) { return counts.origin_errors > 0; }
+  static bool has_errors(const wire::SiteRequestCounters& counts) { return counts.origin_errors > 0; }
 
   EdgeReports reports_{{5000, 2000}};
   SiteTrafficHistory history_{*loop_, reports_};
@@ -47,34 +48,37 @@ TEST_F(SiteHistoryTest, KnowsWhenErrorsBegan) {
   for (int i = 0; i < 12; ++i) serve(100, 10'000);
   const std::int64_t began_ms = loop_->wall_ms();
   for (int i = 0; i < 12; ++i) serve(100, 10'000, 50);
-  const auto since_ms = history_.condition_true_since_ms("shop", has_errors);
+  const auto since_ms = history_.condition_streak_start_ms("shop", has_errors);
   ASSERT_TRUE(since_ms);
   EXPECT_NEAR(static_cast<double>(*since_ms), static_cast<double>(began_ms), SiteTrafficHistory::kStepMs);
   double recent = 0;
-  history_.for_each_recently_active_site([&](const std::string& site, const wire::SiteCounts& counts) {
-    EXPECT_EQ(site, "shop");
-    recent = static_cast<double>(counts.requests);
-  });
-  EXPECT_EQ(history_.recent_window_ms(), 60'000);
+  history_.for_each_recently_active_site(
+      [&](const std::string& site, const wire::SiteRequestCounters& counts) {
+        EXPECT_EQ(site, "shop");
+        recent = static_cast<double>(counts.requests);
+      });
+  EXPECT_EQ(history_.recent_traffic_window_ms(), 60'000);
   EXPECT_NEAR(recent, 600, 6);
-  EXPECT_FALSE(history_.condition_true_since_ms("shop", [](const wire::SiteCounts&) { return true; }))
-      << "before it listened";
+  EXPECT_FALSE(history_.condition_streak_start_ms("shop", [](const wire::SiteRequestCounters&) {
+    return true;
+  })) << "before it listened";
 }
 
 TEST_F(SiteHistoryTest, IsBounded) {
   pass(SiteTrafficHistory::kStepMs);
   for (std::size_t i = 0; i < SiteTrafficHistory::kMaxSites + 10; ++i) {
-    wire::SiteCounts counts;
+    wire::SiteRequestCounters counts;
     counts.requests = 1000;
     history_.add({"site-" + std::to_string(i), 1, counts});
   }
   pass(2 * SiteTrafficHistory::kStepMs + SiteTrafficHistory::kLateMs);
   std::size_t sites = 0;
   std::uint64_t others = 0;
-  history_.for_each_recently_active_site([&](const std::string& site, const wire::SiteCounts& counts) {
-    ++sites;
-    if (site == SiteTrafficHistory::kOther) others = counts.requests;
-  });
+  history_.for_each_recently_active_site(
+      [&](const std::string& site, const wire::SiteRequestCounters& counts) {
+        ++sites;
+        if (site == SiteTrafficHistory::kOther) others = counts.requests;
+      });
   EXPECT_LE(sites, SiteTrafficHistory::kMaxSites + 1);
   EXPECT_EQ(others, 10'000U);
 }

@@ -64,19 +64,20 @@ TEST(Entry, IsReadAsItWasWritten) {
 
 TEST(State, KnowsTheVerdictsOnRegions) {
   std::vector<LogEntry> history = a_history();
-  EXPECT_EQ(state_of(history).to_text().find("verdicts"), std::string::npos) << "older nodes read it";
-  const wire::Verdict dead{
+  EXPECT_EQ(state_of(history).to_snapshot_json().find("verdicts"), std::string::npos)
+      << "older nodes read it";
+  const wire::RegionHealthVerdict dead{
       "eu", wire::RegionHealthState::kDead, {}, 1, {{"us", wire::RegionHealthState::kDead, "us-1: x"}}};
   history.push_back(entry(9, "verdict", serialize(dead), 2));
   const ClusterState state = state_of(history);
-  ASSERT_NE(state.verdicts().find("eu"), nullptr);
-  EXPECT_EQ(state.verdicts().find("eu")->verdict, dead);
-  EXPECT_EQ(state.verdicts().find("eu")->seq, 9U);
-  EXPECT_EQ(state.verdicts().find("eu")->since_ms, 5);
+  ASSERT_NE(state.region_health_verdicts().find("eu"), nullptr);
+  EXPECT_EQ(state.region_health_verdicts().find("eu")->verdict, dead);
+  EXPECT_EQ(state.region_health_verdicts().find("eu")->seq, 9U);
+  EXPECT_EQ(state.region_health_verdicts().find("eu")->since_ms, 5);
   EXPECT_EQ(state.last_seq_sent_to_edges(), 9U) << "edges hear of it";
-  const auto again = ClusterState::parse(state.to_text());
+  const auto again = ClusterState::parse(state.to_snapshot_json());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(again->to_text(), state.to_text());
+  EXPECT_EQ(again->to_snapshot_json(), state.to_snapshot_json());
   EXPECT_NE(state.snapshot_for_edges().find(R"("verdicts":[{"region":"eu","state":"dead")"),
             std::string::npos);
   ClusterState broken = state;
@@ -85,25 +86,25 @@ TEST(State, KnowsTheVerdictsOnRegions) {
 
 TEST(State, KnowsTheLastMapAndWhatDrains) {
   std::vector<LogEntry> history = a_history();
-  EXPECT_EQ(state_of(history).to_text().find("\"map\""), std::string::npos) << "older nodes read it";
-  EXPECT_EQ(state_of(history).to_text().find("drains"), std::string::npos);
+  EXPECT_EQ(state_of(history).to_snapshot_json().find("\"map\""), std::string::npos) << "older nodes read it";
+  EXPECT_EQ(state_of(history).to_snapshot_json().find("drains"), std::string::npos);
   history.push_back(entry(9, "map", wire::SteeringMapAssembler::make_entry_payloads("old").front(), 2));
   history.push_back(entry(10, "map", wire::SteeringMapAssembler::make_entry_payloads("new").front(), 2));
   history.push_back(entry(11, "region-drain", R"({"region":"eu","draining":true,"until_ms":77})", 2));
   history.push_back(entry(12, "region-drain", R"({"region":"us","draining":true})", 2));
   history.push_back(entry(13, "region-drain", R"({"region":"us","draining":false})", 2));
   const ClusterState state = state_of(history);
-  EXPECT_EQ(*state.steering().map().text(), "new");
-  EXPECT_EQ(state.steering().map_seq(), 10U);
-  ASSERT_EQ(state.steering().drains().size(), 1U);
-  const DrainRecord& drain = state.steering().drains().at("eu");
+  EXPECT_EQ(*state.steering_state().steering_map_assembler().text(), "new");
+  EXPECT_EQ(state.steering_state().map_seq(), 10U);
+  ASSERT_EQ(state.steering_state().drains().size(), 1U);
+  const DrainRecord& drain = state.steering_state().drains().at("eu");
   EXPECT_EQ(drain.drain.until_ms, 77);
   EXPECT_EQ(drain.author, "a");
   EXPECT_EQ(state.last_seq_sent_to_edges(), 13U) << "edges hear of it";
-  const auto again = ClusterState::parse(state.to_text());
+  const auto again = ClusterState::parse(state.to_snapshot_json());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(again->to_text(), state.to_text());
-  EXPECT_EQ(state.to_text().find("old"), std::string::npos) << "older maps are forgotten";
+  EXPECT_EQ(again->to_snapshot_json(), state.to_snapshot_json());
+  EXPECT_EQ(state.to_snapshot_json().find("old"), std::string::npos) << "older maps are forgotten";
   EXPECT_NE(state.snapshot_for_edges().find(R"("text":"new")"), std::string::npos);
   ClusterState broken = state;
   for (const char* const payload : {R"({"region":"us","draining":false})", R"({"region":"us"})"})
@@ -120,33 +121,35 @@ TEST(State, TheEndOfADrainThatWasProlongedDoesNotCount) {
         entry(11, "region-drain", R"({"region":"eu","draining":false,"until_ms":)" + until + "}", 2));
   };
   EXPECT_EQ(end("77"), ApplyError::kInvalidPayload);
-  EXPECT_TRUE(state.steering().drains().contains("eu"));
+  EXPECT_TRUE(state.steering_state().drains().contains("eu"));
   end("99");
-  EXPECT_FALSE(state.steering().drains().contains("eu"));
+  EXPECT_FALSE(state.steering_state().drains().contains("eu"));
 }
 
 TEST(State, ForgetsTheOldestVerdict) {
   std::vector<LogEntry> history;
   for (std::size_t i = 1; i <= RegionVerdicts::kMaxRegions + 1; ++i)
-    history.push_back(entry(i, "verdict", serialize(wire::Verdict{"r" + std::to_string(i), {}, {}, 0, {}})));
+    history.push_back(
+        entry(i, "verdict", serialize(wire::RegionHealthVerdict{"r" + std::to_string(i), {}, {}, 0, {}})));
   const ClusterState state = state_of(history);
-  EXPECT_EQ(state.verdicts().regions().size(), RegionVerdicts::kMaxRegions);
-  EXPECT_EQ(state.verdicts().find("r1"), nullptr);
+  EXPECT_EQ(state.region_health_verdicts().verdicts_by_region().size(), RegionVerdicts::kMaxRegions);
+  EXPECT_EQ(state.region_health_verdicts().find("r1"), nullptr);
 }
 
 TEST(State, IsWhatTheLogSays) {
   const ClusterState state = state_of(a_history());
-  EXPECT_EQ(state.seq(), 8U);
-  EXPECT_EQ(state.epoch(), 2U);
-  EXPECT_EQ(state.leader(), "n-2");
+  EXPECT_EQ(state.last_applied_seq(), 8U);
+  EXPECT_EQ(state.leader_epoch(), 2U);
+  EXPECT_EQ(state.leader_node_name(), "n-2");
   EXPECT_EQ(state.tokens().size(), 1U);
   EXPECT_TRUE(state.has_admin_token());
-  EXPECT_EQ(state.token("00000000000000bb"), nullptr);
+  EXPECT_EQ(state.find_api_token("00000000000000bb"), nullptr);
   EXPECT_EQ(state.last_seq_sent_to_edges(), 8U);
   ASSERT_EQ(state.purges().size(), 3U);
   EXPECT_EQ(state.purges()[1]->seq, 5U);
-  EXPECT_EQ(state.idempotency_keys().find("k3"),
-            (IdempotencyRecord{3, ClusterState::command_digest("purge", a_history()[2].payload)}));
+  EXPECT_EQ(
+      state.idempotency_keys().find("k3"),
+      (IdempotencyRecord{3, ClusterState::hash_command_for_idempotency("purge", a_history()[2].payload)}));
   EXPECT_EQ(state.idempotency_keys().find("other"), std::nullopt);
 }
 
@@ -176,7 +179,7 @@ std::string base_with(std::size_t count, const std::vector<std::string>& sites) 
     made.sites = sites;
     rows += (i == 0 ? "[1," : ",[1,") + serialize(made) + "]";
   }
-  std::string text = ClusterState().to_text();
+  std::string text = ClusterState().to_snapshot_json();
   return text.replace(text.find(R"("tokens":[)") + 10, 0, rows);
 }
 
@@ -187,7 +190,7 @@ TEST(State, HasRoomForSoManyTokensAndNoMore) {
             std::nullopt);
   EXPECT_EQ(state->apply(entry(2, "token", serialize(token("ffffffffffffff02", TokenRole::kPurger)))),
             ApplyError::kInvalidPayload);
-  EXPECT_EQ(ClusterState::parse(state->to_text())->to_text(), state->to_text());
+  EXPECT_EQ(ClusterState::parse(state->to_snapshot_json())->to_snapshot_json(), state->to_snapshot_json());
   // And in bytes: of the largest there are fewer.
   const std::vector<std::string> sites(kMaxTokenSites, std::string(wire::kMaxSiteBytes, '\x01'));
   state = ClusterState::parse(base_with(85, sites));
@@ -212,44 +215,44 @@ TEST(State, DuplicatesReorderingAndGapsChangeNothing) {
     EXPECT_EQ(state.apply(history[i]), std::nullopt);
     for (std::size_t j = i + 1; j-- > 0;) EXPECT_EQ(state.apply(history[j]), ApplyError::kDuplicate);
   }
-  EXPECT_EQ(state.to_text(), state_of(history).to_text());
+  EXPECT_EQ(state.to_snapshot_json(), state_of(history).to_snapshot_json());
 }
 
 TEST(State, WhatDoesNotFollowIsNotApplied) {
   ClusterState state = state_of(a_history());
-  const std::string before = state.to_text();
+  const std::string before = state.to_snapshot_json();
   EXPECT_EQ(state.apply(purge(9, "d", 1)), ApplyError::kOldEpoch);
   EXPECT_EQ(state.apply(entry(9, "novelty", "{}", 2)), ApplyError::kUnknownKind);
   for (const auto& [kind, payload] : std::vector<std::pair<std::string, std::string>>{
            {"purge", "{}"}, {"token", "{}"}, {"token-revoked", "{}"}, {"leader", R"({"node":1})"}})
     EXPECT_EQ(state.apply(entry(9, kind, payload, 2)), ApplyError::kInvalidPayload) << kind;
-  EXPECT_EQ(state.to_text(), before);
+  EXPECT_EQ(state.to_snapshot_json(), before);
 }
 
 TEST(State, ACopyIsNotTouchedByWhatComesLater) {
   const ClusterState before = state_of(a_history());
-  const std::string text = before.to_text();
+  const std::string text = before.to_snapshot_json();
   ClusterState later = before;
   for (std::uint64_t seq = 9; seq < 1000; ++seq) ASSERT_EQ(later.apply(purge(seq, "x", 2)), std::nullopt);
   ClusterState branch = before;
   ASSERT_EQ(branch.apply(purge(9, "another", 2)), std::nullopt);
-  EXPECT_EQ(before.to_text(), text);
+  EXPECT_EQ(before.to_snapshot_json(), text);
   EXPECT_EQ(later.purges().size(), 994U);
   EXPECT_NE(later.purges()[3]->payload, branch.purges()[3]->payload);
-  EXPECT_NE(later.chain_checksum(), branch.chain_checksum());
+  EXPECT_NE(later.edge_entries_running_checksum(), branch.edge_entries_running_checksum());
 }
 
 TEST(State, TheTextMakesTheSameState) {
   ClusterState state = state_of(a_history());
-  Result<ClusterState> again = ClusterState::parse(state.to_text());
+  Result<ClusterState> again = ClusterState::parse(state.to_snapshot_json());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(again->to_text(), state.to_text());
+  EXPECT_EQ(again->to_snapshot_json(), state.to_snapshot_json());
   // Also in what they do later.
   for (std::uint64_t seq = 9; seq < 2000; ++seq) {
     ASSERT_EQ(state.apply(purge(seq, "x", 2)), std::nullopt);
     ASSERT_EQ(again->apply(purge(seq, "x", 2)), std::nullopt);
   }
-  EXPECT_EQ(again->to_text(), state.to_text());
+  EXPECT_EQ(again->to_snapshot_json(), state.to_snapshot_json());
   for (const std::string_view bad : {"", "{}", "[]", R"({"format":2})"})
     EXPECT_FALSE(ClusterState::parse(bad)) << bad;
 }
@@ -272,8 +275,8 @@ TEST(State, OldPurgesGoAndTheFloorSaysWhich) {
 
 TEST(State, WhatOthersSeeHasNoSecret) {
   const ClusterState state = state_of(a_history());
-  const std::string digest = state.token("00000000000000aa")->digest;
-  EXPECT_NE(state.to_text().find(digest), std::string::npos);
+  const std::string digest = state.find_api_token("00000000000000aa")->digest;
+  EXPECT_NE(state.to_snapshot_json().find(digest), std::string::npos);
   EXPECT_EQ(state.summary_json().find(digest), std::string::npos);
   EXPECT_EQ(state.snapshot_for_edges().find(digest), std::string::npos);
   EXPECT_EQ(state.snapshot_for_edges().find(
@@ -300,16 +303,16 @@ TEST(State, KnowsTheVersionsOfTheConfiguration) {
   EXPECT_EQ(state.apply(config(4, 4, "four")), ApplyError::kInvalidPayload);
   EXPECT_EQ(state.apply(config(4, 3, "three")), ApplyError::kInvalidPayload);  // 2 is on its way
   ASSERT_EQ(state.apply(config(4, 3, "one", 1)), std::nullopt);
-  const auto& versions = state.config().versions();
+  const auto& versions = state.config_history().versions();
   ASSERT_EQ(versions.size(), 3U);
   EXPECT_EQ(versions[0]->outcome, ConfigRolloutStatus::kFinished);
   EXPECT_EQ(versions[1]->outcome, ConfigRolloutStatus::kRolledBack);
   EXPECT_EQ(versions[2]->restores, 1U);
   EXPECT_EQ(*versions[2]->text, "one");
-  EXPECT_EQ(state.config().fleet().stable_version()->version, 3U);
-  const auto again = ClusterState::parse(state.to_text());
+  EXPECT_EQ(state.config_history().current_fleet_config().stable_version()->version, 3U);
+  const auto again = ClusterState::parse(state.to_snapshot_json());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(again->to_text(), state.to_text());
+  EXPECT_EQ(again->to_snapshot_json(), state.to_snapshot_json());
   EXPECT_NE(state.snapshot_for_edges().find(R"(,"config":{"version":3,"stable":{"version":3,)"),
             std::string::npos);
   EXPECT_NE(state.summary_json().find(R"("config":{"version":3,"stable":3})"), std::string::npos);
@@ -319,15 +322,15 @@ TEST(State, KnowsTheVersionsOfTheConfiguration) {
 TEST(State, OneVersionIsLeftAndNotItsTwins) {
   ClusterState state = state_of({config(1, 1, "one"), finish(2, 1), config(3, 2, "two"), finish(4, 2),
                                  config(5, 3, "two"), finish(6, 3), config(7, 4, "one", 1)});
-  const auto& versions = state.config().versions();
+  const auto& versions = state.config_history().versions();
   ASSERT_EQ(versions.size(), 4U);
   EXPECT_EQ(versions[1]->outcome, ConfigRolloutStatus::kFinished);
   EXPECT_EQ(versions[2]->outcome, ConfigRolloutStatus::kRolledBack);
-  EXPECT_EQ(default_rollback_version(state.config()), nullptr);
-  const auto again = ClusterState::parse(state.to_text());
+  EXPECT_EQ(default_rollback_version(state.config_history()), nullptr);
+  const auto again = ClusterState::parse(state.to_snapshot_json());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(default_rollback_version(again->config()), nullptr);
-  EXPECT_EQ(again->to_text(), state.to_text());
+  EXPECT_EQ(default_rollback_version(again->config_history()), nullptr);
+  EXPECT_EQ(again->to_snapshot_json(), state.to_snapshot_json());
 }
 
 TEST(State, ForgetsOldVersionsAndTheirTexts) {
@@ -339,17 +342,18 @@ TEST(State, ForgetsOldVersionsAndTheirTexts) {
     ASSERT_EQ(state.apply(config(++seq, version, text)), std::nullopt);
     ASSERT_EQ(state.apply(finish(++seq, version)), std::nullopt);
   }
-  EXPECT_EQ(state.config().versions().size(), ConfigHistory::kMaxVersions);
-  EXPECT_EQ(state.config().version(1), nullptr);
-  EXPECT_EQ(state.config().newest()->number, 2 * ConfigHistory::kMaxVersions);
+  EXPECT_EQ(state.config_history().versions().size(), ConfigHistory::kMaxVersions);
+  EXPECT_EQ(state.config_history().find_version(1), nullptr);
+  EXPECT_EQ(state.config_history().newest()->number, 2 * ConfigHistory::kMaxVersions);
   // Large ones go sooner: three pieces each, 700 of 190,000 bytes are far more than there is room for.
-  for (std::uint64_t version = state.config().fleet().version() + 1; version <= 500; ++version) {
+  for (std::uint64_t version = state.config_history().current_fleet_config().latest_version_number() + 1;
+       version <= 500; ++version) {
     std::string large(190'000, 'y');
     large.replace(0, 8, std::to_string(10'000'000 + version));
     const std::vector<std::string> pieces = wire::split_into_entry_chunks(large);
     for (std::size_t i = 0; i + 1 < pieces.size(); ++i)
       ASSERT_EQ(state.apply(entry(++seq, "config-part",
-                                  serialize(wire::ConfigPart{sha256_hex(large), i, pieces[i]}))),
+                                  serialize(wire::ConfigChunkLogEntry{sha256_hex(large), i, pieces[i]}))),
                 std::nullopt);
     wire::ConfigLogEntry made;
     made.version = version, made.text = pieces.back(), made.digest = sha256_hex(large),
@@ -358,10 +362,10 @@ TEST(State, ForgetsOldVersionsAndTheirTexts) {
     ASSERT_EQ(state.apply(entry(++seq, "config", serialize(made))), std::nullopt);
     ASSERT_EQ(state.apply(finish(++seq, version)), std::nullopt);
   }
-  EXPECT_NE(state.config().newest()->text, nullptr);
-  EXPECT_EQ(state.config().versions().front()->text, nullptr);
-  EXPECT_LT(state.to_text().size(), ConfigHistory::kMaxTextBytes + 2'000'000);
-  EXPECT_EQ(ClusterState::parse(state.to_text())->to_text(), state.to_text());
+  EXPECT_NE(state.config_history().newest()->text, nullptr);
+  EXPECT_EQ(state.config_history().versions().front()->text, nullptr);
+  EXPECT_LT(state.to_snapshot_json().size(), ConfigHistory::kMaxTextBytes + 2'000'000);
+  EXPECT_EQ(ClusterState::parse(state.to_snapshot_json())->to_snapshot_json(), state.to_snapshot_json());
 }
 
 TEST(KeyMemory, RemembersTheNewest) {
@@ -376,12 +380,12 @@ TEST(KeyMemory, RemembersTheNewest) {
   keys.add(std::to_string(oldest), {1, 1});
   EXPECT_EQ(keys.find(std::to_string(oldest)), (IdempotencyRecord{oldest, oldest}));
   IdempotencyKeyCache again;
-  for (const auto& [key, use] : keys.all()) again.add(key, use);
+  for (const auto& [key, use] : keys.entries_oldest_first()) again.add(key, use);
   for (std::uint64_t i = count + 1; i < count + 600; ++i) {
     keys.add(std::to_string(i), {i, i});
     again.add(std::to_string(i), {i, i});
   }
-  EXPECT_EQ(again.all(), keys.all());
+  EXPECT_EQ(again.entries_oldest_first(), keys.entries_oldest_first());
   IdempotencyKeyCache copy = keys;
   copy.add("more", {1, 1});
   EXPECT_TRUE(copy.find("more"));
@@ -389,13 +393,13 @@ TEST(KeyMemory, RemembersTheNewest) {
 }
 
 TEST(Token, OnlyItsTextOpensIt) {
-  const NewToken made = make_api_token("ops", TokenRole::kOperator, {});
+  const ApiTokenWithSecret made = make_api_token("ops", TokenRole::kOperator, {});
   EXPECT_EQ(extract_token_id(made.text), made.token.id);
-  EXPECT_TRUE(verify_token_text(made.token, made.text));
+  EXPECT_TRUE(verify_token_secret(made.token, made.text));
   EXPECT_EQ(serialize(made.token).find(made.text.substr(20)), std::string::npos);
   std::string other = made.text;
   other.back() = other.back() == '0' ? '1' : '0';
-  EXPECT_FALSE(verify_token_text(made.token, other));
+  EXPECT_FALSE(verify_token_secret(made.token, other));
   EXPECT_EQ(extract_token_id(other), made.token.id);
   for (const std::string_view none : {"", "mer_", "Bearer", "mer_0123456789abcdef"})
     EXPECT_EQ(extract_token_id(none), "");
@@ -409,7 +413,7 @@ TEST(State, AnEraEndsOnce) {
   ClusterState state = state_of(a_history());
   const std::uint64_t first = state.era();
   EXPECT_EQ(first, 5'000U);
-  const std::string payload = ClusterState::new_era_payload(first, first, 1000);
+  const std::string payload = ClusterState::make_new_log_generation_payload(first, first, 1000);
   LogEntry later = entry(9, "era", payload, 2);
   later.time_ms = 4'000'000'000;
   ASSERT_EQ(state.apply(later), std::nullopt);
@@ -417,15 +421,17 @@ TEST(State, AnEraEndsOnce) {
   EXPECT_EQ(state.last_seq_sent_to_edges(), 9U);
   EXPECT_EQ(state.apply(entry(10, "era", payload, 2)), ApplyError::kInvalidPayload);
   // The clock has gone back.
-  ASSERT_EQ(state.apply(entry(10, "era", ClusterState::new_era_payload(state.era(), state.era(), 1000), 2)),
+  ASSERT_EQ(state.apply(entry(
+                10, "era", ClusterState::make_new_log_generation_payload(state.era(), state.era(), 1000), 2)),
             std::nullopt);
   EXPECT_GT(state.era(), 4'000'000'001'000U);
   // The backup was older than the last one that began.
   const std::uint64_t lost = state.era() + 5'000'000'000;
-  ASSERT_EQ(state.apply(entry(11, "era", ClusterState::new_era_payload(state.era(), lost, 1000), 2)),
+  ASSERT_EQ(state.apply(
+                entry(11, "era", ClusterState::make_new_log_generation_payload(state.era(), lost, 1000), 2)),
             std::nullopt);
   EXPECT_GT(state.era(), lost + 1000);
-  EXPECT_EQ(ClusterState::parse(state.to_text())->era(), state.era());
+  EXPECT_EQ(ClusterState::parse(state.to_snapshot_json())->era(), state.era());
 }
 
 }  // namespace

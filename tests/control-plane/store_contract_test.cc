@@ -236,12 +236,12 @@ TEST_P(StoreContract, TellsThatTheLogHasGrown) {
       loop_->stop();
     });
   };
-  store_->watch(look);
+  store_->set_change_callback(look);
   for (std::uint64_t seq = 1; seq <= 3; ++seq) {
     fill(writer, 1);
     run_until([&] { return seen >= seq; });
   }
-  store_->watch(nullptr);
+  store_->set_change_callback(nullptr);
 }
 
 TEST_P(StoreContract, ManyWritersMakeOneLog) {
@@ -292,8 +292,9 @@ TEST_F(EtcdWords, AreNobodysMistake) {
     return wait<Result<wire::Json>>([&](auto done) { client.send_request("/v3/kv/txn", body, done); });
   };
   EXPECT_EQ(ask("{").error().code, ErrorCode::kIo);
-  ASSERT_TRUE(ask(etcd::transaction_body({}, {etcd::make_put_operation(options.prefix + "head", "x"),
-                                              etcd::make_put_operation(options.prefix + "base", "x")})));
+  ASSERT_TRUE(
+      ask(etcd::make_transaction_request_body({}, {etcd::make_put_operation(options.prefix + "head", "x"),
+                                                   etcd::make_put_operation(options.prefix + "base", "x")})));
   EtcdStore store(*loop_, *resolver, options);
   EXPECT_EQ(head(store).error().code, ErrorCode::kIo);
   EXPECT_EQ(load_base(store).error().code, ErrorCode::kIo);
@@ -321,10 +322,11 @@ TEST_F(EtcdBases, LeaveNothingWhenTheyComeToNothing) {
   EXPECT_EQ((*load_base(slow))->seq, 5U);
   EtcdClient client(*loop_, *resolver, options);
   const auto left = wait<Result<wire::Json>>([&](auto told) {
-    client.send_request("/v3/kv/txn",
-                        etcd::transaction_body({}, {etcd::make_range_operation(options.prefix + "base/",
-                                                                               options.prefix + "base0", 0)}),
-                        told);
+    client.send_request(
+        "/v3/kv/txn",
+        etcd::make_transaction_request_body(
+            {}, {etcd::make_range_operation(options.prefix + "base/", options.prefix + "base0", 0)}),
+        told);
   });
   EXPECT_EQ(etcd::parse_transaction_response(*left)->results[0].size(), 1U);
 }

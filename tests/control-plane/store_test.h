@@ -67,7 +67,8 @@ class StoreTest : public LoopTest {
   Result<std::vector<LogEntry>> read(LogStore& store, std::uint64_t after,
                                      std::size_t most = LogStore::kMaxRead,
                                      ReadConsistency freshness = ReadConsistency::kLatest) {
-    return wait<Result<std::vector<LogEntry>>>([&](auto done) { store.read(after, most, freshness, done); });
+    return wait<Result<std::vector<LogEntry>>>(
+        [&](auto done) { store.read_entries_after(after, most, freshness, done); });
   }
   // Read by read, as each gives as much as it likes.
   std::vector<LogEntry> read_all(LogStore& store) {
@@ -91,7 +92,7 @@ class StoreTest : public LoopTest {
         [&](auto done) { store.load_snapshot(ReadConsistency::kLatest, done); });
   }
   Result<LogHead> restore(LogStore& store, std::optional<LogSnapshot> base, std::uint64_t epoch) {
-    return wait<Result<LogHead>>([&](auto done) { store.restore(base, epoch, done); });
+    return wait<Result<LogHead>>([&](auto done) { store.initialize_for_import(base, epoch, done); });
   }
   Result<Lease> acquire(LogStore& store, const std::string& node) {
     return wait<Result<Lease>>([&](auto done) { store.acquire_lease(node, done); });

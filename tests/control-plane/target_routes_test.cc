@@ -6,7 +6,7 @@ namespace meridian::control {
 namespace {
 
 std::string target(const std::string& metrics, const std::string& from = "192.0.2.7") {
-  const auto found = metrics_target(metrics, from);
+  const auto found = reachable_metrics_target(metrics, from);
   return found ? found->scheme + " " + found->address : "";
 }
 

@@ -9,11 +9,11 @@ namespace {
 using TrafficRoutesTest = SteppedTest;
 
 TEST_F(TrafficRoutesTest, ASiteScopedTokenListsOnlyItsSites) {
-  const auto registry = stats::Registry::create(stats::Program::kControl, "test");
+  const auto registry = stats::MetricsRegistry::create(stats::Program::kControl, "test");
   EdgeReports reports{{5000, 2000}};
   SiteTrafficHistory history(*loop_, reports);
   pass(120'000);
-  wire::SiteCounts counts;
+  wire::SiteRequestCounters counts;
   counts.requests = 1000;
   history.add({"blog", 60'000, counts});
   history.add({"bank", 60'000, counts});
@@ -25,10 +25,10 @@ TEST_F(TrafficRoutesTest, ASiteScopedTokenListsOnlyItsSites) {
   RouteHandlers::Dependencies parts = node.parts(*registry);
   parts.traffic = &traffic;
   RouteHandlers handlers(parts);
-  ApiDispatcher api(*loop_, node.log, node.rates, handlers.table_by_group());
+  ApiDispatcher api(*loop_, node.log, node.rates, handlers.handlers_by_route_group());
   ApiServer server(*loop_, api, {});
 
-  const NewToken tenant = make_api_token("ci", TokenRole::kPurger, {"blog"});
+  const ApiTokenWithSecret tenant = make_api_token("ci", TokenRole::kPurger, {"blog"});
   LogCommand command;
   command.kind = "token", command.payload = serialize(tenant.token), command.author = "test";
   bool is_logged = false;

@@ -14,23 +14,23 @@ using testing::message_of;
 using testing::option;
 using testing::records_of;
 
-Name name(std::string_view text) { return *Name::parse(text); }
-Record record(std::string_view owner, Type type, std::string_view text) {
+DomainName name(std::string_view text) { return *DomainName::parse(text); }
+ResourceRecord record(std::string_view owner, Type type, std::string_view text) {
   return {name(owner), type, 30, *parse_record_data(type, text)};
 }
 
-std::string reply_to(const std::string& message, const Reply& reply, std::size_t room = 1232) {
-  Query query;
+std::string reply_to(const std::string& message, const DnsReply& reply, std::size_t room = 1232) {
+  DnsQuery query;
   EXPECT_EQ(parse_query(message, query), Rcode::kNoError);
   std::string to(std::max(room, kMinUdpBytes), 'x');
-  to.resize(write_reply(query, reply, room, to.data()));
+  to.resize(serialize_reply(query, reply, room, to.data()));
   return to;
 }
 
 TEST(Answer, RepeatsTheQuestionByteForByte) {
-  const Answer answer = AnswerBuilder(name("www.example.test"))
-                            .add_answer(record("www.example.test", Type::kA, "192.0.2.1"))
-                            .finish();
+  const EncodedRecordSections answer = AnswerBuilder(name("www.example.test"))
+                                           .add_answer(record("www.example.test", Type::kA, "192.0.2.1"))
+                                           .finish();
   const std::string asked = message_of({.name = "wWw.eXample.TeSt"});
   const std::string reply = reply_to(asked, {.is_authoritative = true, .answer = &answer});
   EXPECT_EQ(reply.substr(0, 4), "\x12\x34\x85" + std::string(1, '\0'));
@@ -43,12 +43,13 @@ TEST(Answer, RepeatsTheQuestionByteForByte) {
 }
 
 TEST(Answer, CompressedNamesLeadToWhatTheyWere) {
-  const Answer answer = AnswerBuilder(name("example.test"))
-                            .add_answer(record("example.test", Type::kNs, "ns1.example.test"))
-                            .add_answer(record("example.test", Type::kNs, "ns2.other.test"))
-                            .add_additional(record("ns1.example.test", Type::kA, "192.0.2.1"))
-                            .add_additional(record("ns2.other.test", Type::kAaaa, "2001:db8::1"))
-                            .finish();
+  const EncodedRecordSections answer =
+      AnswerBuilder(name("example.test"))
+          .add_answer(record("example.test", Type::kNs, "ns1.example.test"))
+          .add_answer(record("example.test", Type::kNs, "ns2.other.test"))
+          .add_additional(record("ns1.example.test", Type::kA, "192.0.2.1"))
+          .add_additional(record("ns2.other.test", Type::kAaaa, "2001:db8::1"))
+          .finish();
   const std::string reply =
       reply_to(message_of({.name = "example.test", .type = Type::kNs}), {.answer = &answer});
   const std::vector<Found> records = records_of(reply);
@@ -62,10 +63,10 @@ TEST(Answer, CompressedNamesLeadToWhatTheyWere) {
 
 // A negative answer is made for the zone and sent for every name below it.
 TEST(Answer, ALongerQuestionMovesItsNames) {
-  const Name zone = name("example.test");
-  const Record soa{zone, Type::kSoa, 30,
-                   build_soa_data(name("ns1.example.test"), name("admin.ns1.example.test"), 7, 60)};
-  const Answer answer = AnswerBuilder(zone).add_authority(soa).finish();
+  const DomainName zone = name("example.test");
+  const ResourceRecord soa{zone, Type::kSoa, 30,
+                           build_soa_data(name("ns1.example.test"), name("admin.ns1.example.test"), 7, 60)};
+  const EncodedRecordSections answer = AnswerBuilder(zone).add_authority(soa).finish();
   for (const std::string below : {"", "a.", "some.longer-name."}) {
     const std::string reply = reply_to(
         message_of({.name = below + "example.test"}),
@@ -83,7 +84,7 @@ TEST(Answer, WhatDoesNotFitIsAskedForByTcp) {
   AnswerBuilder builder(name("www.example.test"));
   for (int i = 0; i < 60; ++i)
     builder.add_answer(record("www.example.test", Type::kA, "192.0.2." + std::to_string(i)));
-  const Answer answer = builder.finish();
+  const EncodedRecordSections answer = builder.finish();
   const std::string asked = message_of({.edns = true});
   const std::string whole = reply_to(asked, {.answer = &answer});
   EXPECT_EQ(records_of(whole).size(), 61U);
@@ -97,7 +98,7 @@ TEST(Answer, AddressesTakeTurnsInComingFirst) {
   AnswerBuilder builder(name("www.example.test"));
   for (const char* address : {"192.0.2.1", "192.0.2.2", "192.0.2.3", "198.51.100.9"})
     builder.add_answer(record("www.example.test", Type::kA, address));
-  Answer answer = builder.finish();
+  EncodedRecordSections answer = builder.finish();
   answer.rotated_records = 3;
   std::string orders;
   for (char id = 0; id < 4; ++id) {
@@ -127,10 +128,10 @@ TEST(Answer, TellsTheScopeAndTheCookieToThoseWhoAsk) {
 TEST(Answer, ACodeAboveFifteenIsDivided) {
   std::string asked = message_of({.edns = true});
   asked[asked.size() - 5] = 1;
-  Query query;
+  DnsQuery query;
   ASSERT_EQ(parse_query(asked, query), Rcode::kBadVers);
   std::string reply(512, 'x');
-  reply.resize(write_reply(query, {.rcode = Rcode::kBadVers}, 512, reply.data()));
+  reply.resize(serialize_reply(query, {.rcode = Rcode::kBadVers}, 512, reply.data()));
   EXPECT_EQ(reply[3] & 15, 0);
   const std::vector<Found> records = records_of(reply);
   ASSERT_EQ(records.size(), 1U);
@@ -156,7 +157,7 @@ TEST(Answer, RandomRecordsSurvive) {
       put.emplace_back(some_name(), some_name());
       builder.add_answer(record(put.back().first, Type::kCname, put.back().second));
     }
-    const Answer answer = builder.finish();
+    const EncodedRecordSections answer = builder.finish();
     const std::string reply = reply_to(message_of({.name = question}), {.answer = &answer}, 4096);
     const std::vector<Found> records = records_of(reply);
     ASSERT_EQ(records.size(), put.size());

@@ -14,7 +14,7 @@ using testing::message_of;
 using testing::option;
 
 std::optional<Rcode> code_of(const std::string& message) {
-  Query query;
+  DnsQuery query;
   return parse_query(message, query);
 }
 
@@ -31,9 +31,9 @@ TEST(Query, IsReadWithItsOptions) {
       message_of({.name = "wWw.Example.TEST",
                   .edns = true,
                   .options = option(10, "12345678") + subnet(1, 20, 0, "\xC0\x02\x10")});
-  Query query;
+  DnsQuery query;
   ASSERT_EQ(parse_query(message, query), Rcode::kNoError);
-  EXPECT_EQ(query.name(), Name::parse("www.example.test")->wire_format());
+  EXPECT_EQ(query.name(), DomainName::parse("www.example.test")->wire_format());
   EXPECT_EQ(query.question, message.substr(12, 22)) << "byte for byte";
   EXPECT_EQ(query.udp_bytes, 1232);
   EXPECT_EQ(query.cookie_option, "12345678");
@@ -92,7 +92,7 @@ TEST(Query, BytesThatChangeDoNoHarm) {
     std::string message = good;
     for (std::size_t changes = 1 + random() % 3; changes > 0; --changes)
       message[random() % message.size()] = static_cast<char>(random());
-    Query query;
+    DnsQuery query;
     if (parse_query(message, query) != Rcode::kNoError) continue;
     ++answered;
     ASSERT_EQ(find_name_end(query.name(), 0), query.name().size());
@@ -103,22 +103,22 @@ TEST(Query, BytesThatChangeDoNoHarm) {
 }
 
 TEST(Name, IsReadAndWritten) {
-  EXPECT_EQ(Name::parse("WWW.example.test.")->text(), "www.example.test");
-  EXPECT_EQ(Name::parse(".")->text(), ".");
+  EXPECT_EQ(DomainName::parse("WWW.example.test.")->to_string(), "www.example.test");
+  EXPECT_EQ(DomainName::parse(".")->to_string(), ".");
   const std::string label(63, 'a');
-  EXPECT_TRUE(Name::parse(label + "." + label + "." + label + "." + std::string(61, 'b')));
+  EXPECT_TRUE(DomainName::parse(label + "." + label + "." + label + "." + std::string(61, 'b')));
   for (const std::string& bad :
        {std::string(), std::string("a..b"), std::string(".a"), std::string("a b"), std::string(64, 'a'),
         label + "." + label + "." + label + "." + std::string(62, 'b')})
-    EXPECT_FALSE(Name::parse(bad)) << bad;
+    EXPECT_FALSE(DomainName::parse(bad)) << bad;
 }
 
 TEST(Name, LiesWithinAZoneOnlyFromALabelOn) {
-  const Name zone = *Name::parse("example.test");
+  const DomainName zone = *DomainName::parse("example.test");
   EXPECT_TRUE(zone.is_within(zone));
-  EXPECT_TRUE(Name::parse("a.b.example.test")->is_within(zone));
-  EXPECT_FALSE(Name::parse("bexample.test")->is_within(zone));
-  EXPECT_FALSE(Name::parse("test")->is_within(zone));
+  EXPECT_TRUE(DomainName::parse("a.b.example.test")->is_within(zone));
+  EXPECT_FALSE(DomainName::parse("bexample.test")->is_within(zone));
+  EXPECT_FALSE(DomainName::parse("test")->is_within(zone));
   // The length of a label can look like the begin of another one.
   EXPECT_FALSE(is_within(std::string_view("\x0E"
                                           "a\x07"

@@ -13,7 +13,7 @@ std::string data(Type type, std::string_view text) {
 }
 
 TEST(Record, RandomRelativeTargetsEqualTheirAbsoluteForms) {
-  const Name zone = *Name::parse("cdn.test");
+  const DomainName zone = *DomainName::parse("cdn.test");
   for (unsigned seed = 0; seed < 500; ++seed) {
     std::mt19937 random(seed);
     std::string name(1 + random() % 64, 'a');
@@ -22,11 +22,11 @@ TEST(Record, RandomRelativeTargetsEqualTheirAbsoluteForms) {
     std::string text = type == Type::kMx ? "" : "0\t5  ";
     text.append(std::to_string(random() % 65536)).append(" ").append(name);
     const Result<std::string> relative = parse_record_data(type, text, zone);
-    const Result<Name> absolute = Name::parse(name + ".cdn.test.");
+    const Result<DomainName> absolute = DomainName::parse(name + ".cdn.test.");
     ASSERT_EQ(relative.has_value(), absolute.has_value()) << "seed " << seed;
     EXPECT_EQ(record_target_text(type, text), name) << "seed " << seed;
     if (!relative) continue;
-    const Record record{zone, type, 30, *relative};
+    const ResourceRecord record{zone, type, 30, *relative};
     EXPECT_EQ(record_target(record), absolute->wire_format()) << "seed " << seed;
   }
 }

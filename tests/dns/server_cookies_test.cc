@@ -26,7 +26,7 @@ std::string made(const ServerCookies& cookies, std::string_view client_cookie, s
                  std::uint32_t now_s) {
   std::string cookie(kServerCookieBytes, 'x');
   cookies.write_cookie(bytes(client_cookie), ip(client), now_s, cookie.data());
-  return hex(cookie);
+  return to_hex(cookie);
 }
 
 // The first value of the list that the authors of SipHash have published for this key, and the one for
@@ -42,7 +42,7 @@ TEST(SipHash, GivesThePublishedValues) {
 
 // The examples of RFC 9018, appendix A.
 TEST(ServerCookies, AreThoseOfOtherServers) {
-  const auto cookies = ServerCookies::parse("e5e973e5a6b2a43f48e7dc849e37bfcf\n");
+  const auto cookies = ServerCookies::parse_secrets("e5e973e5a6b2a43f48e7dc849e37bfcf\n");
   ASSERT_TRUE(cookies);
   const std::string_view client = "198.51.100.100";
   EXPECT_EQ(made(*cookies, "2464c4abcf10c957", client, 1559731985), "010000005cf79f111f8130c3eee29480");
@@ -53,13 +53,13 @@ TEST(ServerCookies, AreThoseOfOtherServers) {
   EXPECT_TRUE(cookies->is_valid(bytes("fc93fc62807ddb8601abcdef5cf78f71a314227b6679ebf5"),
                                 ip("203.0.113.203"), 1559727985));
   const auto newer =
-      ServerCookies::parse("445536bcd2513298075a5d379663c962\ndd3bdf9344b678b185a6f5cb60fca715\n");
+      ServerCookies::parse_secrets("445536bcd2513298075a5d379663c962\ndd3bdf9344b678b185a6f5cb60fca715\n");
   EXPECT_EQ(made(*newer, "22681ab97d52c298", "2001:db8:220:1:59de:d0f4:8769:82b8", 1559741961),
             "010000005cf7c609a6bb79d16625507a");
 }
 
 TEST(ServerCookies, AreValidForTheirClientAndAnHour) {
-  const auto cookies = ServerCookies::parse("e5e973e5a6b2a43f48e7dc849e37bfcf");
+  const auto cookies = ServerCookies::parse_secrets("e5e973e5a6b2a43f48e7dc849e37bfcf");
   const std::string option = bytes("2464c4abcf10c957010000005cf79f111f8130c3eee29480");
   const IpBytes client = ip("198.51.100.100");
   constexpr std::uint32_t kMade_s = 1559731985;
@@ -79,8 +79,8 @@ TEST(ServerCookies, AreValidForTheirClientAndAnHour) {
 
 TEST(ServerCookies, NeedWholeSecrets) {
   for (const char* bad : {"", "\n", "e5e973", "E5E973E5A6B2A43F48E7DC849E37BFCF"})
-    EXPECT_FALSE(ServerCookies::parse(bad)) << bad;
-  const auto bad = ServerCookies::parse("e5e973e5a6b2a43f48e7dc849e37bfcf\n\nxyz\n");
+    EXPECT_FALSE(ServerCookies::parse_secrets(bad)) << bad;
+  const auto bad = ServerCookies::parse_secrets("e5e973e5a6b2a43f48e7dc849e37bfcf\n\nxyz\n");
   ASSERT_FALSE(bad);
   EXPECT_EQ(bad.error().context.substr(0, 7), "line 3 ");
 }

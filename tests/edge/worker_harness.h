@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/purge/local_purges.h"
+#include "edge/purge/local_purge_applier.h"
 #include "edge/worker/worker.h"
 #include "lib/net/memory_stream.h"
 #include "tests/ssd/fault_disk.h"
@@ -159,7 +159,7 @@ class WorkerTest : public ::testing::Test {
   std::unique_ptr<EventLoop> loop = EventLoop::create(clock).value();
   upstream::test::ScriptedOrigin origin{*loop};
   PurgeIndex purges;
-  LocalPurges local_purges{purges};
+  LocalPurgeApplier local_purges{purges};
   RamTier ram{{.capacity_bytes = kRamBytes,
                .on_evict = [this](const RamTier::Evicted& evicted) { cold.on_ram_eviction(ram, evicted); }}};
   MissRatioCurve miss_ratio{64};
@@ -170,7 +170,8 @@ class WorkerTest : public ::testing::Test {
   std::unique_ptr<AccessLog> log;
   std::atomic<std::uint64_t> connections{0};
   std::atomic<std::uint64_t> fill_bytes{0};
-  std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, "test");
+  std::unique_ptr<stats::MetricsRegistry> registry =
+      stats::MetricsRegistry::create(stats::Program::kEdge, "test");
   std::vector<std::unique_ptr<Worker>> workers = std::vector<std::unique_ptr<Worker>>(1);
 };
 

@@ -19,11 +19,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(again ? *again == *entry : serialize(*entry).size() > kMaxEntryBytes);
     ClusterState state;
     const auto reason = state.apply(*entry);
-    CHECK(reason.has_value() == (state.seq() == 0));
+    CHECK(reason.has_value() == (state.last_applied_seq() == 0));
   }
   if (const auto state = ClusterState::parse(text)) {
-    const auto again = ClusterState::parse(state->to_text());
-    CHECK(again && again->to_text() == state->to_text());
+    const auto again = ClusterState::parse(state->to_snapshot_json());
+    CHECK(again && again->to_snapshot_json() == state->to_snapshot_json());
   }
   if (const auto purge = parse_purge_request(text)) {
     for (const wire::Purge& part : split_purge(*purge)) {
@@ -37,7 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   (void)parse_query_param(text, "after");
   if (const auto key = http::parse_idempotency_key(text)) CHECK(key->size() <= http::kMaxIdempotencyKeyBytes);
-  if (const auto bytes = from_base64(text)) CHECK(base64(*bytes) == text);
+  if (const auto bytes = from_base64(text)) CHECK(to_base64(*bytes) == text);
   if (const auto json = wire::Json::parse(text)) (void)etcd::parse_transaction_response(*json);
   return 0;
 }

@@ -17,7 +17,7 @@ using namespace meridian;
 
 std::string base64url(std::string_view bytes) {
   std::string text;
-  for (const char c : base64(bytes)) {
+  for (const char c : to_base64(bytes)) {
     if (c != '=') text += c == '+' ? '-' : c == '/' ? '_' : c;
   }
   return text;
@@ -35,8 +35,8 @@ void check_token(std::string_view text, const signing::Keys& keys) {
 }
 
 void check_signatures(std::string_view text, const signing::Keys& keys) {
-  const signing::Url url{"https", "shop.test", "/a/b?c"};
-  const std::string hmac = hex(keys[0].key.sign(signing::DigestAlgorithm::kSha256, text).value());
+  const signing::SignedUrlParts url{"https", "shop.test", "/a/b?c"};
+  const std::string hmac = to_hex(keys[0].key.sign(signing::DigestAlgorithm::kSha256, text).value());
   if (const auto grant =
           signing::verify_akamai_token(std::string(text) + "~hmac=" + hmac, url.target, keys)) {
     CHECK(!grant->urls.empty());
@@ -48,7 +48,7 @@ void check_signatures(std::string_view text, const signing::Keys& keys) {
     CHECK(!grant->urls.empty());
     grant->urls.back().matches(url);
   }
-  CHECK(signing::from_cloudfront_base64(signing::cloudfront_base64(text)) == text);
+  CHECK(signing::from_cloudfront_base64(signing::to_cloudfront_base64(text)) == text);
 }
 
 }  // namespace
@@ -58,11 +58,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto keys = signing::parse_key_file(text))
     CHECK(!keys->empty() && keys->size() <= signing::kMaxKeys);
-  if (const auto users = edge::HtpasswdUsers::read(text)) users->find(text);
+  if (const auto users = edge::HtpasswdUsers::parse(text)) users->find(text);
   check_token(text, kKeys);
   check_signatures(text, kKeys);
   if (edge::UrlPathInterpretations readings; readings.compute_for_path(text)) {
-    for (const std::string_view reading : readings.all())
+    for (const std::string_view reading : readings.interpreted_paths())
       CHECK(reading.find("/../") == std::string_view::npos);
   }
   std::string same;

@@ -19,24 +19,25 @@ void put_right(test::FaultDisk& disk) {
   {
     test::Sink sink;
     edge::ControlState state(disk, {"d", 1 << 16, 1 << 16, true}, sink);
-    state.open();
-    const wire::Event snapshot = history.snapshot();
+    state.load_stored_state();
+    const wire::ControlStreamEvent snapshot = history.snapshot();
     state.apply_events({&snapshot, 1}, true);
     CHECK(!sink.distrusts || state.log_cursor().position().seq > history.seq());
   }
   test::Sink sink;
   edge::ControlState state(disk, {"d", 1 << 16, 1 << 16, true}, sink);
-  state.open();
+  state.load_stored_state();
   CHECK(state.counts().damaged == 0);
 }
 
-std::vector<edge::Journal::Record> records_of(std::string_view lines) {
-  std::vector<edge::Journal::Record> records;
+std::vector<edge::ControlEventJournal::Record> records_of(std::string_view lines) {
+  std::vector<edge::ControlEventJournal::Record> records;
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(line.size() + 1, lines.size()));
     if (!line.empty())
-      records.push_back({static_cast<edge::Journal::Kind>(line[0] - '0'), std::string(line.substr(1))});
+      records.push_back(
+          {static_cast<edge::ControlEventJournal::Kind>(line[0] - '0'), std::string(line.substr(1))});
   }
   return records;
 }
@@ -45,8 +46,8 @@ void send(std::string_view lines) {
   test::FaultDisk disk;
   test::Sink sink;
   edge::ControlState state(disk, {"d", 1 << 16, 1 << 16, false}, sink);
-  state.open();
-  for (const edge::Journal::Record& line : records_of(lines)) {
+  state.load_stored_state();
+  for (const edge::ControlEventJournal::Record& line : records_of(lines)) {
     const auto event = wire::parse_event(line.text);
     if (!event) continue;
     const std::uint64_t before = state.durable_position().seq;
@@ -66,9 +67,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     disk.set_bytes("d/journal", std::string(bytes));
     put_right(disk);
   } else if (data[0] == 'r') {
-    edge::Journal journal(disk, "d/journal");
+    edge::ControlEventJournal journal(disk, "d/journal");
     CHECK(journal.open([](auto, auto) {}));
-    CHECK(journal.replace(records_of(bytes)));
+    CHECK(journal.replace_all_records(records_of(bytes)));
     put_right(disk);
   } else {
     send(bytes);

@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const auto feed = read_geofeed(text, "feed");
   if (!feed) return 0;
-  for (const Place& place : feed->table->places) {
+  for (const GeoLocation& place : feed->table->places) {
     CHECK(place.continent == place.country.continent());
     CHECK(!place.coordinates ||
           all_areas()[nearest_area(place.country, place.coordinates)].centre == *place.coordinates);

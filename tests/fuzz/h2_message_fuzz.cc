@@ -31,6 +31,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       CHECK(line.find_first_of(std::string_view("\r\0", 2)) == std::string_view::npos);
     }
   }
-  CHECK(!validator.on_stream_end() || has_header_block);
+  CHECK(!validator.is_valid_at_end_of_stream() || has_header_block);
   return 0;
 }

@@ -12,8 +12,9 @@ void check_body_records(std::string_view text, std::optional<std::uint64_t> leng
   std::deque<SharedBytes> verified;
   const std::size_t half = text.size() / 2;
   const bool is_valid =
-      decoder.add(SharedBytes::from_static(text.substr(0, half)), verified) == wire::BodyRecordError::kNone &&
-      decoder.add(SharedBytes::from_static(text.substr(half)), verified) == wire::BodyRecordError::kNone &&
+      decoder.feed(SharedBytes::from_static(text.substr(0, half)), verified) ==
+          wire::BodyRecordError::kNone &&
+      decoder.feed(SharedBytes::from_static(text.substr(half)), verified) == wire::BodyRecordError::kNone &&
       decoder.finish(verified) == wire::BodyRecordError::kNone;
   std::uint64_t released = 0;
   for (const SharedBytes& piece : verified) released += piece.size;

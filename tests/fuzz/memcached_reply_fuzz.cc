@@ -21,7 +21,7 @@ std::string said(std::string_view bytes, std::size_t step) {
     reader.commit_received_bytes(now);
     bytes.remove_prefix(now);
     for (;;) {
-      const Reply reply = reader.next();
+      const Reply reply = reader.parse_next_reply();
       if (reply.kind == Reply::Kind::kNeedMoreData) break;
       CHECK(reply.value.size <= kMaxValue && reply.name.size() <= ReplyReader::kMaxLine);
       all += static_cast<char>('a' + static_cast<int>(reply.kind));

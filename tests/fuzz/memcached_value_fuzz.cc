@@ -31,7 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (std::size_t i = 0; i < 8; ++i, checksum >>= 8U) mended[end + i] = static_cast<char>(checksum & 0xFFU);
 
   const std::string key = raw.substr(58, key_size);
-  const DecodeResult decoded = decode_object(SharedBytes::copy_of(mended), key);
+  const ObjectDecodeResult decoded = decode_object(SharedBytes::copy_of(mended), key);
   CHECK(decode_object(SharedBytes::copy_of(mended), key + "x").object.get() == nullptr);
   if (!decoded.object) return 0;
   CHECK(decoded.object->key() == key);

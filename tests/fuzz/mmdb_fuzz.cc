@@ -12,10 +12,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(!read.error().context.empty());
     return 0;
   }
-  const Locator locator({read->table});
+  const GeoLocator locator({read->table});
   for (const int family : {AF_INET, AF_INET6}) {
     std::size_t networks = 0;
-    locator.for_each_network(family, [&networks](const meridian::Cidr&, const Place& place) {
+    locator.for_each_network(family, [&networks](const meridian::Cidr&, const GeoLocation& place) {
       ++networks;
       CHECK(!place.coordinates ||
             (std::abs(place.coordinates->latitude) <= 90 && std::abs(place.coordinates->longitude) <= 180));

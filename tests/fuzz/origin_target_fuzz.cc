@@ -7,8 +7,8 @@
 // the root, and what is encoded again means the same.
 namespace {
 
+using meridian::origin::DecodedRequestPath;
 using meridian::origin::PathError;
-using meridian::origin::TargetPath;
 
 void check_relative(std::string_view relative) {
   CHECK(relative.empty() || (relative.front() != '/' && relative.back() != '/'));
@@ -21,11 +21,11 @@ void check_relative(std::string_view relative) {
   }
 }
 
-void check_encoding(const TargetPath& path) {
+void check_encoding(const DecodedRequestPath& path) {
   const std::string encoded = encode_path(path, path.wants_directory);
   CHECK(encoded.front() == '/' && encoded.substr(0, 2) != "//");
   CHECK(encoded.find_first_of("\r\n \\?#") == std::string::npos);
-  TargetPath again;
+  DecodedRequestPath again;
   CHECK(decode_request_target(encoded, again) == PathError::kNone);
   CHECK(again.relative == path.relative && again.hidden == path.hidden);
 }
@@ -34,7 +34,7 @@ void check_encoding(const TargetPath& path) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  TargetPath path;
+  DecodedRequestPath path;
   if (decode_request_target(text, path) == PathError::kNone) {
     check_relative(path.relative);
     check_encoding(path);

@@ -10,8 +10,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (header.kind != ProxyHeader::Kind::kComplete) return 0;
   CHECK(header.size > 0 && header.size <= size && header.size <= ProxyHeader::kMaxBytes);
   const ProxyHeader alone = parse_proxy_header(bytes.substr(0, header.size));
-  CHECK(alone.kind == ProxyHeader::Kind::kComplete && alone.client.valid() == header.client.valid());
-  CHECK(!alone.client.valid() || alone.client == header.client);
+  CHECK(alone.kind == ProxyHeader::Kind::kComplete && alone.client.is_valid() == header.client.is_valid());
+  CHECK(!alone.client.is_valid() || alone.client == header.client);
   CHECK(parse_proxy_header(bytes.substr(0, header.size - 1)).kind == ProxyHeader::Kind::kPartial);
   return 0;
 }

@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     for (const PurgeTarget& target : purge->targets) {
       if (target.scope == PurgeScope::kUrl || target.scope == PurgeScope::kPrefix)
-        CHECK(matches(target, PurgeableObject{target.value, target.site, {}}));
+        CHECK(purge_matches_object(target, PurgeableObject{target.value, target.site, {}}));
     }
   }
   if (const auto event = parse_event(text)) {

@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto again = parse_edge_status_report(line);
     CHECK(again && *again == *report);
   }
-  const EdgeCondition condition = parse_edge_condition(text);
+  const EdgeHealthHeader condition = parse_edge_condition(text);
   CHECK(parse_edge_condition(serialize(condition)) == condition);
   return 0;
 }

@@ -39,7 +39,7 @@ class Handler final : public ExchangeHandler {
   std::uint64_t body_bytes_ = 0;
 };
 
-class Host final : public ConnectionHost {
+class Host final : public ServerConnectionOwner {
  public:
   explicit Host(std::size_t window) : loop_(EventLoop::create(clock_).value()) {
     auto [server, client] = make_memory_stream_pair(*loop_, window);

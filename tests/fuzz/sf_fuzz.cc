@@ -19,7 +19,7 @@ void check(std::string_view text, const Parse& parse) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace sf = meridian::http::sf;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  check<sf::Item>(text, sf::parse_item);
+  check<sf::ParameterizedItem>(text, sf::parse_item);
   check<sf::List>(text, sf::parse_list);
   check<sf::Dictionary>(text, sf::parse_dictionary);
   return 0;

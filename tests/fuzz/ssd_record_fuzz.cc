@@ -35,7 +35,7 @@ void read_garbage(std::string bytes, const ssd::Keyring& keyring) {
 
 // What was written comes back, and with one bit changed does not.
 void write_and_read(const Numbers& numbers, std::string_view bytes, const ssd::Keyring& keyring) {
-  ssd::RecordSource source;
+  ssd::RecordToWrite source;
   const ObjectMeta meta;
   source.meta = &meta;
   source.key = bytes.substr(0, numbers.key_bytes % 200);

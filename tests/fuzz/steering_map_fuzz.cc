@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (geo::AreaId area = 0; area < geo::all_areas().size(); ++area)
       CHECK(map->region_for_client(of, area, UINT64_MAX) < map->regions().size());
   }
-  const auto again = parse_steering_map(to_text(*map));
+  const auto again = parse_steering_map(serialize_steering_map(*map));
   CHECK(again && *again == *map);
   return 0;
 }

@@ -80,7 +80,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   http::RequestHead head;
   head.method_name = to_head ? "HEAD" : "GET";
   head.path = "/";
-  Request request;
+  UpstreamRequest request;
   request.head = &head;
   request.authority = "origin.test";
   request.has_body = (data[0] & 2U) != 0;
@@ -93,7 +93,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // SETTINGS, and the answer to ours.
   say(*loop, *theirs, std::string_view("\0\0\0\4\0\0\0\0\0\0\0\0\4\1\0\0\0\0", 18));
   CHECK(both.stream != nullptr);
-  both.stream->begin(
+  both.stream->start_exchange(
       {.callbacks = &both, .request = &outgoing, .is_head_request = to_head, .timeouts = {1000, 1000}});
   loop->run_once();
   const std::string_view frames(reinterpret_cast<const char*>(data) + 1, size - 1);

@@ -76,18 +76,18 @@ User exchange(std::string_view response, std::uint8_t choice, std::size_t piece)
   head.method = (choice & 1U) != 0 ? http::Method::kHead : http::Method::kGet;
   head.method_name = (choice & 1U) != 0 ? "HEAD" : "GET";
   head.path = "/";
-  Request request;
+  UpstreamRequest request;
   request.head = &head;
   OutgoingRequest outgoing(request, {});
   ReadBufferPool blocks;
   User user;
   const http::HeadLimits limits{.line_bytes = 512, .header_bytes = 2048, .header_count = 16};
   Http1OriginConnection connection(*loop, blocks, std::move(ours), limits);
-  connection.begin({.callbacks = &user,
-                    .request = &outgoing,
-                    .is_head_request = (choice & 1U) != 0,
-                    .upgrade = (choice & 2U) != 0,
-                    .timeouts = {1000, 1000}});
+  connection.start_exchange({.callbacks = &user,
+                             .request = &outgoing,
+                             .is_head_request = (choice & 1U) != 0,
+                             .upgrade = (choice & 2U) != 0,
+                             .timeouts = {1000, 1000}});
   for (std::size_t at = 0; at < response.size() && user.ends == 0; at += piece) {
     write_all(*loop, *theirs, response.substr(at, piece));
   }

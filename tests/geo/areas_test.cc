@@ -14,20 +14,20 @@ std::string area_at(std::string_view country, std::optional<Coordinates> at = st
 }
 
 TEST(Country, IsTwoCapitalLettersThatACountryHas) {
-  EXPECT_EQ(Country::parse("DE").text(), "DE");
+  EXPECT_EQ(Country::parse("DE").iso_code(), "DE");
   EXPECT_EQ(Country::parse("NO").continent(), "EU");
   EXPECT_LT(Country::parse("AD"), Country::parse("DE"));
   for (const std::string_view text : {"", "D", "DEU", "de", "UK", "ZZ", "A1", "\xC3\x84", "\0\0"}) {
     EXPECT_TRUE(Country::parse(text).is_unknown()) << text;
   }
-  EXPECT_EQ(Country().text(), "");
+  EXPECT_EQ(Country().iso_code(), "");
   EXPECT_EQ(Country().continent(), "");
 }
 
 TEST(Areas, AreNamedInOrder) {
   std::map<Country, std::string_view> continents;
   for (std::size_t i = 0; i < all_areas().size(); ++i) {
-    const Area& area = all_areas()[i];
+    const GeoArea& area = all_areas()[i];
     SCOPED_TRACE(area.name);
     EXPECT_TRUE(i == 0 || all_areas()[i - 1].name < area.name);
     EXPECT_EQ(find_area(area.name), i);

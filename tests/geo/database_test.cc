@@ -22,7 +22,7 @@ std::string why_not(std::string_view bytes) {
 }
 
 TEST(Database, ReadsTheNamesOfGeoIp2) {
-  const Locator city({layer("city")});
+  const GeoLocator city({layer("city")});
   EXPECT_EQ(find(city, "81.2.69.142"), "GB EU 55.9,-3.2 in 81.2.69.0/24");
   EXPECT_EQ(find(city, "81.2.70.1"), "GB EU 51.5,-0.1 in 81.2.70.0/23");
   EXPECT_EQ(find(city, "89.160.20.112"), "SE EU 58.4,15.6 in 89.160.20.112/28");
@@ -33,7 +33,7 @@ TEST(Database, ReadsTheNamesOfGeoIp2) {
 }
 
 TEST(Database, ReadsFlatNames) {
-  const Locator flat({layer("flat")});
+  const GeoLocator flat({layer("flat")});
   EXPECT_EQ(find(flat, "81.2.69.142"), "GB EU 55.5,-3.5 in 81.2.69.0/24");
   EXPECT_EQ(find(flat, "8.8.8.8"), "US NA 38.5,-97.5 in 0.0.0.0/2");
   EXPECT_EQ(find(flat, "200.1.1.1"), "  in 128.0.0.0/1") << "a code that no country has";
@@ -41,13 +41,13 @@ TEST(Database, ReadsFlatNames) {
 }
 
 TEST(Database, IPv4WithinIPv6IsLookedUpAsIPv4) {
-  const Locator city({layer("city")});
+  const GeoLocator city({layer("city")});
   for (const std::string ip : {"::ffff:81.2.69.142", "64:ff9b::5102:458e", "2002:5102:458e::1"})
     EXPECT_EQ(find(city, ip), "GB EU 55.9,-3.2 in 81.2.69.0/24") << ip;
 }
 
 TEST(Database, TellsWhatItIs) {
-  const Database city = parse_database(sample("city")).value();
+  const GeoDatabase city = parse_database(sample("city")).value();
   EXPECT_EQ(city.type, "Test-City");
   EXPECT_EQ(city.built_s, 1'760'000'000);
   EXPECT_GT(city.networks, 10U);
@@ -100,10 +100,10 @@ TEST(Database, SurvivesAnyDamage) {
     }
     const auto read = parse_database(bytes);
     if (!read) continue;
-    const Locator locator({read->table});
+    const GeoLocator locator({read->table});
     for (const int family : {AF_INET, AF_INET6}) {
       std::size_t networks = 0;
-      locator.for_each_network(family, [&](const Cidr&, const Place& place) {
+      locator.for_each_network(family, [&](const Cidr&, const GeoLocation& place) {
         ++networks;
         EXPECT_TRUE(!place.coordinates || std::abs(place.coordinates->latitude) <= 90)
             << test::place_text(place);
@@ -122,7 +122,7 @@ TEST(Database, AFileIsReadFromDisk) {
   ASSERT_TRUE(read) << read.error().context;
   // What becomes of the file afterwards does not matter.
   ASSERT_EQ(::truncate(path.c_str(), 10), 0);
-  EXPECT_EQ(find(Locator({read->table}), "81.2.69.142"), "GB EU 55.9,-3.2 in 81.2.69.0/24");
+  EXPECT_EQ(find(GeoLocator({read->table}), "81.2.69.142"), "GB EU 55.9,-3.2 in 81.2.69.0/24");
 
   std::ofstream(path, std::ios::binary) << city;
   EXPECT_NE(read_database(path, 100).error().context.find("more than the limit of 100"), std::string::npos);

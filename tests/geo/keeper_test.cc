@@ -18,7 +18,7 @@ class KeeperTest : public testing::Test {
 
   void write(const std::string& bytes) { std::ofstream(path_, std::ios::binary) << bytes; }
   std::string place() { return test::find(*locator_, "81.2.69.142"); }
-  const DatabaseReloader::WatchedFile& file() { return keeper_.files().front(); }
+  const DatabaseReloader::WatchedFile& file() { return keeper_.watched_files().front(); }
   // Lets so many seconds pass, and then whatever is being read come.
   void pass(int seconds) {
     for (int i = 0; i < seconds; ++i) {
@@ -31,12 +31,12 @@ class KeeperTest : public testing::Test {
   const std::string path_ = folder_.path("places.mmdb");
   ManualClock clock_;
   std::unique_ptr<EventLoop> loop_ = test::make_loop(clock_);
-  std::shared_ptr<const Locator> locator_;
+  std::shared_ptr<const GeoLocator> locator_;
   std::vector<std::string> said_;
   DatabaseReloader::Sources sources_;
-  DatabaseReloader keeper_{*loop_,
-                           [this](std::shared_ptr<const Locator> locator) { locator_ = std::move(locator); },
-                           [this](const std::string& line) { said_.push_back(line); }};
+  DatabaseReloader keeper_{
+      *loop_, [this](std::shared_ptr<const GeoLocator> locator) { locator_ = std::move(locator); },
+      [this](const std::string& line) { said_.push_back(line); }};
 };
 
 constexpr const char* kOfCity = "GB EU 55.9,-3.2 in 81.2.69.0/24";
@@ -110,7 +110,7 @@ TEST_F(KeeperTest, ADamagedFileChangesNothing) {
 TEST_F(KeeperTest, AReloadTakesOtherSources) {
   write(test::sample("city"));
   keeper_.load_at_startup(sources_);
-  Place by_hand;
+  GeoLocation by_hand;
   by_hand.country = Country::parse("AT");
   sources_.configured_networks = {{Cidr::parse("81.2.69.0/24").value(), by_hand}};
   keeper_.update_sources(sources_);

@@ -14,7 +14,7 @@ using test::layer;
 using test::place_text;
 
 NetworkLocation placed(std::string_view network, std::string_view country, std::string_view region = "") {
-  Place place;
+  GeoLocation place;
   place.country = Country::parse(country);
   place.continent = place.country.continent();
   place.region = region;
@@ -22,13 +22,13 @@ NetworkLocation placed(std::string_view network, std::string_view country, std::
 }
 
 TEST(Locator, KnowsNothingWithoutLayers) {
-  EXPECT_EQ(find(Locator(), "192.0.2.1"), "  in 0.0.0.0/0");
-  EXPECT_EQ(find(Locator(), "2001:db8::1"), "  in ::/0");
-  EXPECT_EQ(place_text(Locator().find(SocketAddress()).place), " ");
+  EXPECT_EQ(find(GeoLocator(), "192.0.2.1"), "  in 0.0.0.0/0");
+  EXPECT_EQ(find(GeoLocator(), "2001:db8::1"), "  in ::/0");
+  EXPECT_EQ(place_text(GeoLocator().find(SocketAddress()).place), " ");
 }
 
 TEST(Locator, FilesCompleteEachOther) {
-  const Locator both({layer("city"), layer("asn")});
+  const GeoLocator both({layer("city"), layer("asn")});
   EXPECT_EQ(find(both, "81.2.69.1"), "GB EU 55.9,-3.2 AS20712 in 81.2.69.0/25");
   EXPECT_EQ(find(both, "81.2.69.142"), "GB EU 55.9,-3.2 AS64500 in 81.2.69.128/25");
   EXPECT_EQ(find(both, "2a02:d0ff::1"), "  AS3320 in 2a02:d080::/25");
@@ -38,7 +38,7 @@ TEST(Locator, WhatIsSaidByHandCountsFirst) {
   const auto by_hand =
       build_location_table({placed("81.2.69.128/26", "DE", "eu-west"), placed("81.0.0.0/8", "FR"),
                             placed("81.2.69.142", "AT"), placed("2a02:d000::/30", "PL")});
-  const Locator locator({by_hand, layer("city"), layer("asn")});
+  const GeoLocator locator({by_hand, layer("city"), layer("asn")});
   EXPECT_EQ(find(locator, "81.2.69.142"), "AT EU AS64500 in 81.2.69.142/32");
   EXPECT_EQ(find(locator, "81.2.69.143"), "DE EU AS64500 eu-west in 81.2.69.143/32");
   EXPECT_EQ(find(locator, "81.2.69.1"), "FR EU AS20712 in 81.2.69.0/25") << "not with coordinates of GB";
@@ -49,7 +49,7 @@ TEST(Locator, WhatIsSaidByHandCountsFirst) {
 }
 
 TEST(Locator, OfEqualNetworksTheLastCounts) {
-  const Locator locator({build_location_table({placed("10.0.0.7/8", "DE"), placed("10.0.0.0/8", "AT")})});
+  const GeoLocator locator({build_location_table({placed("10.0.0.7/8", "DE"), placed("10.0.0.0/8", "AT")})});
   EXPECT_EQ(find(locator, "10.9.9.9"), "AT EU in 10.0.0.0/8");
 }
 
@@ -71,21 +71,21 @@ TEST(Locator, ItsNetworksAreWhatItFinds) {
         const SocketAddress address =
             is_v4 ? number_to_address(static_cast<Ipv4Number>(number)) : number_to_address(number);
         NetworkLocation each = placed("::/0", std::array{"DE", "FR", ""}[below(3)]);
-        each.network = Cidr::containing(address, below(most_bits + 1));
+        each.network = Cidr::from_address_and_prefix(address, below(most_bits + 1));
         each.place.asn = below(3);
         networks.push_back(each);
       }
       layers.push_back(build_location_table(networks));
     }
-    const Locator locator(std::move(layers));
+    const GeoLocator locator(std::move(layers));
     Ipv6Number next = 0;
     bool is_over = false;
-    locator.for_each_network(is_v4 ? AF_INET : AF_INET6, [&](const Cidr& network, const Place& place) {
+    locator.for_each_network(is_v4 ? AF_INET : AF_INET6, [&](const Cidr& network, const GeoLocation& place) {
       ASSERT_FALSE(is_over);
       const SocketAddress first =
           is_v4 ? number_to_address(static_cast<Ipv4Number>(next)) : number_to_address(next);
       ASSERT_TRUE(network.contains(first) || !is_v4) << network.to_string() << " " << first.ip();
-      ASSERT_EQ(network.base_address(), Cidr::containing(first, most_bits).base_address());
+      ASSERT_EQ(network.base_address(), Cidr::from_address_and_prefix(first, most_bits).base_address());
       // IPv6 networks as wide as these are never taken for IPv4 ones.
       const unsigned bits =
           network.prefix_length() + (!is_v4 && network.base_address().family() == AF_INET ? 96 : 0);

@@ -23,8 +23,8 @@ inline std::shared_ptr<const geo::LocationTable> layer(const std::string& name) 
 }
 
 // "GB EU 55.9,-3.2 AS20712 region in 81.2.69.0/25", without what is unknown.
-inline std::string place_text(const geo::Place& place) {
-  std::string text = place.country.text() + " " + std::string(place.continent);
+inline std::string place_text(const geo::GeoLocation& place) {
+  std::string text = place.country.iso_code() + " " + std::string(place.continent);
   const auto number = [](float value) {
     const std::string digits = std::to_string(value);
     return digits.substr(0, digits.find('.') + 2);
@@ -35,7 +35,7 @@ inline std::string place_text(const geo::Place& place) {
   if (!place.region.empty()) text += " " + std::string(place.region);
   return text;
 }
-inline std::string find(const geo::Locator& locator, const std::string& ip) {
+inline std::string find(const geo::GeoLocator& locator, const std::string& ip) {
   const geo::LocatedNetwork found = locator.find(SocketAddress::from_ip(ip, 443).value());
   return place_text(found.place) + " in " + found.network.to_string();
 }

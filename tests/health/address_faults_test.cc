@@ -60,7 +60,8 @@ TEST(FaultHold, AFaultStaysWhileNobodyCanVoteOnIt) {
 }
 
 TEST(OwnVerdicts, TheLeadersFaultsOutliveItUntilTheVotesEndThem) {
-  const std::vector<wire::Verdict> leaders = {{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}}};
+  const std::vector<wire::RegionHealthVerdict> leaders = {
+      {"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}}};
   const std::vector<std::string> regions = {"a"};
   LocalHealthVerdicts own;
   own.import_verdicts(leaders, 0);
@@ -74,16 +75,17 @@ TEST(OwnVerdicts, TheLeadersFaultsOutliveItUntilTheVotesEndThem) {
 TEST(OwnVerdicts, AFaultWithoutVotesEndsWithTheLeaders) {
   LocalHealthVerdicts own;
   own.import_verdicts(
-      std::vector<wire::Verdict>{{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}}}, 0);
+      std::vector<wire::RegionHealthVerdict>{{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}}},
+      0);
   own.apply_leader_verdicts({});
   EXPECT_THAT(own.merge_with_leader_verdicts({}, true), testing::IsEmpty());
 }
 
 TEST(FaultArbiter, NameServersDecideWhenEdgesCannot) {
-  using VerdictList = std::vector<wire::Verdict>;
+  using VerdictList = std::vector<wire::RegionHealthVerdict>;
   const RegionAddresses regions = {{"a", {"192.0.2.2", "2001:db8::2"}}, {"b", {"192.0.2.3", "2001:db8::3"}}};
-  const wire::Verdict a{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}};
-  const wire::Verdict b{
+  const wire::RegionHealthVerdict a{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}};
+  const wire::RegionHealthVerdict b{
       "b", wire::RegionHealthState::kUp, {}, 0, {}, {{"192.0.2.3", "", wire::AddressFaultState::kDead, ""}}};
   const auto faults_of_a = [&](VerdictList in_force, const VerdictList& own) {
     prefer_local_address_faults(in_force, own, regions);
@@ -116,7 +118,7 @@ TEST(Verdicts, AChangeOfFaultsKeepsTheTimeOfTheState) {
   const auto apply = [&](wire::RegionHealthState state, AddressFaults faults, std::int64_t time_ms) {
     LogEntry entry;
     entry.time_ms = time_ms;
-    entry.payload = serialize(wire::Verdict{"a", state, {}, 0, {}, std::move(faults)});
+    entry.payload = serialize(wire::RegionHealthVerdict{"a", state, {}, 0, {}, std::move(faults)});
     EXPECT_TRUE(verdicts.apply(entry));
     return verdicts.find("a")->since_ms;
   };
@@ -137,7 +139,7 @@ TEST(RegionCapacity, ShrinksWithTheAddressesThatAreOutForAllSites) {
   steering::apply_health_verdict({"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress, of_site}},
                                  snapshot);
   EXPECT_DOUBLE_EQ(snapshot.regions[0].capacity, 600);
-  EXPECT_DOUBLE_EQ(steering::copy_health_and_drains(snapshot, healthy).regions[0].capacity, 600);
+  EXPECT_DOUBLE_EQ(steering::with_region_health_and_drains(snapshot, healthy).regions[0].capacity, 600);
 }
 
 }  // namespace

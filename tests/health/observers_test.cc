@@ -10,8 +10,8 @@
 namespace meridian::health {
 namespace {
 
-std::vector<ObserverCandidate> fleet(std::size_t regions, std::size_t edges) {
-  std::vector<ObserverCandidate> all;
+std::vector<HealthObserverCandidate> fleet(std::size_t regions, std::size_t edges) {
+  std::vector<HealthObserverCandidate> all;
   for (std::size_t r = 0; r < regions; ++r) {
     for (std::size_t e = 0; e < edges; ++e)
       all.push_back({"r" + std::to_string(r) + "-e" + std::to_string(e), "r" + std::to_string(r)});
@@ -39,9 +39,9 @@ TEST(Observers, AreAtMostFiveOfAsManyOtherRegionsAsPossible) {
 }
 
 TEST(Observers, KnowWhatTheySee) {
-  const std::vector<ObserverCandidate> edges = fleet(8, 3);
+  const std::vector<HealthObserverCandidate> edges = fleet(8, 3);
   const ObserverAssignment observers(edges);
-  for (const ObserverCandidate& edge : edges) {
+  for (const HealthObserverCandidate& edge : edges) {
     const std::vector<std::string> seen = observers.regions_observed_by(edge.name);
     for (std::size_t r = 0; r < 8; ++r) {
       const std::string region = "r" + std::to_string(r);
@@ -54,10 +54,10 @@ TEST(Observers, KnowWhatTheySee) {
 
 // Whoever observes much sees whether it is lost itself.
 TEST(Observers, AreFewInEachRegion) {
-  const std::vector<ObserverCandidate> edges = fleet(30, 20);
+  const std::vector<HealthObserverCandidate> edges = fleet(30, 20);
   const ObserverAssignment observers(edges);
   std::size_t observing = 0;
-  for (const ObserverCandidate& edge : edges)
+  for (const HealthObserverCandidate& edge : edges)
     observing += observers.regions_observed_by(edge.name).empty() ? 0 : 1;
   EXPECT_LE(observing, 30U);
 }
@@ -66,7 +66,7 @@ TEST(Observers, StayWhenTheFleetChangesALittle) {
   sim::Dice dice(1, "observers");
   std::size_t moved = 0, all = 0;
   for (int round = 0; round < 50; ++round) {
-    std::vector<ObserverCandidate> edges = fleet(20, 4);
+    std::vector<HealthObserverCandidate> edges = fleet(20, 4);
     const ObserverAssignment before(edges);
     if (round % 2 == 0) {
       edges.erase(edges.begin() + static_cast<std::ptrdiff_t>(dice.below(edges.size())));

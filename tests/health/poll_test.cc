@@ -116,7 +116,7 @@ TEST(Poll, TwoThatFindEachOtherDeadHaveLostTheWay) {
 }
 
 TEST(Witness, CountsWhileItReports) {
-  wire::HealthView sight;
+  wire::ObserverHealthReport sight;
   sight.next_report_within_ms = 1000;
   sight.nodes = 1;
   EXPECT_FALSE(make_observer_report("a-1", "a", sight, 900)->is_late);

@@ -50,9 +50,9 @@ class MeteredStream final : public Stream {
   }
   void shutdown_write() override {}
   void reset_on_close() override {}
-  const TlsInfo* tls() const override { return nullptr; }
-  const SocketAddress& peer() const override { return address_; }
-  const SocketAddress& local() const override { return address_; }
+  const TlsInfo* tls_info() const override { return nullptr; }
+  const SocketAddress& peer_address() const override { return address_; }
+  const SocketAddress& local_address() const override { return address_; }
   bool is_unfit_for_reuse() const override { return false; }
   int fd() const override { return -1; }
 
@@ -139,7 +139,7 @@ TEST(OutputQueue, HoldsNoBlockForASmallRest) {
     queue.append(body);
     stream.allowance = body.size - rest;
     ASSERT_EQ(queue.flush(stream), IoResult::Kind::kWouldBlock);
-    EXPECT_EQ(body.owner->unique(), rest <= OutputQueue::kCopyBytes);
+    EXPECT_EQ(body.owner->has_one_ref(), rest <= OutputQueue::kCopyBytes);
     EXPECT_EQ(queue.drain_to_buffer().view(), std::string(rest, 'b'));
   }
 }
@@ -160,12 +160,12 @@ TEST(OutputQueue, ShortQueuesCanBeSentByOthers) {
       queue.append(text);
       queue.append(SharedBytes::copy_of(body));
       if (queue.fits_batched_send(SIZE_MAX)) {
-        const BatchedSend::Message message = queue.batched_message();
+        const BatchedSend::Message message = queue.peek_data_for_batched_send();
         const std::string whole = std::string(message.first) + std::string(message.second);
         ASSERT_EQ(whole.size(), queue.size());
         const std::size_t taken = random() % 2 == 0 ? whole.size() : random() % whole.size();
         stream.got += whole.substr(0, taken);
-        const IoResult::Kind result = queue.record_sent({IoResult::Kind::kOk, taken, 0});
+        const IoResult::Kind result = queue.apply_batched_send_result({IoResult::Kind::kOk, taken, 0});
         ASSERT_EQ(result == IoResult::Kind::kOk, queue.empty());
         ++sent_by_others;
       }
@@ -229,7 +229,7 @@ TEST(OutputQueue, TakesBackWhatIsAtItsEnd) {
   OutputQueue queue;
   queue.append(slice);
   queue.drop_tail(1);
-  EXPECT_TRUE(slice.owner->unique()) << "what is left is a copy";
+  EXPECT_TRUE(slice.owner->has_one_ref()) << "what is left is a copy";
 }
 
 TEST(OutputQueue, AFailureIsTold) {
@@ -244,13 +244,13 @@ TEST(OutputQueue, AFailureIsTold) {
 TEST(OutputQueue, LargeSlicesAreNotCopied) {
   OutputQueue queue;
   const SharedBytes slice = SharedBytes::copy_of(std::string(OutputQueue::kCopyBytes + 1, 'x'));
-  EXPECT_TRUE(slice.owner->unique());
+  EXPECT_TRUE(slice.owner->has_one_ref());
   queue.append(slice);
-  EXPECT_FALSE(slice.owner->unique());
+  EXPECT_FALSE(slice.owner->has_one_ref());
   MeteredStream stream;
   stream.allowance = slice.size;
   queue.flush(stream);
-  EXPECT_TRUE(slice.owner->unique()) << "let go as soon as it is sent";
+  EXPECT_TRUE(slice.owner->has_one_ref()) << "let go as soon as it is sent";
 }
 
 TEST(InputBuffer, HoldsWhatCameAndKeepsWhatIsPinned) {
@@ -268,13 +268,13 @@ TEST(InputBuffer, HoldsWhatCameAndKeepsWhatIsPinned) {
       ASSERT_EQ(room.empty(), model.size() >= most);
       const std::string bytes = random_letters(random, std::min<std::size_t>(room.size(), random() % 5000));
       std::memcpy(room.data(), bytes.data(), bytes.size());
-      buffer.commit(bytes.size());
+      buffer.commit_written_bytes(bytes.size());
       model += bytes;
-      ASSERT_TRUE(buffer.unread() == model);
+      ASSERT_TRUE(buffer.unread_data() == model);
       const std::size_t used = model.empty() ? 0 : random() % (model.size() + 1);
       if (place == nullptr && used != 0) {
         pinned = model.substr(0, used);
-        place = buffer.unread().data();
+        place = buffer.unread_data().data();
         buffer.consume_pinned(used);
       } else {
         buffer.consume(used);
@@ -288,7 +288,7 @@ TEST(InputBuffer, HoldsWhatCameAndKeepsWhatIsPinned) {
         place = nullptr;
         buffer.shrink();
       }
-      ASSERT_TRUE(buffer.unread() == model);
+      ASSERT_TRUE(buffer.unread_data() == model);
     }
   }
 }

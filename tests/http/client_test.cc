@@ -14,7 +14,7 @@ class ClientTest : public testing::Test {
  protected:
   ClientTest() : loop_(std::move(*EventLoop::create())), resolver_(Resolver::create(*loop_, {})) {}
 
-  Result<ClientResponse> send(Client& client, ClientRequest request = {}) {
+  Result<ClientResponse> send(HttpClient& client, ClientRequest request = {}) {
     std::optional<Result<ClientResponse>> answer;
     const auto operation = client.send(std::move(request), [&](Result<ClientResponse> response) {
       answer.emplace(std::move(response));
@@ -28,9 +28,9 @@ class ClientTest : public testing::Test {
   Result<ClientResponse> one(const std::string& answer, ClientRequest request = {},
                              std::size_t body_bytes = 1000) {
     ScriptedServer server(*loop_, {answer});
-    Client::Limits limits;
+    HttpClient::Limits limits;
     limits.body_bytes = body_bytes;
-    Client client(*loop_, *resolver_, server.address(), limits);
+    HttpClient client(*loop_, *resolver_, server.address(), limits);
     return send(client, std::move(request));
   }
 
@@ -83,7 +83,7 @@ TEST_F(ClientTest, NobodyThere) {
     const auto socket = ListenSocket::open(*SocketAddress::parse("127.0.0.1:0"));
     nobody.port = socket->address().port();
   }
-  Client client(*loop_, *resolver_, nobody);
+  HttpClient client(*loop_, *resolver_, nobody);
   const auto refused = send(client);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
@@ -95,7 +95,7 @@ TEST_F(ClientTest, AConnectionIsUsedAgain) {
   const std::string ok = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
   ScriptedServer server(
       *loop_, {ok, ok, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok$", ok + "$", ok});
-  Client client(*loop_, *resolver_, server.address());
+  HttpClient client(*loop_, *resolver_, server.address());
   ClientRequest request;
   request.method = "POST";
   request.target = "/a?b";
@@ -116,7 +116,7 @@ TEST_F(ClientTest, AConnectionIsUsedAgain) {
 TEST_F(ClientTest, WhoIsKnownByAnotherCertificateBeginsAnew) {
   const std::string ok = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
   ScriptedServer server(*loop_, {ok, ok, ok, ok});
-  Client client(*loop_, *resolver_, server.address());
+  HttpClient client(*loop_, *resolver_, server.address());
   EXPECT_EQ(send(client)->body, "ok");
   client.discard_pooled_connections();
   EXPECT_EQ(send(client)->body, "ok");
@@ -136,11 +136,11 @@ TEST_F(ClientTest, WhoIsKnownByAnotherCertificateBeginsAnew) {
 TEST_F(ClientTest, AStreamComesAsItComesAndMayBeDropped) {
   ScriptedServer server(*loop_,
                         {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\na\n\r\n2\r\nb\n\r\n"});
-  Client client(*loop_, *resolver_, server.address());
+  HttpClient client(*loop_, *resolver_, server.address());
   std::string got;
   int status = 0;
-  std::unique_ptr<Operation> operation;
-  Client::StreamHandlers handlers;
+  std::unique_ptr<AsyncOperation> operation;
+  HttpClient::StreamHandlers handlers;
   handlers.on_head = [&](const ResponseHead& head) { status = head.status; };
   handlers.on_bytes = [&](std::string_view bytes) {
     got += bytes;
@@ -157,11 +157,11 @@ TEST_F(ClientTest, AStreamComesAsItComesAndMayBeDropped) {
 
 TEST_F(ClientTest, AStreamThatIsSilentForTooLongEnds) {
   ScriptedServer server(*loop_, {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\na\n\r\n"});
-  Client client(*loop_, *resolver_, server.address());
+  HttpClient client(*loop_, *resolver_, server.address());
   ClientRequest request;
   request.idle_timeout_ms = 50;
   std::optional<Result<void>> end;
-  Client::StreamHandlers handlers;
+  HttpClient::StreamHandlers handlers;
   handlers.on_bytes = [](std::string_view) {};
   handlers.on_end = [&](Result<void> result) {
     end = std::move(result);
@@ -173,11 +173,11 @@ TEST_F(ClientTest, AStreamThatIsSilentForTooLongEnds) {
 }
 
 // Connections to a machine that is gone: they take as long as they may, and fail.
-class NobodyThere final : public Network {
+class NobodyThere final : public StreamConnector {
  public:
-  std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress&, const ConnectOptions& options,
-                                     ConnectCallback done) override {
-    class Waiting final : public Operation {
+  std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress&,
+                                          const ConnectOptions& options, ConnectCallback done) override {
+    class Waiting final : public AsyncOperation {
      public:
       Waiting(EventLoop& loop, std::int64_t timeout_ms, ConnectCallback done)
           : timer_(loop, [done = std::move(done)] {
@@ -198,7 +198,7 @@ TEST(Client, WhoeverKeepsAnOperationHearsOfItsEndOnce) {
   NobodyThere network;
   const auto loop = *EventLoop::create(clock, network);
   const auto resolver = Resolver::create(*loop, {});
-  Client client(*loop, *resolver, {"127.0.0.1", 1, nullptr});
+  HttpClient client(*loop, *resolver, {"127.0.0.1", 1, nullptr});
   int ends = 0;
   ClientRequest request;
   request.timeout_ms = 100;

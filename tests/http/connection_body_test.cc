@@ -266,8 +266,9 @@ TEST(Pace, AClientThatTakesTooLittleIsCutExceptFromAnEventStream) {
       h.turn();
     }
     EXPECT_EQ(h.open(), is_event_stream);
-    using Timeouts = std::vector<ConnectionHost::TimeoutKind>;
-    EXPECT_EQ(h.silent_, is_event_stream ? Timeouts() : Timeouts{ConnectionHost::TimeoutKind::kWriteRate});
+    using Timeouts = std::vector<ServerConnectionOwner::TimeoutKind>;
+    EXPECT_EQ(h.silent_,
+              is_event_stream ? Timeouts() : Timeouts{ServerConnectionOwner::TimeoutKind::kWriteRate});
   }
 }
 

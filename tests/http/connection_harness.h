@@ -80,7 +80,7 @@ struct Seen final : ExchangeHandler {
 
 // A server connection on a stream in memory, its host, and the client at the other end. Time stands still
 // unless the test moves it.
-class ConnectionHarness final : public ConnectionHost {
+class ConnectionHarness final : public ServerConnectionOwner {
  public:
   explicit ConnectionHarness(const ServerLimits& limits = {}, std::size_t window_bytes = 1 << 20)
       : loop_(EventLoop::create(clock_).value()) {
@@ -136,7 +136,7 @@ class ConnectionHarness final : public ConnectionHost {
 
   Seen& last() { return *seen_.back(); }
 
-  // ConnectionHost
+  // ServerConnectionOwner
   void on_request(Exchange& exchange) override {
     seen_.push_back(std::make_unique<Seen>(exchange));
     exchange.set_handler(seen_.back().get());

@@ -22,7 +22,7 @@ TEST(Deadline, AnIdleConnectionIsClosedSilently) {
   EXPECT_FALSE(h.open());
   EXPECT_EQ(h.receive(), "");
   EXPECT_TRUE(h.ended());
-  EXPECT_EQ(h.silent_, std::vector{ConnectionHost::TimeoutKind::kIdle});
+  EXPECT_EQ(h.silent_, std::vector{ServerConnectionOwner::TimeoutKind::kIdle});
 }
 
 // Each byte is told once: to whoever asks during its request, or at the end of the connection.
@@ -93,7 +93,7 @@ TEST(Deadline, AClientThatDoesNotReadIsCutOff) {
   EXPECT_FALSE(h.open());
   EXPECT_FALSE(h.last().completed);
   EXPECT_TRUE(h.reset());
-  EXPECT_EQ(h.silent_, std::vector{ConnectionHost::TimeoutKind::kWrite});
+  EXPECT_EQ(h.silent_, std::vector{ServerConnectionOwner::TimeoutKind::kWrite});
 }
 
 // The sender hears of it, may have back what it has sent, and sends that again when the client goes on.

@@ -19,7 +19,7 @@ TEST(Connection, AnswersOneRequestAndStaysOpen) {
   EXPECT_EQ(h.last().authority, "a");
   EXPECT_TRUE(h.last().completed);
   EXPECT_EQ(h.last().sent, kHello.size());
-  EXPECT_TRUE(h.connection_->idle());
+  EXPECT_TRUE(h.connection_->is_idle());
   EXPECT_EQ(h.ask(kGet), kHello);
   EXPECT_EQ(h.seen_.size(), 2U);
 }
@@ -266,7 +266,7 @@ TEST(Connection, UpgradeGivesTheStreamAndWhatCameEarly) {
     const std::string_view blocks[] = {"Connection: upgrade\r\nUpgrade: x\r\n"};
     start.blocks = blocks;
     tunnel = seen.exchange->upgrade(start);
-    EXPECT_TRUE(seen.exchange->peer_address().valid());
+    EXPECT_TRUE(seen.exchange->peer_address().is_valid());
   };
   EXPECT_EQ(h.ask("GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\nearly"),
             "HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n");

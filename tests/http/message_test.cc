@@ -136,11 +136,11 @@ TEST(Grammar, TokensAndValues) {
 TEST(BadMessage, EveryReasonHasItsOwnTokenAndAnErrorStatus) {
   for (std::size_t i = 0; i < kBadMessageCount; ++i) {
     const auto reason = static_cast<BadMessageReason>(i);
-    EXPECT_TRUE(is_token(bad_message_name(reason)));
+    EXPECT_TRUE(is_token(reason_token(reason)));
     EXPECT_GE(bad_message_status(reason), 400);
-    EXPECT_FALSE(bad_message_explanation(reason).empty());
+    EXPECT_FALSE(reason_explanation(reason).empty());
     for (std::size_t j = 0; j < i; ++j)
-      EXPECT_NE(bad_message_name(static_cast<BadMessageReason>(j)), bad_message_name(reason));
+      EXPECT_NE(reason_token(static_cast<BadMessageReason>(j)), reason_token(reason));
   }
 }
 

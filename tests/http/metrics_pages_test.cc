@@ -70,10 +70,11 @@ class MetricsPagesTest : public testing::Test {
   }
 
   const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop();
-  const std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kEdge, "1");
+  const std::unique_ptr<stats::MetricsRegistry> registry_ =
+      stats::MetricsRegistry::create(stats::Program::kEdge, "1");
   int scrapes_ = 0;
-  const std::unique_ptr<stats::Registry::SourceHandle> source_ = registry_->add_source(
-      [this](stats::MetricSink& to) { to.set(stats::SourcedMetric::kWorkers, ++scrapes_); });
+  const std::unique_ptr<stats::MetricsRegistry::SourceHandle> source_ = registry_->add_scrape_callback(
+      [this](stats::MetricSink& to) { to.report_value(stats::SourcedMetric::kWorkers, ++scrapes_); });
   std::vector<std::pair<MetricsFormat, MetricsPage>> made_;
   MetricsRenderer pages_{*loop_, *registry_};
 };

@@ -24,7 +24,8 @@ class PageServerTest : public testing::Test {
   }
 
   const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop();
-  const std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kDns, "1");
+  const std::unique_ptr<stats::MetricsRegistry> registry_ =
+      stats::MetricsRegistry::create(stats::Program::kDns, "1");
   std::string text_ = "well\n";
   int asked_ = 0;
   PageServer server_{*loop_, *ListenSocket::open(*SocketAddress::parse("127.0.0.1:0")), *registry_,
@@ -32,7 +33,7 @@ class PageServerTest : public testing::Test {
                        ++asked_;
                        if (head.path == "/metrics") return BufferedResponse{.is_metrics = true};
                        return head.path == "/good" ? BufferedResponse{.text = text_}
-                                                   : method_not_allowed({.text = "no\n"}, "GET");
+                                                   : make_405_response({.text = "no\n"}, "GET");
                      }};
 };
 

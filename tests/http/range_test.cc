@@ -134,7 +134,7 @@ TEST(MultipartRanges, Framing) {
   const std::string body = "0123456789A";
   const MultipartRanges parts({{0, 1}, {9, 10}}, body.size(), "text/plain", "SEP");
   std::string message;
-  for (std::size_t i = 0; i < parts.count(); ++i) {
+  for (std::size_t i = 0; i < parts.part_count(); ++i) {
     message += parts.part_header(i);
     message += body.substr(parts.range(i).first, parts.range(i).size());
   }

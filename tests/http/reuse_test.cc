@@ -84,7 +84,7 @@ TEST(Reuse, NoCache) {
   EXPECT_FALSE(decide_cache_reuse(stored(100, kStoredNoCache), {}, kStored, generous).stale_if_error);
   EXPECT_FALSE(
       decide_cache_reuse(stored(100, kStoredNoCache), fields({{"Cache-Control", "max-stale"}}), kStored, {})
-          .can_serve());
+          .can_serve_from_cache());
 }
 
 struct StaleCase {
@@ -117,7 +117,7 @@ TEST(Reuse, StaleWhileRevalidate) {
     policy.stale_while_revalidate_s = c.policy_s;
     const CacheReuseDecision r = decide_cache_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
     EXPECT_EQ(r.action == Verdict::kStaleWhileRevalidate, c.allowed) << c.flags << " " << c.staleness_s;
-    EXPECT_EQ(r.can_serve(), c.allowed);
+    EXPECT_EQ(r.can_serve_from_cache(), c.allowed);
   }
   StoredFreshness times = stored(100, kSaid);
   times.stale_revalidate_s = 1000;
@@ -175,8 +175,8 @@ TEST(Reuse, InitialAgeCounts) {
 
 TEST(Reuse, Words) {
   EXPECT_EQ(cache_status_fwd_token(MissReason::kNoCache), "stale");
-  EXPECT_EQ(bad_message_name(MissReason::kHitForMiss), "hit-for-miss");
-  EXPECT_FALSE(bad_message_explanation(MissReason::kPartial).empty());
+  EXPECT_EQ(reason_token(MissReason::kHitForMiss), "hit-for-miss");
+  EXPECT_FALSE(reason_explanation(MissReason::kPartial).empty());
 }
 
 TEST(Reuse, WhichFailuresMayBeHidden) {

@@ -11,7 +11,7 @@ struct ItemCase {
 };
 
 std::string round_trip_item(std::string_view in) {
-  const std::optional<Item> item = parse_item(in);
+  const std::optional<ParameterizedItem> item = parse_item(in);
   return item ? serialize(*item).value_or("?unserialisable") : "!";
 }
 
@@ -193,8 +193,8 @@ TEST(StructuredField, SerialiseRefuses) {
   EXPECT_FALSE(serialize(BareItem::token("")));
   EXPECT_FALSE(serialize(BareItem::token("1a")));
   EXPECT_FALSE(serialize(BareItem::token("a b")));
-  EXPECT_FALSE(serialize(Item{BareItem::integer(1), {{"A", BareItem::boolean(true)}}}));
-  EXPECT_FALSE(serialize(Dictionary{{"", Member{}}}));
+  EXPECT_FALSE(serialize(ParameterizedItem{BareItem::integer(1), {{"A", BareItem::boolean(true)}}}));
+  EXPECT_FALSE(serialize(Dictionary{{"", ItemOrInnerList{}}}));
 }
 
 }  // namespace

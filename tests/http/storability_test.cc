@@ -113,8 +113,8 @@ TEST(Storability, GetRules) {
   };
   int number = 0;
   for (const StorabilityCase& c : cases) {
-    EXPECT_EQ(bad_message_name(decide(get(c.request), response(c.status, c.response)).reason),
-              bad_message_name(c.reason))
+    EXPECT_EQ(reason_token(decide(get(c.request), response(c.status, c.response)).reason),
+              reason_token(c.reason))
         << "case " << number << " status " << c.status;
     ++number;
   }
@@ -140,7 +140,7 @@ TEST(Storability, DefaultsKeepWhatIsMeantForAll) {
   };
   for (const StorabilityCase& c : cases) {
     const StorabilityDecision decision = decide(get(c.request), response(c.status, c.response), {});
-    EXPECT_EQ(bad_message_name(decision.reason), bad_message_name(c.reason)) << "case " << &c - cases;
+    EXPECT_EQ(reason_token(decision.reason), reason_token(c.reason)) << "case " << &c - cases;
   }
   const StorabilityDecision validated =
       decide(get(), response(200, {{"Last-Modified", kModified}, {"Cache-Control", "public"}}), {});
@@ -286,16 +286,16 @@ TEST(Storability, NoGuessForWhatMayBePersonal) {
       const StorabilityDecision decision = decide(get(c.request), head, policy);
       EXPECT_EQ(decision.reason, c.reason) << &c - cases;
       if (!decision.is_storable()) continue;
-      EXPECT_EQ(decision.times.has(kStoredAssumedPublic), c.response.size() == 0) << &c - cases;
+      EXPECT_EQ(decision.times.has_flag(kStoredAssumedPublic), c.response.size() == 0) << &c - cases;
     }
   }
   EXPECT_EQ(decide(get({{"Cookie", "sid=2"}}), response(404), by_status).reason, kNoFreshness);
 }
 
 TEST(Storability, EveryReasonHasWords) {
-  EXPECT_EQ(bad_message_name(NotStoredReason::kVaryStar), "vary-star");
-  EXPECT_EQ(bad_message_name(NotStoredReason::kInvalidated), "invalidated");
-  EXPECT_FALSE(bad_message_explanation(NotStoredReason::kUseless).empty());
+  EXPECT_EQ(reason_token(NotStoredReason::kVaryStar), "vary-star");
+  EXPECT_EQ(reason_token(NotStoredReason::kInvalidated), "invalidated");
+  EXPECT_FALSE(reason_explanation(NotStoredReason::kUseless).empty());
 }
 
 }  // namespace

@@ -16,12 +16,12 @@ std::string key_of(std::string_view scheme, std::string_view authority, std::str
                    const UriPolicy& policy = {}) {
   UrlCacheKey key;
   const UriError error = make_cache_key(scheme, authority, path, policy, key);
-  return error == UriError::kNone ? key.text : std::string(bad_message_name(error));
+  return error == UriError::kNone ? key.text : std::string(reason_token(error));
 }
 std::string path_key(std::string_view path, const UriPolicy& policy = {}) {
   UrlCacheKey key;
   const UriError error = make_cache_key("http", "h", path, policy, key);
-  return error == UriError::kNone ? std::string(key.path()) : std::string(bad_message_name(error));
+  return error == UriError::kNone ? std::string(key.path()) : std::string(reason_token(error));
 }
 
 struct AuthorityCase {

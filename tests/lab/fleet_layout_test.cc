@@ -72,7 +72,7 @@ TEST(FleetLayout, KeepsSettingsAndReplacesEveryAddress) {
   EXPECT_THAT(layout->world.name_servers, ElementsAre("us", "eu", "near-eu"));
   EXPECT_EQ(fleet->steering->name_servers.at(0).addresses.size(), 2U);
   EXPECT_TRUE(fleet->steering->name_servers.at(1).addresses.empty());
-  EXPECT_EQ(layout->world.places.at(1).country.text(), "US");
+  EXPECT_EQ(layout->world.places.at(1).country.iso_code(), "US");
   EXPECT_THAT(generate_root_zone(*layout), HasSubstr("*.example.com. 300 IN CNAME shop.cdn.lab.test."));
 }
 

@@ -37,7 +37,7 @@ TEST(LineSample, WeightsAddUpToAllRequests) {
   sample.merge(std::move(other));
   const std::vector<WeightedLogLine> lines = sample.weighted_lines();
   EXPECT_EQ(lines.size(), 10U);
-  EXPECT_EQ(sample.requests(), 1010U);
+  EXPECT_EQ(sample.request_count(), 1010U);
   EXPECT_EQ(sum(lines), 1010U);
   EXPECT_TRUE(LogLineReservoir(10, 1).weighted_lines().empty());
 }

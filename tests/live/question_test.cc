@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "lib/live/live_query.h"
-#include "lib/live/query_result.h"
+#include "lib/live/live_query_result.h"
 
 namespace meridian::live {
 namespace {
@@ -13,7 +13,7 @@ TEST(Question, SurvivesTheWay) {
   const LiveQuery questions[] = {kRequests, kTop};
   const auto received = parse_live_queries(serialize(questions));
   ASSERT_TRUE(received) << received.error().context;
-  EXPECT_EQ(*received, (std::vector<ReceivedQuery>{{kRequests, ""}, {kTop, ""}}));
+  EXPECT_EQ(*received, (std::vector<ParsedLiveQuery>{{kRequests, ""}, {kTop, ""}}));
 }
 
 // A question that is answered in part would be answered wrongly.
@@ -49,7 +49,7 @@ TEST(Question, WithoutAnIdCannotBeAnswered) {
 }
 
 TEST(Answer, SurvivesTheWay) {
-  QueryResult answer;
+  LiveQueryResult answer;
   answer.requests = 230;
   answer.lines = {{R"({"status":502,"path":"/a"})", 3}, {"{}", 1}};
   answer.top = {{"shop.example/cart", 7}};

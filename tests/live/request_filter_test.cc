@@ -5,14 +5,14 @@
 namespace meridian::live {
 namespace {
 
-RequestFilter filter(std::vector<RawFilter> texts) {
+RequestFilter filter(std::vector<UnparsedRequestFilter> texts) {
   Result<RequestFilter> made = RequestFilter::compile(texts);
   EXPECT_TRUE(made) << (made ? "" : made.error().context);
   return *std::move(made);
 }
 
 std::string refusal(const std::string& name, const std::string& value) {
-  const Result<RequestFilter> made = RequestFilter::compile({{RawFilter{name, value}}});
+  const Result<RequestFilter> made = RequestFilter::compile({{UnparsedRequestFilter{name, value}}});
   return made ? "" : made.error().context;
 }
 

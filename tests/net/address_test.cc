@@ -51,8 +51,8 @@ TEST(SocketAddressTest, OtherFamiliesAreNotValid) {
   sockaddr_storage storage{};
   storage.ss_family = AF_UNIX;
   EXPECT_FALSE(
-      SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&storage), sizeof storage).valid());
-  EXPECT_FALSE(SocketAddress().valid());
+      SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&storage), sizeof storage).is_valid());
+  EXPECT_FALSE(SocketAddress().is_valid());
   EXPECT_EQ(SocketAddress().to_string(), "");
 }
 

@@ -12,7 +12,7 @@ namespace meridian::test {
 namespace {
 
 // Servers by address, each as far away or as dead as the test wants it.
-class Servers final : public Network {
+class Servers final : public StreamConnector {
  public:
   struct Server {
     std::int64_t after_ms = 0;  // how long it takes to accept; < 0: for ever
@@ -21,8 +21,8 @@ class Servers final : public Network {
   std::map<std::string, Server> servers;
   std::vector<std::string> asked;
 
-  std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, ConnectCallback done) override {
+  std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
+                                          const ConnectOptions& options, ConnectCallback done) override {
     const Server server = servers[address.ip()];
     asked.push_back(address.ip());
     const bool in_time = server.after_ms >= 0 && server.after_ms < options.timeout_ms;
@@ -36,7 +36,7 @@ class Servers final : public Network {
   }
 
  private:
-  class Answering final : public Operation {
+  class Answering final : public AsyncOperation {
    public:
     Answering(EventLoop& loop, std::int64_t after_ms, std::function<void()> answer)
         : timer_(loop, [answer = std::move(answer)] {

@@ -23,8 +23,8 @@ ListenSocket listen_on_loopback(int backlog = 16) {
 class ConnectTest : public testing::Test {
  protected:
   using Outcome = std::optional<Result<std::unique_ptr<Stream>>>;
-  std::unique_ptr<Operation> dial(const SocketAddress& address, Outcome& outcome,
-                                  ConnectOptions options = {}) {
+  std::unique_ptr<AsyncOperation> dial(const SocketAddress& address, Outcome& outcome,
+                                       ConnectOptions options = {}) {
     return connect(*loop_, address, options, [&](auto result) { outcome = std::move(result); });
   }
   ManualClock clock_;
@@ -40,7 +40,7 @@ TEST_F(ConnectTest, GivesAStream) {
   EXPECT_FALSE(outcome.has_value());
   ASSERT_TRUE(drive(*loop_, [&] { return outcome.has_value() && server.connected(); }));
   ASSERT_TRUE(*outcome);
-  EXPECT_EQ(outcome->value()->peer(), socket.address());
+  EXPECT_EQ(outcome->value()->peer_address(), socket.address());
   Peer client(std::move(outcome->value()));
   client.send("hello");
   EXPECT_TRUE(drive(*loop_, [&] { return server.received() == "hello"; }));
@@ -94,7 +94,7 @@ TEST_F(ConnectTest, DroppingTheOperationSilencesIt) {
 
 TEST_F(ConnectTest, TheCallMayDestroyTheOperation) {
   const ListenSocket socket = listen_on_loopback();
-  std::unique_ptr<Operation> operation;
+  std::unique_ptr<AsyncOperation> operation;
   bool done = false;
   operation = connect(*loop_, socket.address(), {}, [&](auto) {
     operation.reset();
@@ -181,7 +181,7 @@ TEST_F(ConnectTlsTest, TheClientsCertificateReachesAServerThatAsks) {
   certificates_->issue("client", "DNS:client.example.test");
   for (const bool with_certificate : {true, false}) {
     AskingServer server(*certificates_);
-    ASSERT_TRUE(server.address().valid());
+    ASSERT_TRUE(server.address().is_valid());
     auto options = client_options();
     if (with_certificate) {
       options.certificate_file = path("client.pem");

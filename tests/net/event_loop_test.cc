@@ -105,7 +105,7 @@ TEST(EventLoopTest, EndOfTurnComesAfterTheEventsAndOnce) {
   auto loop = make_loop();
   std::vector<std::string> order;
   loop->post([&] {
-    loop->at_end_of_iteration([&] { order.push_back("end"); });
+    loop->defer_to_end_of_iteration([&] { order.push_back("end"); });
     order.push_back("first");
   });
   loop->post([&] { order.push_back("second"); });
@@ -119,9 +119,9 @@ TEST(EventLoopTest, EndOfTurnWorkAddedByItselfDoesNotHoldTheTurn) {
   int ran = 0;
   std::function<void()> again = [&] {
     if (++ran == 3) loop->stop();
-    loop->at_end_of_iteration(again);
+    loop->defer_to_end_of_iteration(again);
   };
-  loop->at_end_of_iteration(again);
+  loop->defer_to_end_of_iteration(again);
   loop->run_once();
   EXPECT_EQ(ran, 1);
   loop->run();

@@ -33,9 +33,9 @@ TEST_F(MemoryStreamTest, CarriesBothWays) {
   loop_->run_once();
   EXPECT_EQ(b_.received(), "question");
   EXPECT_EQ(a_.received(), "answer");
-  EXPECT_EQ(a_.stream().peer(), b_.stream().local());
+  EXPECT_EQ(a_.stream().peer_address(), b_.stream().local_address());
   EXPECT_EQ(a_.stream().fd(), -1);
-  EXPECT_EQ(a_.stream().tls(), nullptr);
+  EXPECT_EQ(a_.stream().tls_info(), nullptr);
 }
 
 TEST_F(MemoryStreamTest, WindowHoldsTheWriterBack) {

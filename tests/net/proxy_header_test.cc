@@ -30,7 +30,7 @@ TEST(ProxyHeader, NamesTheClient) {
     const ProxyHeader header = parse_proxy_header(bytes + "GET /\r\n");
     ASSERT_EQ(header.kind, ProxyKind::kComplete) << bytes;
     EXPECT_EQ(header.size, bytes.size());
-    EXPECT_EQ(header.client.valid() ? header.client.to_string() : "", client);
+    EXPECT_EQ(header.client.is_valid() ? header.client.to_string() : "", client);
   }
 }
 

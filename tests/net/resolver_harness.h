@@ -41,7 +41,7 @@ class ResolverTest : public testing::Test {
 
   struct Ask {
     std::optional<Result<Addresses>> result;
-    std::unique_ptr<Operation> operation;
+    std::unique_ptr<AsyncOperation> operation;
     bool known() const { return result.has_value(); }
     std::string text() const { return result ? text_of(*result) : "nothing yet"; }
   };

@@ -46,7 +46,7 @@ class SniTest : public test::TlsTest, public ConnectionRejectionListener {
     serve(store);
     EXPECT_TRUE(dial());
     exchange();
-    return server_.stream().tls()->resumed;
+    return server_.stream().tls_info()->resumed;
   }
   void on_rejected(std::string_view reason, const SocketAddress&) override {
     refusals_.append(reason) += ' ';
@@ -76,7 +76,7 @@ TEST_F(SniTest, OnlyAnAuthorityGetsTheChallenge) {
   authority.alpn = {"acme-tls/1"};
   trust(authority);
   ASSERT_TRUE(dial());
-  EXPECT_EQ(client_.stream().tls()->alpn, "acme-tls/1");
+  EXPECT_EQ(client_.stream().tls_info()->alpn, "acme-tls/1");
   client_.send("GET / HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(test::drive(*loop_, [&] { return server_.ended(); }));
   EXPECT_EQ(server_.received(), "");

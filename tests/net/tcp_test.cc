@@ -39,7 +39,7 @@ class TcpTest : public testing::Test {
                       [&](std::unique_ptr<Stream> s) { server_.take(std::move(s)); });
     client_.take(make_tcp_stream(*loop_, connect_fd(socket_.address()), socket_.address()));
     ASSERT_TRUE(drive(*loop_, [&] { return server_.connected(); }));
-    EXPECT_EQ(listener.accept_errors(), 0u);
+    EXPECT_EQ(listener.accept_error_count(), 0u);
   }
   std::unique_ptr<EventLoop> loop_ = make_loop();
   ListenSocket socket_ = listen_on();
@@ -64,9 +64,9 @@ TEST_F(TcpTest, CarriesBothWaysAndKnowsItsAddresses) {
   server_.send("answer");
   EXPECT_TRUE(
       drive(*loop_, [&] { return server_.received() == "question" && client_.received() == "answer"; }));
-  EXPECT_EQ(server_.stream().peer(), client_.stream().local());
-  EXPECT_EQ(server_.stream().local(), socket_.address());
-  EXPECT_EQ(server_.stream().tls(), nullptr);
+  EXPECT_EQ(server_.stream().peer_address(), client_.stream().local_address());
+  EXPECT_EQ(server_.stream().local_address(), socket_.address());
+  EXPECT_EQ(server_.stream().tls_info(), nullptr);
 }
 
 // Pages are sent without being copied, so the socket still points to them when their owner is gone and others
@@ -290,14 +290,14 @@ TEST(ListenerTest, PausesWhenDescriptorsRunOut) {
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &old_limit), 0);
   const rlimit none{0, old_limit.rlim_max};
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
-  EXPECT_TRUE(drive(*loop, [&] { return listener.accept_errors() == 1; }));
+  EXPECT_TRUE(drive(*loop, [&] { return listener.accept_error_count() == 1; }));
   for (int i = 0; i < 5; ++i) loop->run_once();
-  EXPECT_EQ(listener.accept_errors(), 1u) << "it did not pause";
+  EXPECT_EQ(listener.accept_error_count(), 1u) << "it did not pause";
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &old_limit), 0);
 
   clock.advance_ms(120);
   EXPECT_TRUE(drive(*loop, [&] { return !taken.empty(); }));
-  EXPECT_EQ(listener.accept_errors(), 1u);
+  EXPECT_EQ(listener.accept_error_count(), 1u);
 }
 
 }  // namespace

@@ -27,12 +27,12 @@ TEST_F(TimerTest, FiresOnceNotEarlyAndWithinATick) {
   int fired = 0;
   Timer timer(*loop_, [&] { ++fired; });
   timer.arm(100);
-  EXPECT_TRUE(timer.armed());
+  EXPECT_TRUE(timer.is_armed());
   advance(99);
   EXPECT_EQ(fired, 0);
   advance(TimerWheel::kTickMs);
   EXPECT_EQ(fired, 1);
-  EXPECT_FALSE(timer.armed());
+  EXPECT_FALSE(timer.is_armed());
   advance(1000);
   EXPECT_EQ(fired, 1);
 }

@@ -35,8 +35,8 @@ class TlsContextTest : public test::TlsTest {
     const Result<void> dialled = dial();
     EXPECT_TRUE(dialled) << dialled.error().context;
     exchange();
-    EXPECT_EQ(client_.stream().tls()->resumed, server_.stream().tls()->resumed);
-    return server_.stream().tls()->resumed;
+    EXPECT_EQ(client_.stream().tls_info()->resumed, server_.stream().tls_info()->resumed);
+    return server_.stream().tls_info()->resumed;
   }
 };
 
@@ -46,11 +46,11 @@ TEST_F(TlsContextTest, TellsWhatWasAgreed) {
   ASSERT_TRUE(dial("WWW.Example.TEST"));
   exchange();
   for (const Stream* stream : {&server_.stream(), &client_.stream()}) {
-    EXPECT_EQ(stream->tls()->version, "TLSv1.3");
-    EXPECT_EQ(stream->tls()->cipher, "TLS_AES_128_GCM_SHA256");
-    EXPECT_EQ(stream->tls()->alpn, "http/1.1");
-    EXPECT_EQ(stream->tls()->server_name, "www.example.test");
-    EXPECT_FALSE(stream->tls()->resumed);
+    EXPECT_EQ(stream->tls_info()->version, "TLSv1.3");
+    EXPECT_EQ(stream->tls_info()->cipher, "TLS_AES_128_GCM_SHA256");
+    EXPECT_EQ(stream->tls_info()->alpn, "http/1.1");
+    EXPECT_EQ(stream->tls_info()->server_name, "www.example.test");
+    EXPECT_FALSE(stream->tls_info()->resumed);
   }
 }
 
@@ -63,12 +63,12 @@ TEST_F(TlsContextTest, ServerChoosesTheProtocolByItsOwnOrder) {
   trust(client);
   ASSERT_TRUE(dial());
   exchange();
-  EXPECT_EQ(server_.stream().tls()->alpn, "h2");
+  EXPECT_EQ(server_.stream().tls_info()->alpn, "h2");
   client.alpn = {};
   trust(client);
   ASSERT_TRUE(dial());
   exchange();
-  EXPECT_EQ(server_.stream().tls()->alpn, "");
+  EXPECT_EQ(server_.stream().tls_info()->alpn, "");
 }
 
 TEST_F(TlsContextTest, NoCommonProtocolEndsTheHandshake) {
@@ -87,7 +87,7 @@ TEST_F(TlsContextTest, WrongNameIsRefused) {
 TEST_F(TlsContextTest, AnIpAddressIsHeldAgainstTheCertificateAndIsNoSni) {
   ASSERT_TRUE(dial_server("server", "127.0.0.1"));
   exchange();
-  EXPECT_EQ(server_.stream().tls()->server_name, "");
+  EXPECT_EQ(server_.stream().tls_info()->server_name, "");
 }
 
 TEST_F(TlsContextTest, ExpiredAndUntrustedCertificatesAreRefused) {
@@ -119,9 +119,9 @@ TEST_F(TlsContextTest, NoNameIsRefusedWhereItMustBeVerified) {
 TEST_F(TlsContextTest, SessionsAreResumed) {
   open();
   exchange();
-  EXPECT_FALSE(server_.stream().tls()->resumed);
+  EXPECT_FALSE(server_.stream().tls_info()->resumed);
   for (int i = 0; i < 5; ++i) EXPECT_TRUE(redial_resumes()) << "each resumption brings the next ticket";
-  EXPECT_EQ(server_.stream().tls()->server_name, "www.example.test");
+  EXPECT_EQ(server_.stream().tls_info()->server_name, "www.example.test");
 }
 
 TEST_F(TlsContextTest, SessionsAreResumedAfterAReload) {
@@ -225,9 +225,9 @@ class TlsByProgramTest : public TlsContextTest {
     std::thread program([&] { status = std::system(command.c_str()); });
     EXPECT_TRUE(drive(*loop_, [&] {
       if (server_.connected() && server_.received().ends_with("hello")) server_.drop();
-      if (server_.connected() && server_.stream().tls()->version != "") {
-        version_ = server_.stream().tls()->version;
-        resumed_ = server_.stream().tls()->resumed;
+      if (server_.connected() && server_.stream().tls_info()->version != "") {
+        version_ = server_.stream().tls_info()->version;
+        resumed_ = server_.stream().tls_info()->resumed;
         server_.drop();
       }
       return status != -1;

@@ -51,7 +51,7 @@ class TlsIdentity : public TlsTest {
   // What the server knows of whoever has just connected.
   TlsInfo seen() {
     exchange();
-    return *server_.stream().tls();
+    return *server_.stream().tls_info();
   }
 
   const SigningCa ca_ = make_self_signed_ca("Test cluster", valid(3650)).value();

@@ -35,7 +35,7 @@ class TlsStreamTest : public test::TlsTest {
 TEST_F(TlsStreamTest, CarriesBothWays) {
   open();
   exchange();
-  EXPECT_EQ(server_.stream().peer(), client_.stream().local());
+  EXPECT_EQ(server_.stream().peer_address(), client_.stream().local_address());
   EXPECT_EQ(server_.stream().error_detail(), "");
 }
 

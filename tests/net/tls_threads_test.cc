@@ -40,7 +40,7 @@ void serve_and_dial(const std::shared_ptr<TlsServerContext>& server_context,
     ASSERT_TRUE(drive(*loop, [&] { return server.connected() && server.received() == "question"; }));
     server.send("answer");
     ASSERT_TRUE(drive(*loop, [&] { return client.received() == "answer"; }));
-    resumed += server.stream().tls()->resumed ? 1 : 0;
+    resumed += server.stream().tls_info()->resumed ? 1 : 0;
   }
 }
 

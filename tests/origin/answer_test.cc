@@ -15,7 +15,7 @@ class AnswerTest : public ::testing::Test {
     http::RequestHead request;
     request.method = method;
     for (const auto& [name, value] : fields) request.fields.add(name, value);
-    Representation representation;
+    ResourceRepresentation representation;
     representation.etag = "\"v1\"";
     representation.last_modified = kModified;
     representation.content_type = "text/plain";

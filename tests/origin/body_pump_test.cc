@@ -30,7 +30,7 @@ class BodyPumpTest : public ::testing::Test {
 TEST_F(BodyPumpTest, SendsAllAndFinishes) {
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text("hello"), "X: y\r\n", {});
-  pump.run();
+  pump.send_until_blocked();
   EXPECT_EQ(exchange.end, FakeExchange::End::kFinished);
   EXPECT_EQ(exchange.body, "hello");
   EXPECT_EQ(exchange.trailers, "X: y\r\n");
@@ -44,12 +44,12 @@ TEST_F(BodyPumpTest, WaitsForASlowClient) {
   auto body = std::make_unique<SegmentedBodyProducer>(std::make_unique<GeneratedContent>(1, kSize),
                                                       std::vector<BodySegment>{{{}, 0, kSize}});
   BodyPump pump(exchange, std::move(body), "", {});
-  pump.run();
+  pump.send_until_blocked();
   std::size_t turns = 0;
   while (exchange.end == FakeExchange::End::kOpen && turns++ < 1000) {
     EXPECT_LE(exchange.queued_bytes(), http::Exchange::kHighWater + SeekableContent::kBlockBytes);
     exchange.take();
-    pump.run();
+    pump.send_until_blocked();
   }
   EXPECT_EQ(exchange.end, FakeExchange::End::kFinished);
   EXPECT_EQ(exchange.body.size(), kSize);
@@ -73,7 +73,7 @@ class FailingBody final : public BodyProducer {
 TEST_F(BodyPumpTest, AbortsWhenTheBodyFails) {
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, std::make_unique<FailingBody>(), "", {});
-  pump.run();
+  pump.send_until_blocked();
   EXPECT_EQ(exchange.end, FakeExchange::End::kAborted);
   EXPECT_EQ(exchange.body, "begun");
 }
@@ -85,13 +85,13 @@ TEST_F(BodyPumpTest, CutsWhereThePlanSays) {
       {FaultAbortMode::kHang, FakeExchange::End::kOpen},
   };
   for (const auto& [cut, end] : cases) {
-    InjectedFaultPlan plan;
+    RequestFaultEffects plan;
     plan.abort_mode = cut;
     plan.aborts_in_body = true;
     plan.abort_at_bytes = 3;
     FakeExchange exchange(*loop_, "GET", "/");
     BodyPump pump(exchange, text("hello"), "", plan);
-    pump.run();
+    pump.send_until_blocked();
     EXPECT_EQ(exchange.end, end);
     EXPECT_EQ(exchange.body, "hel");
   }
@@ -99,12 +99,12 @@ TEST_F(BodyPumpTest, CutsWhereThePlanSays) {
 
 // Even a hang is bounded: a client that is gone without a word must not be kept for ever.
 TEST_F(BodyPumpTest, AHangEndsInTheEnd) {
-  InjectedFaultPlan plan;
+  RequestFaultEffects plan;
   plan.abort_mode = FaultAbortMode::kHang;
   plan.aborts_in_body = true;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text("hello"), "", plan);
-  pump.run();
+  pump.send_until_blocked();
   advance(kMaxHangMs - 1000);
   EXPECT_EQ(exchange.end, FakeExchange::End::kOpen);
   advance(1100);
@@ -113,23 +113,23 @@ TEST_F(BodyPumpTest, AHangEndsInTheEnd) {
 }
 
 TEST_F(BodyPumpTest, ACutBehindTheEndDoesNotHit) {
-  InjectedFaultPlan plan;
+  RequestFaultEffects plan;
   plan.abort_mode = FaultAbortMode::kTruncate;
   plan.aborts_in_body = true;
   plan.abort_at_bytes = 100;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text("hello"), "", plan);
-  pump.run();
+  pump.send_until_blocked();
   EXPECT_EQ(exchange.end, FakeExchange::End::kFinished);
 }
 
 TEST_F(BodyPumpTest, PausesInTheMiddle) {
-  InjectedFaultPlan plan;
+  RequestFaultEffects plan;
   plan.body_delay_ms = 500;
   plan.body_delay_at = 2;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text("hello"), "", plan);
-  pump.run();
+  pump.send_until_blocked();
   EXPECT_EQ(exchange.body, "he");
   advance(400);
   EXPECT_EQ(exchange.body, "he");
@@ -139,11 +139,11 @@ TEST_F(BodyPumpTest, PausesInTheMiddle) {
 }
 
 TEST_F(BodyPumpTest, KeepsToItsRate) {
-  InjectedFaultPlan plan;
+  RequestFaultEffects plan;
   plan.rate_bytes_per_s = 1000;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text(std::string(2000, 'x')), "", plan);
-  pump.run();
+  pump.send_until_blocked();
   for (int elapsed_ms = 100; elapsed_ms <= 2500 && exchange.end == FakeExchange::End::kOpen;
        elapsed_ms += 100) {
     advance(100);
@@ -159,7 +159,7 @@ TEST_F(BodyPumpTest, TimedBodiesPauseBetweenPieces) {
   auto body = std::make_unique<TimedBodyProducer>(
       *loop_, 100, [](std::uint64_t n) { return n < 3 ? std::to_string(n) : std::string(); });
   BodyPump pump(exchange, std::move(body), "", {});
-  pump.run();
+  pump.send_until_blocked();
   EXPECT_EQ(exchange.body, "0");
   advance(120);
   EXPECT_EQ(exchange.body, "01");

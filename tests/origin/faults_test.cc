@@ -17,14 +17,15 @@ FaultConfig rule(const std::string& name) {
   return fault;
 }
 
-InjectedFaultPlan plan(const FaultTable& table, std::string_view path = "/x", std::int64_t now_ms = 1000,
-                       std::uint64_t seed = 1, std::string_view method = "GET") {
-  FaultRandom dice(seed);
+RequestFaultEffects plan(const InjectedFaultTable& table, std::string_view path = "/x",
+                         std::int64_t now_ms = 1000, std::uint64_t seed = 1,
+                         std::string_view method = "GET") {
+  FaultInjectionRng dice(seed);
   return combine_matching_faults(*table.snapshot(), method, path, now_ms, dice);
 }
 
 TEST(Faults, HitTheirPathsAndMethods) {
-  FaultTable table;
+  InjectedFaultTable table;
   FaultConfig fault = rule("f");
   fault.path = "/api/*";
   fault.methods = {"GET", "PUT"};
@@ -37,7 +38,7 @@ TEST(Faults, HitTheirPathsAndMethods) {
 }
 
 TEST(Faults, EndAfterTheirCount) {
-  FaultTable table;
+  InjectedFaultTable table;
   FaultConfig fault = rule("f");
   fault.status = 500;
   fault.count = 2;
@@ -53,22 +54,22 @@ TEST(Faults, EndAfterTheirCount) {
 }
 
 TEST(Faults, HitTheirShareOfRequests) {
-  FaultTable table;
+  InjectedFaultTable table;
   FaultConfig fault = rule("f");
   fault.status = 500;
   fault.probability = 0.25;
   ASSERT_TRUE(table.add_or_replace({fault}, 0).has_value());
-  FaultRandom dice(42);
+  FaultInjectionRng dice(42);
   int hits = 0;
   for (int i = 0; i < 10'000; ++i)
     hits += combine_matching_faults(*table.snapshot(), "GET", "/", 0, dice).status == 500 ? 1 : 0;
   EXPECT_NEAR(hits, 2500, 200) << "seed 42";
-  const InjectedFaultPlan first = plan(table, "/", 0, 7);
+  const RequestFaultEffects first = plan(table, "/", 0, 7);
   EXPECT_EQ(first.status, plan(table, "/", 0, 7).status) << "the same seed decides the same";
 }
 
 TEST(Faults, FlapFromWhenTheyWereSet) {
-  FaultTable table;
+  InjectedFaultTable table;
   FaultConfig fault = rule("f");
   fault.status = 503;
   fault.up_ms = 100;
@@ -80,7 +81,7 @@ TEST(Faults, FlapFromWhenTheyWereSet) {
 }
 
 TEST(Faults, AddUp) {
-  FaultTable table;
+  InjectedFaultTable table;
   FaultConfig slow = rule("slow");
   slow.delay_ms = 100;
   FaultConfig slower = rule("slower");
@@ -100,7 +101,7 @@ TEST(Faults, AddUp) {
   pause.at = FaultPoint::kBody;
   pause.after_bytes = 3;
   ASSERT_TRUE(table.add_or_replace({slow, slower, narrow, late, pause}, 0).has_value());
-  const InjectedFaultPlan all = plan(table);
+  const RequestFaultEffects all = plan(table);
   EXPECT_GE(all.head_delay_ms, 120);
   EXPECT_LE(all.head_delay_ms, 130);
   EXPECT_EQ(all.rate_bytes_per_s, 400U);
@@ -116,7 +117,7 @@ TEST(Faults, AddUp) {
 }
 
 TEST(Faults, TruncateIsAlwaysInTheBody) {
-  FaultTable table;
+  InjectedFaultTable table;
   FaultConfig fault = rule("f");
   fault.cut = FaultAbortMode::kTruncate;
   ASSERT_TRUE(table.add_or_replace({fault}, 0).has_value());
@@ -124,7 +125,7 @@ TEST(Faults, TruncateIsAlwaysInTheBody) {
 }
 
 TEST(Faults, AreRemovedByNameAndAltogether) {
-  FaultTable table;
+  InjectedFaultTable table;
   FaultTableCache view(table);
   EXPECT_TRUE(view.faults().empty());
   ASSERT_TRUE(table.add_or_replace({rule("a"), rule("b")}, 0).has_value());
@@ -139,9 +140,10 @@ TEST(Faults, AreRemovedByNameAndAltogether) {
 }
 
 TEST(Faults, AreBounded) {
-  FaultTable table;
+  InjectedFaultTable table;
   std::vector<FaultConfig> many;
-  for (std::size_t i = 0; i <= FaultTable::kMaxFaults; ++i) many.push_back(rule("f" + std::to_string(i)));
+  for (std::size_t i = 0; i <= InjectedFaultTable::kMaxFaults; ++i)
+    many.push_back(rule("f" + std::to_string(i)));
   const auto refused = table.add_or_replace(many, 0);
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::kTooLarge);

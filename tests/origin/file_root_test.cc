@@ -89,13 +89,13 @@ TEST_F(FileRootTest, ListsWhatItWouldServe) {
   const auto names = [&](bool hidden, std::size_t limit) {
     std::string joined;
     const auto folder = root.open("");
-    const auto entries = root.list(*folder, hidden, limit);
+    const auto entries = root.list_directory(*folder, hidden, limit);
     for (const DirectoryListingEntry& entry : *entries) joined += entry.name + (entry.directory ? "/ " : " ");
     return joined;
   };
   EXPECT_EQ(names(false, 100), "sub/ a.txt inside ");
   EXPECT_EQ(names(true, 100), "sub/ .hidden a.txt inside ");
-  EXPECT_EQ(root.list(*root.open(""), false, 2)->size(), 2U);
+  EXPECT_EQ(root.list_directory(*root.open(""), false, 2)->size(), 2U);
 }
 
 TEST_F(FileRootTest, TagsTellStatesApart) {

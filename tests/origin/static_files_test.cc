@@ -23,7 +23,7 @@ class StaticFilesTest : public ::testing::Test {
   }
   std::string coding(std::string_view accept) {
     const auto found = files().find(query("a.css", accept));
-    const auto& file = std::get<FoundFile>(*found);
+    const auto& file = std::get<SelectedStaticFile>(*found);
     EXPECT_EQ(file.ready.head.view(), file.coding.empty() ? "plain" : file.coding);
     EXPECT_TRUE(file.has_codings);
     EXPECT_EQ(file.name, "a.css");
@@ -37,13 +37,13 @@ class StaticFilesTest : public ::testing::Test {
 TEST_F(StaticFilesTest, FindsFilesWithTheirFirstBytes) {
   folder_.write("a.txt", "hello");
   const auto found = files().find(query("a.txt"));
-  const auto& file = std::get<FoundFile>(*found);
+  const auto& file = std::get<SelectedStaticFile>(*found);
   EXPECT_EQ(file.ready.head.view(), "hello");
   EXPECT_EQ(file.ready.file.stamp.size, 5U);
   EXPECT_FALSE(file.has_codings);
   FileLookupRequest head_only = query("a.txt");
   head_only.read_head = false;
-  EXPECT_EQ(std::get<FoundFile>(*files().find(head_only)).ready.head.size, 0U);
+  EXPECT_EQ(std::get<SelectedStaticFile>(*files().find(head_only)).ready.head.size, 0U);
 }
 
 TEST_F(StaticFilesTest, PicksTheCodingThatTheClientPrefers) {
@@ -57,14 +57,14 @@ TEST_F(StaticFilesTest, PicksTheCodingThatTheClientPrefers) {
   EXPECT_EQ(coding("zstd"), "");
   EXPECT_EQ(coding("br;q=0, gzip;q=0"), "");
   config_.precompressed = false;
-  EXPECT_FALSE(std::get<FoundFile>(*files().find(query("a.css", "br"))).has_codings);
+  EXPECT_FALSE(std::get<SelectedStaticFile>(*files().find(query("a.css", "br"))).has_codings);
 }
 
 TEST_F(StaticFilesTest, FoldersNeedTheirSlashAndAnIndex) {
   folder_.write("docs/index.html", "hi");
   folder_.write("empty/x", "");
-  EXPECT_TRUE(std::holds_alternative<DirectoryWithoutSlash>(*files().find(query("docs"))));
-  EXPECT_EQ(std::get<FoundFile>(*folder("docs")).name, "index.html");
+  EXPECT_TRUE(std::holds_alternative<TrailingSlashRedirect>(*files().find(query("docs"))));
+  EXPECT_EQ(std::get<SelectedStaticFile>(*folder("docs")).name, "index.html");
   EXPECT_EQ(folder("empty").error().code, ErrorCode::kNotFound);
   EXPECT_EQ(folder("docs/index.html").error().code, ErrorCode::kNotFound) << "a file is no folder";
   EXPECT_EQ(files().find(query("none")).error().code, ErrorCode::kNotFound);
@@ -110,13 +110,13 @@ TEST(HeaderRules, AddWhatMatches) {
   const HeaderRules rules({all, assets});
   HeaderBlock headers;
   headers.set("Vary", "Accept-Encoding");
-  rules.apply("/assets/a.js", headers);
+  rules.add_matching_headers("/assets/a.js", headers);
   EXPECT_EQ(headers.value("Cache-Control"), "max-age=1");
   EXPECT_EQ(headers.value("Surrogate-Key"), "site assets");
   EXPECT_EQ(headers.value("X-Frame-Options"), "DENY");
   EXPECT_EQ(headers.value("Vary"), "Accept-Encoding, Origin");
   HeaderBlock other;
-  rules.apply("/", other);
+  rules.add_matching_headers("/", other);
   EXPECT_EQ(other.value("Cache-Control"), "no-cache");
 }
 

@@ -23,7 +23,7 @@ TEST(TargetPath, Decodes) {
       {"/a+b", "a+b", false},
   };
   for (const Decoded& c : cases) {
-    TargetPath path;
+    DecodedRequestPath path;
     EXPECT_EQ(decode_request_target(c.target, path), PathError::kNone) << c.target;
     EXPECT_EQ(path.relative, c.relative) << c.target;
     EXPECT_EQ(path.wants_directory, c.wants_directory) << c.target;
@@ -48,10 +48,10 @@ TEST(TargetPath, Refuses) {
       {"/a%2fb", PathError::kInvalidFileName},
   };
   for (const auto& [target, fault] : cases) {
-    TargetPath path;
+    DecodedRequestPath path;
     EXPECT_EQ(decode_request_target(target, path), fault) << target;
   }
-  TargetPath path;
+  DecodedRequestPath path;
   EXPECT_EQ(decode_request_target("/" + std::string(256, 'a'), path), PathError::kInvalidFileName);
   EXPECT_EQ(decode_request_target("/" + std::string(255, 'a'), path), PathError::kNone);
 }
@@ -62,7 +62,7 @@ TEST(TargetPath, KnowsHiddenNames) {
       {"/.well-known/x", false}, {"/a/.well-known", true}, {"/.well-known/.x", true}, {"/.git/../a", false},
   };
   for (const auto& [target, hidden] : cases) {
-    TargetPath path;
+    DecodedRequestPath path;
     ASSERT_EQ(decode_request_target(target, path), PathError::kNone) << target;
     EXPECT_EQ(path.hidden, hidden) << target;
   }
@@ -78,7 +78,7 @@ TEST(TargetPath, EncodesWithOneSlash) {
       {"/x%0d%0ay", "/x%0D%0Ay/"},
   };
   for (const auto& [target, encoded] : cases) {
-    TargetPath path;
+    DecodedRequestPath path;
     ASSERT_EQ(decode_request_target(target, path), PathError::kNone) << target;
     EXPECT_EQ(encode_path(path, true), encoded) << target;
   }

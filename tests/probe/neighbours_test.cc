@@ -14,7 +14,7 @@ using wire::RegionHealthState;
 
 const std::string kSecret(32, 'a'), kOther(32, 'b');
 
-MessageCipher seal_of(const std::string& secrets) { return *MessageCipher::parse(secrets); }
+GossipMessageCipher seal_of(const std::string& secrets) { return *GossipMessageCipher::parse(secrets); }
 
 NeighbourMessage message(std::size_t regions) {
   NeighbourMessage message{.from = {"ns1", "eu"}, .run_id = 7, .sent_us = 1'000'000, .view = {}};
@@ -50,7 +50,7 @@ TEST(MessageSeal, EachDatagramFitsIntoAPacket) {
   std::size_t regions = 0;
   std::int64_t last_us = 0;
   for (const std::string& datagram : sealed) {
-    EXPECT_LE(datagram.size(), MessageCipher::kMaxBytes);
+    EXPECT_LE(datagram.size(), GossipMessageCipher::kMaxBytes);
     const NeighbourMessage part = *seal_of(kSecret).decrypt(datagram);
     EXPECT_GT(part.sent_us, last_us);
     last_us = part.sent_us;
@@ -61,7 +61,7 @@ TEST(MessageSeal, EachDatagramFitsIntoAPacket) {
 
 TEST(MessageSeal, WantsSecretsAsCookiesHaveThem) {
   for (const char* const bad : {"", "\n", "abc", "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"})
-    EXPECT_FALSE(MessageCipher::parse(bad)) << bad;
+    EXPECT_FALSE(GossipMessageCipher::parse(bad)) << bad;
 }
 
 class NeighboursTest : public testing::Test {
@@ -80,7 +80,7 @@ class NeighboursTest : public testing::Test {
                                       {.loop = *loop_,
                                        .local_view =
                                            [this] {
-                                             wire::HealthView sight;
+                                             wire::ObserverHealthReport sight;
                                              sight.regions.push_back({"eu", state_, ""});
                                              return sight;
                                            },
@@ -107,7 +107,7 @@ class NeighboursTest : public testing::Test {
 TEST_F(NeighboursTest, TellEachOther) {
   const auto a = open("a", a_), b = open("b", b_);
   ASSERT_TRUE(until([&] { return a->latest_reports().size() == 1 && b->latest_reports().size() == 1; }));
-  EXPECT_EQ(a->latest_reports()[0].member, (health::ObserverCandidate{"b", "in-b"}));
+  EXPECT_EQ(a->latest_reports()[0].member, (health::HealthObserverCandidate{"b", "in-b"}));
   EXPECT_EQ(a->liveness_by_address(), (std::vector{std::pair(b_.to_string(), true)}));
   state_ = RegionHealthState::kDead;
   b->broadcast_observations();

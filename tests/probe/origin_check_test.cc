@@ -34,12 +34,12 @@ TEST(OriginCheck, AConnectionIsEnough) {
   EXPECT_TRUE(check.is_any_origin_reachable());
 }
 
-class SilentNetwork final : public Network {
+class SilentNetwork final : public StreamConnector {
  public:
-  std::unique_ptr<Operation> connect(EventLoop&, const SocketAddress&, const ConnectOptions&,
-                                     ConnectCallback) override {
+  std::unique_ptr<AsyncOperation> connect(EventLoop&, const SocketAddress&, const ConnectOptions&,
+                                          ConnectCallback) override {
     ++attempts;
-    return std::make_unique<Operation>();
+    return std::make_unique<AsyncOperation>();
   }
   int attempts = 0;
 };

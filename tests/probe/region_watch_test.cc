@@ -76,12 +76,12 @@ class RegionWatchTest : public testing::Test {
 
   std::unique_ptr<EventLoop> loop_ = test::make_loop();
   std::unique_ptr<Resolver> system_ = Resolver::create(*loop_, {});
-  ProbeContext context_{*loop_, "meridian-edge (observer us-1)", nullptr, nullptr};
+  SharedProbeSettings context_{*loop_, "meridian-edge (observer us-1)", nullptr, nullptr};
   std::size_t probed_ = 0;
   std::string refused_;
   RegionProber watch_{context_,
                       {[this] { ++probed_; }, [this](const std::string& why) { refused_ = why; },
-                       [](const std::string&, const wire::EdgeCondition&) {}}};
+                       [](const std::string&, const wire::EdgeHealthHeader&) {}}};
 };
 
 TEST_F(RegionWatchTest, AsksAsAClientDoes) {

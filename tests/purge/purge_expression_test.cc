@@ -13,12 +13,12 @@ std::string paths_of(std::string_view expression) {
   const auto paths = parse_path_expression(expression);
   if (!paths) return "none";
   std::string all;
-  for (const PurgePathSelection& path : *paths)
+  for (const PurgePathOrPrefix& path : *paths)
     all += (all.empty() ? "" : " ") + path.text + (path.is_prefix ? "..." : "");
   return all;
 }
 
-std::string shown(const std::optional<PurgeNameSelection>& names) {
+std::string shown(const std::optional<PurgeTagOrHostSet>& names) {
   if (!names) return "none";
   if (names->all) return "all";
   std::string all;
@@ -118,8 +118,8 @@ std::string random_expression(std::mt19937& random, int depth) {
   return text;
 }
 
-bool covers(const std::vector<PurgePathSelection>& paths, const std::string& path) {
-  return std::any_of(paths.begin(), paths.end(), [&](const PurgePathSelection& one) {
+bool covers(const std::vector<PurgePathOrPrefix>& paths, const std::string& path) {
+  return std::any_of(paths.begin(), paths.end(), [&](const PurgePathOrPrefix& one) {
     return one.is_prefix ? path.starts_with(one.text) : path == one.text;
   });
 }
@@ -159,12 +159,12 @@ TEST(PurgeExpression, AnythingCanBeAsked) {
     for (std::size_t i = random() % 24; i > 0; --i)
       expression += random() % 8 == 0 ? static_cast<char>(random()) : "()|^$.*+?\\[]{},/a "[random() % 18];
     SCOPED_TRACE("seed " + std::to_string(seed));
-    for (const PurgePathSelection& path :
-         parse_path_expression(expression).value_or(std::vector<PurgePathSelection>())) {
+    for (const PurgePathOrPrefix& path :
+         parse_path_expression(expression).value_or(std::vector<PurgePathOrPrefix>())) {
       ASSERT_EQ(path.text.front(), '/');
       ASSERT_EQ(path.text.find_first_of("\1\2\3\4"), std::string::npos);
     }
-    for (const std::string& tag : parse_tag_expression(expression).value_or(PurgeNameSelection{}).names) {
+    for (const std::string& tag : parse_tag_expression(expression).value_or(PurgeTagOrHostSet{}).names) {
       ASSERT_FALSE(tag.empty());
       ASSERT_EQ(tag.find_first_of("\1\2\3\4, "), std::string::npos);
     }

@@ -36,7 +36,7 @@ struct Thing {
   }
   bool matches(const PurgeTarget& target) const {
     const std::vector<std::string_view> views(tags.begin(), tags.end());
-    return wire::matches(target, {key, site, views});
+    return wire::purge_matches_object(target, {key, site, views});
   }
 };
 
@@ -45,7 +45,7 @@ wire::Purge one(PurgeMode mode, PurgeScope scope, std::string value, std::string
 }
 
 PurgeStatus judge(const PurgeIndex& index, const Thing& thing) {
-  return index.check_object(thing.subject(), {thing.fill_seq, 0}).status;
+  return index.check_object_against_purges(thing.subject(), {thing.fill_seq, 0}).status;
 }
 
 TEST(PurgeIndex, JudgesByWhatWasAskedAfterThePurge) {
@@ -56,7 +56,7 @@ TEST(PurgeIndex, JudgesByWhatWasAskedAfterThePurge) {
   index.apply(7, one(PurgeMode::kHard, PurgeScope::kTag, "blue"), 100);
   EXPECT_EQ(judge(index, before), PurgeStatus::kHardPurged);
   EXPECT_EQ(judge(index, after), PurgeStatus::kUnpurged);
-  EXPECT_EQ(index.check_object(before.subject(), {6, 0}).seq, 7U);
+  EXPECT_EQ(index.check_object_against_purges(before.subject(), {6, 0}).seq, 7U);
   EXPECT_EQ(index.applied_seq(), 0U);
   index.set_applied_seq(7);
   index.set_applied_seq(5);
@@ -68,14 +68,14 @@ TEST(PurgeIndex, SoftOnesMakeStaleAndHardOnesWin) {
   const Thing thing("https://h/a", "shop", {"red"}, 3);
   index.apply(4, one(PurgeMode::kSoft, PurgeScope::kTag, "red"), 1000);
   index.apply(6, one(PurgeMode::kSoft, PurgeScope::kSite, "shop"), 900);
-  const PurgeCheckResult soft = index.check_object(thing.subject(), {3, 0});
+  const PurgeCheckResult soft = index.check_object_against_purges(thing.subject(), {3, 0});
   EXPECT_EQ(soft.status, PurgeStatus::kSoftPurged);
   EXPECT_EQ(soft.seq, 6U);
   EXPECT_EQ(soft.stale_since_s, 900);
   index.apply(5, one(PurgeMode::kHard, PurgeScope::kUrl, "https://h/a"), 0);
   EXPECT_EQ(judge(index, thing), PurgeStatus::kHardPurged);
-  EXPECT_EQ(index.check_object(thing.subject(), {5, 0}).status, PurgeStatus::kSoftPurged);
-  EXPECT_TRUE(index.check_object(thing.subject(), {6, 0}).is_unpurged());
+  EXPECT_EQ(index.check_object_against_purges(thing.subject(), {5, 0}).status, PurgeStatus::kSoftPurged);
+  EXPECT_TRUE(index.check_object_against_purges(thing.subject(), {6, 0}).is_unpurged());
 }
 
 TEST(PurgeIndex, WhatIsBelowTheFloorIsUnsure) {
@@ -85,21 +85,21 @@ TEST(PurgeIndex, WhatIsBelowTheFloorIsUnsure) {
   EXPECT_EQ(judge(index, thing), PurgeStatus::kUnpurged);
   index.mark_purges_unknown_up_to(9);
   index.mark_purges_unknown_up_to(4);
-  EXPECT_EQ(index.purge_floor_seq(), 9U);
+  EXPECT_EQ(index.newest_evicted_purge_seq(), 9U);
   EXPECT_EQ(judge(index, thing), PurgeStatus::kUnknown);
   // Whoever handed it on had applied all of that.
-  EXPECT_TRUE(index.check_object(thing.subject(), {3, 9}).is_unpurged());
+  EXPECT_TRUE(index.check_object_against_purges(thing.subject(), {3, 9}).is_unpurged());
   index.apply(10, one(PurgeMode::kHard, PurgeScope::kTag, "red"), 0);
-  EXPECT_EQ(index.check_object(thing.subject(), {3, 10}).status, PurgeStatus::kHardPurged);
+  EXPECT_EQ(index.check_object_against_purges(thing.subject(), {3, 10}).status, PurgeStatus::kHardPurged);
 }
 
 // Who has judged something asks again when this has changed, and only then.
 TEST(PurgeIndex, CountsWhatMayChangeAJudgement) {
   PurgeIndex index({.seed = kSeed});
-  std::uint64_t changes = index.change_count();
+  std::uint64_t changes = index.index_version();
   EXPECT_GT(changes, 0U);
   const auto has_changed = [&] {
-    return std::exchange(changes, index.change_count()) != index.change_count();
+    return std::exchange(changes, index.index_version()) != index.index_version();
   };
   index.apply(4, one(PurgeMode::kSoft, PurgeScope::kUrl, "https://h/a"), 0);
   EXPECT_TRUE(has_changed());
@@ -107,9 +107,9 @@ TEST(PurgeIndex, CountsWhatMayChangeAJudgement) {
   EXPECT_FALSE(has_changed());
   index.mark_purges_unknown_up_to(3);
   EXPECT_TRUE(has_changed());
-  index.set_purges_missing(true);
+  index.set_has_missing_purges(true);
   EXPECT_TRUE(has_changed());
-  index.set_purges_missing(false);
+  index.set_has_missing_purges(false);
   EXPECT_TRUE(has_changed());
   const SitePurgeCutoff renamed[] = {{site_id_from_name("shop"), index.newest_purge_seq()}};
   index.invalidate_sites(renamed);
@@ -144,10 +144,11 @@ TEST(PurgeIndex, AFloodForOneSiteMakesOnlyThatSiteUnsure) {
     for (std::uint64_t seq = 4; seq <= 1000; ++seq)
       index.apply(seq, one(PurgeMode::kHard, scope, "https://b/" + std::to_string(seq) + "/x", "blog"), 0);
     EXPECT_LE(index.record_count(), 100U);
-    EXPECT_EQ(index.purge_floor_seq(), 0U);
+    EXPECT_EQ(index.newest_evicted_purge_seq(), 0U);
     EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 1)), PurgeStatus::kUnpurged);
     EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {"everywhere"}, 1)), PurgeStatus::kHardPurged);
-    EXPECT_EQ(index.check_object(Thing("https://h/a", "bank", {"rates"}, 1).subject(), {1, 0}).stale_since_s,
+    EXPECT_EQ(index.check_object_against_purges(Thing("https://h/a", "bank", {"rates"}, 1).subject(), {1, 0})
+                  .stale_since_s,
               77);
     for (std::uint64_t seq = 4; seq <= 1000; ++seq) {
       const std::string name = "https://b/" + std::to_string(seq) + "/x";
@@ -173,15 +174,15 @@ TEST(PurgeIndex, TooManyRecordsRaiseTheFloor) {
   for (std::uint64_t seq = 1; seq <= 1000; ++seq)
     index.apply(seq, one(PurgeMode::kHard, PurgeScope::kTag, "tag-" + std::to_string(seq)), 0);
   EXPECT_LE(index.record_count(), 100U);
-  EXPECT_GT(index.overflow_count(), 0U);
-  EXPECT_GE(index.purge_floor_seq(), 900U);
-  EXPECT_LT(index.purge_floor_seq(), 1000U);
+  EXPECT_GT(index.record_limit_overflow_count(), 0U);
+  EXPECT_GE(index.newest_evicted_purge_seq(), 900U);
+  EXPECT_LT(index.newest_evicted_purge_seq(), 1000U);
   // None is forgotten: either it is known, or what is older is not trusted.
   for (std::uint64_t seq = 1; seq <= 1000; ++seq) {
     const Thing thing("https://h/a", "shop", {"tag-" + std::to_string(seq)}, seq - 1);
     EXPECT_NE(judge(index, thing), PurgeStatus::kUnpurged) << seq;
   }
-  const Thing young("https://h/a", "shop", {"tag-1"}, index.purge_floor_seq());
+  const Thing young("https://h/a", "shop", {"tag-1"}, index.newest_evicted_purge_seq());
   EXPECT_EQ(judge(index, young), PurgeStatus::kUnpurged);
 }
 
@@ -346,7 +347,7 @@ TEST(PurgeIndex, ASiteWhoseNamesHaveChangedLosesWhatPurgesMayNotFind) {
   const SitePurgeCutoff renamed[] = {{site_id_from_name("shop"), index.newest_purge_seq()}};
   index.invalidate_sites(renamed);
   EXPECT_EQ(judge(index, thing), PurgeStatus::kHardPurged);
-  EXPECT_TRUE(index.check_object(thing.subject(), {4, 5}).is_unpurged())
+  EXPECT_TRUE(index.check_object_against_purges(thing.subject(), {4, 5}).is_unpurged())
       << "another edge has judged it by that purge";
   EXPECT_EQ(judge(index, other), PurgeStatus::kUnpurged);
 }
@@ -370,8 +371,8 @@ TEST(PurgeIndex, ReadersNeverMissWhatWasApplied) {
         const std::string key = "https://h/" + std::to_string(seq) + "/x";
         const PurgeableObjectInfo by_tag{"https://other/", 1, 2, tags.view()};
         const PurgeableObjectInfo by_prefix{key, hash_bytes(key), 2, {}};
-        if (index.check_object(by_tag, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
-        if (index.check_object(by_prefix, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
+        if (index.check_object_against_purges(by_tag, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
+        if (index.check_object_against_purges(by_prefix, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
         looked.fetch_add(1);
       }
     });

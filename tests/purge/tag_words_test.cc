@@ -9,7 +9,7 @@ namespace {
 
 std::vector<std::uint64_t> hashes(const TagList& list) {
   std::vector<std::uint64_t> all;
-  for (std::size_t i = 0; i < list.view().size(); ++i) all.push_back(mask_tag_source_bit(list.view()[i]));
+  for (std::size_t i = 0; i < list.view().size(); ++i) all.push_back(normalize_tag_hash(list.view()[i]));
   return all;
 }
 

@@ -26,7 +26,7 @@ double mean_error(const Trace& trace, MissRatioCurve& curve) {
   for (double share = 0.002; share < 1; share *= 1.6) {
     sizes.push_back(static_cast<std::uint64_t>(share * static_cast<double>(trace.footprint_bytes())));
   }
-  const MissRatioCurve::Curve found = curve.evaluate_at(sizes);
+  const MissRatioCurve::Curve found = curve.estimate_miss_ratios(sizes);
   EXPECT_EQ(found.points.size(), sizes.size());
   double sum = 0;
   double before = 1;
@@ -54,7 +54,7 @@ TEST(MissRatioCurve, IsExactWhenAllKeysAreSampled) {
     const Trace trace = generate(test::mix_of("zipf-1.0"), 2000, 50'000, seed);
     MissRatioCurve curve(kPlenty);
     play(trace, curve);
-    EXPECT_EQ(curve.evaluate_at({}).rate, 1);
+    EXPECT_EQ(curve.estimate_miss_ratios({}).rate, 1);
     EXPECT_LT(mean_error(trace, curve), 0.01) << "steps of a twelfth, and a batch that is not in yet";
   }
 }
@@ -64,7 +64,7 @@ TEST(MissRatioCurve, FollowsRealCachesFromAFewSamples) {
     const Trace trace = generate(mix, 50'000, 400'000, 11);
     MissRatioCurve curve(256U << 10U);  // 0.1 % of 256 MiB
     play(trace, curve);
-    const MissRatioCurve::Curve now = curve.evaluate_at({});
+    const MissRatioCurve::Curve now = curve.estimate_miss_ratios({});
     EXPECT_LT(now.rate, 0.2);
     EXPECT_LE(now.samples, 4096U);
     EXPECT_NEAR(now.requests, 400'000, 2000);
@@ -75,7 +75,7 @@ TEST(MissRatioCurve, FollowsRealCachesFromAFewSamples) {
 TEST(MissRatioCurve, TakesNoMoreMemoryThanItMay) {
   for (std::size_t memory = 1000; memory < 4'000'000; memory = memory * 3 / 2) {
     const MissRatioCurve curve(memory);
-    const bool samples = curve.evaluate_at({}).rate > 0;
+    const bool samples = curve.estimate_miss_ratios({}).rate > 0;
     EXPECT_TRUE(!samples || curve.footprint_bytes() <= memory) << memory;
     EXPECT_TRUE(samples || memory < 32'000) << memory;
   }
@@ -86,8 +86,8 @@ TEST(MissRatioCurve, WithTooLittleMemoryItSamplesNothing) {
   MissRatioSampler sampler(curve);
   for (std::uint64_t i = 0; i < 10'000; ++i) record(sampler, i, 100);
   const std::uint64_t size = 1000;
-  EXPECT_TRUE(curve.evaluate_at({&size, 1}).points.empty());
-  EXPECT_EQ(curve.evaluate_at({}).rate, 0);
+  EXPECT_TRUE(curve.estimate_miss_ratios({&size, 1}).points.empty());
+  EXPECT_EQ(curve.estimate_miss_ratios({}).rate, 0);
 }
 
 TEST(MissRatioCurve, ForgetsWhatWasLongAgo) {
@@ -97,9 +97,9 @@ TEST(MissRatioCurve, ForgetsWhatWasLongAgo) {
   MissRatioSampler sampler(curve);
   // Round and round: with half of the room nothing is found.
   for (ObjectId i = 0; i < 200'000; ++i) record(sampler, hash_of(i % 1000), 1000);
-  EXPECT_GT(curve.evaluate_at({&size, 1}).points.at(0).miss_ratio, 0.9);
+  EXPECT_GT(curve.estimate_miss_ratios({&size, 1}).points.at(0).miss_ratio, 0.9);
   for (ObjectId i = 0; i < 3'000'000; ++i) record(sampler, hash_of(i % 400), 1000);
-  EXPECT_LT(curve.evaluate_at({&size, 1}).points.at(0).miss_ratio, 0.1);
+  EXPECT_LT(curve.estimate_miss_ratios({&size, 1}).points.at(0).miss_ratio, 0.1);
 }
 
 TEST(MissRatioCurve, TakesSamplesFromManyThreads) {
@@ -112,9 +112,9 @@ TEST(MissRatioCurve, TakesSamplesFromManyThreads) {
     });
   }
   const std::uint64_t size = 1'000'000;
-  for (int i = 0; i < 100; ++i) curve.evaluate_at({&size, 1});
+  for (int i = 0; i < 100; ++i) curve.estimate_miss_ratios({&size, 1});
   for (std::thread& thread : threads) thread.join();
-  const MissRatioCurve::Curve now = curve.evaluate_at({&size, 1});
+  const MissRatioCurve::Curve now = curve.estimate_miss_ratios({&size, 1});
   EXPECT_NEAR(now.requests, 160'000, 100);
   EXPECT_LT(now.points.at(0).miss_ratio, 0.01);
 }

@@ -10,7 +10,7 @@
 namespace meridian::sim {
 
 // What the simulated origin has: a few resources, so that everything happens to the same ones, and how purges
-// call them. What a purge means is decided by wire::matches(), the reference.
+// call them. What a purge means is decided by wire::purge_matches_object(), the reference.
 struct Resource {
   std::string host;
   std::string path;
@@ -42,7 +42,7 @@ inline const std::vector<Resource>& catalogue() {
 inline bool purge_matches(const wire::Purge& purge, const Resource& resource) {
   const std::string key = resource.key();
   const std::vector<std::string_view> tags(resource.tags.begin(), resource.tags.end());
-  return wire::matches(purge, {key, resource.site, tags});
+  return wire::purge_matches_object(purge, {key, resource.site, tags});
 }
 
 }  // namespace meridian::sim

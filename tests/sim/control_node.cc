@@ -29,7 +29,7 @@ LogEntry first_entry() {
 
 // In the order in which a Program makes them.
 struct ControlNode::Running final : private control::LogObserver {
-  Running(ControlNode& node, stats::Registry& registry)
+  Running(ControlNode& node, stats::MetricsRegistry& registry)
       : watcher(node.watcher_),
         name(node.machine_.name()),
         life(node.life_),
@@ -39,9 +39,10 @@ struct ControlNode::Running final : private control::LogObserver {
         leadership(*loop, store, log, node.tuning_.window),
         streams(*loop, log, node.tuning_.streams),
         rates({}),
-        rollout(*loop, log, leadership, kEdgeSilenceMs, [] { return std::vector<control::ObservedEdge>(); }),
+        rollout(*loop, log, leadership, kEdgeSilenceMs,
+                [] { return std::vector<control::RolloutEdgeStatus>(); }),
         handlers(control::RouteHandlers::Dependencies{*loop, store, log, streams, registry, rates, rollout}),
-        api(*loop, log, rates, handlers.table_by_group()),
+        api(*loop, log, rates, handlers.handlers_by_route_group()),
         server(*loop, api, {}) {
     log.add_observer(*this);
     store.set_cut_off(node.is_cut_off_);
@@ -75,7 +76,7 @@ struct ControlNode::Running final : private control::LogObserver {
   control::ApiServer server;
 };
 
-ControlNode::ControlNode(Internet& internet, Machine& machine, Etcd& etcd, stats::Registry& registry,
+ControlNode::ControlNode(Internet& internet, Machine& machine, Etcd& etcd, stats::MetricsRegistry& registry,
                          NodeWatcher& watcher, const Tuning& tuning)
     : internet_(internet),
       machine_(machine),

@@ -40,7 +40,7 @@ class ControlNode {
     control::EdgeEventStreams::Limits streams;
     SimStore::Faults faults;
   };
-  ControlNode(Internet& internet, Machine& machine, Etcd& etcd, stats::Registry& registry,
+  ControlNode(Internet& internet, Machine& machine, Etcd& etcd, stats::MetricsRegistry& registry,
               NodeWatcher& watcher, const Tuning& tuning);
   ~ControlNode();
 
@@ -58,7 +58,7 @@ class ControlNode {
   Internet& internet_;
   Machine& machine_;
   Etcd& etcd_;
-  stats::Registry& registry_;
+  stats::MetricsRegistry& registry_;
   NodeWatcher& watcher_;
   const Tuning tuning_;
   SimNetwork network_;

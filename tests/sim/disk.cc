@@ -38,7 +38,7 @@ class SimDisk::File final : public ssd::DiskFile {
     ++disk_.syncs_;
     return 0;
   }
-  bool writable() const override { return true; }
+  bool is_writable() const override { return true; }
 
  private:
   SimDisk& disk_;

@@ -14,10 +14,10 @@ EdgeLink::EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index,
       soon_(loop, [this] { take_lines(); }),
       retry_(loop, [this] { connect(); }) {
   for (Machine* const node : nodes) {
-    clients_.push_back(std::make_unique<http::Client>(
+    clients_.push_back(std::make_unique<http::HttpClient>(
         loop, resolver_, http::ServerEndpoint{node->ip().ip(), kApiPort, nullptr}));
   }
-  state_.open();
+  state_.load_stored_state();
 }
 
 void EdgeLink::start() { connect(); }
@@ -34,11 +34,11 @@ void EdgeLink::connect() {
   is_first_ = true;
   says_where_ = !query.empty();
   is_answered_ = false;
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { is_answered_ = head.status == 200; };
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
   handlers.on_end = [this](const Result<void>&) { again(); };
-  http::Client& client = *clients_[machine_.dice().below(clients_.size())];
+  http::HttpClient& client = *clients_[machine_.dice().below(clients_.size())];
   stream_ = client.send_streaming(std::move(request), std::move(handlers));
 }
 
@@ -50,23 +50,24 @@ void EdgeLink::on_bytes(std::string_view bytes) {
   soon_.schedule();
 }
 
-void EdgeLink::mangle(std::vector<wire::Event>& events) {
+void EdgeLink::mangle(std::vector<wire::ControlStreamEvent>& events) {
   Dice& dice = machine_.dice();
   const auto strikes = [&] { return dice.below(1000) < mangle_permille_; };
   // What a server begins its answer with stays where it is: who follows may rely on that.
   for (std::size_t i = is_first_ ? 1 : 0; i < events.size(); ++i) {
-    if (strikes()) events.insert(events.begin() + static_cast<std::ptrdiff_t>(i), wire::Event(events[i]));
+    if (strikes())
+      events.insert(events.begin() + static_cast<std::ptrdiff_t>(i), wire::ControlStreamEvent(events[i]));
     if (i > 1 && strikes()) std::swap(events[i - 1], events[i]);
     if (!past_.empty() && strikes()) events.push_back(past_[dice.below(past_.size())]);
     if (strikes()) events.erase(events.begin() + static_cast<std::ptrdiff_t>(i));
   }
-  for (const wire::Event& event : events) {
+  for (const wire::ControlStreamEvent& event : events) {
     if (past_.size() < 64) past_.push_back(event);
   }
 }
 
 void EdgeLink::take_lines() {
-  std::vector<wire::Event> events;
+  std::vector<wire::ControlStreamEvent> events;
   bool is_broken = false;
   std::size_t at = 0;
   for (std::size_t end = 0; (end = pending_.find('\n', at)) != std::string::npos; at = end + 1) {

@@ -32,17 +32,17 @@ class EdgeLink {
   void connect();
   void on_bytes(std::string_view bytes);
   void take_lines();
-  void mangle(std::vector<wire::Event>& events);
+  void mangle(std::vector<wire::ControlStreamEvent>& events);
   void again();
 
   Machine& machine_;
   edge::PurgeIndexSink sink_;
   edge::ControlState state_;
   Literals resolver_;
-  std::vector<std::unique_ptr<http::Client>> clients_;
-  std::unique_ptr<Operation> stream_;
+  std::vector<std::unique_ptr<http::HttpClient>> clients_;
+  std::unique_ptr<AsyncOperation> stream_;
   std::string pending_;
-  std::vector<wire::Event> past_;  // events that were taken, for saying them again
+  std::vector<wire::ControlStreamEvent> past_;  // events that were taken, for saying them again
   std::uint64_t mangle_permille_ = 0;
   bool is_first_ = true;
   bool says_where_ = false;  // the request that is answered

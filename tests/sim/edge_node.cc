@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "edge/purge/local_purges.h"
+#include "edge/purge/local_purge_applier.h"
 #include "edge/purge/purge_index.h"
 #include "edge/worker/worker.h"
 #include "lib/base/check.h"
@@ -98,7 +98,7 @@ struct EdgeNode::Running {
 
   RamTier ram;
   edge::PurgeIndex purges;
-  edge::LocalPurges local_purges{purges};
+  edge::LocalPurgeApplier local_purges{purges};
   MissRatioCurve miss_ratio{0};
   std::unique_ptr<edge::ColdTiers> cold;
   edge::FillTable fills;
@@ -166,7 +166,7 @@ void EdgeNode::be_calm() {
 
 Ref<const Object> EdgeNode::copy_of(const Resource& resource) const {
   const std::string key = resource.key();
-  const Ref<const Object> found = running_->ram.find(hash_of_key(key), key);
+  const Ref<const Object> found = running_->ram.find(hash_cache_key(key), key);
   // Anew, as SSD and memcached make it: what was noted in memory is not there.
   return found ? found->with_new_head(found->meta(), found->head()) : Ref<Object>();
 }

@@ -28,7 +28,7 @@ class EdgeNode {
   // What all lives of all edges share; nothing of it says how they behave.
   struct Ground {
     Internet& internet;
-    stats::Registry& registry;
+    stats::MetricsRegistry& registry;
     stats::ThreadCounters& sheet;
     edge::AccessLog& log;
     std::vector<Machine*> control;

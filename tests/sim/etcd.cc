@@ -183,8 +183,8 @@ void SimStore::append(const LogHead& after, std::vector<LogEntry> entries,
       AppendResult{AppendStatus::kUnavailable, {}, "no answer in time"}, std::move(done));
 }
 
-void SimStore::read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
-                    Done<std::vector<LogEntry>> done) {
+void SimStore::read_entries_after(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+                                  Done<std::vector<LogEntry>> done) {
   ask<Result<std::vector<LogEntry>>>(
       freshness == ReadConsistency::kLatest,
       [&source = contents(freshness), after, most]() -> Result<std::vector<LogEntry>> {
@@ -223,7 +223,8 @@ void SimStore::load_snapshot(ReadConsistency freshness, Done<std::optional<LogSn
       no_answer<std::optional<LogSnapshot>>(), std::move(done));
 }
 
-void SimStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) {
+void SimStore::initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
+                                     Done<LogHead> done) {
   ask<Result<LogHead>>(
       true,
       [&etcd = etcd_, base = std::move(base), epoch]() -> Result<LogHead> {

@@ -109,15 +109,15 @@ class SimStore final : public control::LogStore {
 
   void append(const control::LogHead& after, std::vector<control::LogEntry> entries,
               std::function<void(control::AppendResult)> done) override;
-  void read(std::uint64_t after, std::size_t most, control::ReadConsistency freshness,
-            Done<std::vector<control::LogEntry>> done) override;
+  void read_entries_after(std::uint64_t after, std::size_t most, control::ReadConsistency freshness,
+                          Done<std::vector<control::LogEntry>> done) override;
   void read_log_head(control::ReadConsistency freshness, Done<control::LogHead> done) override;
-  void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
+  void set_change_callback(std::function<void()> changed) override { changed_ = std::move(changed); }
   void compact(control::LogSnapshot base, Done<void> done) override;
   void load_snapshot(control::ReadConsistency freshness,
                      Done<std::optional<control::LogSnapshot>> done) override;
-  void restore(std::optional<control::LogSnapshot> base, std::uint64_t epoch,
-               Done<control::LogHead> done) override;
+  void initialize_for_import(std::optional<control::LogSnapshot> base, std::uint64_t epoch,
+                             Done<control::LogHead> done) override;
   void acquire_lease(std::string node, Done<control::Lease> done) override;
   void renew_lease(const control::Lease& lease, Done<void> done) override;
   void release_lease(const control::Lease& lease, Done<void> done) override;

@@ -30,8 +30,8 @@ wire::Purge purge_of(const Resource& resource, Dice& dice) {
 }  // namespace
 
 Grounds::Grounds()
-    : control(stats::Registry::create(stats::Program::kControl, "sim")),
-      edges(stats::Registry::create(stats::Program::kEdge, "sim")),
+    : control(stats::MetricsRegistry::create(stats::Program::kControl, "sim")),
+      edges(stats::MetricsRegistry::create(stats::Program::kEdge, "sim")),
       sheet(edges->add_thread_counters()),
       log(*edge::AccessLog::open({})) {}
 
@@ -375,9 +375,9 @@ void Fleet::check_end() {
   for (const auto& node : nodes_) {
     const std::string& name = node->machine().name();
     log_checker_.compare(name, *node->log()->state());
-    if (!node->log()->is_current())
+    if (!node->log()->is_up_to_date())
       findings_.add("it recovers", name + " does not follow: " + node->log()->not_current_reason());
-    if (node->log()->state()->seq() != etcd_.leader().head.seq)
+    if (node->log()->state()->last_applied_seq() != etcd_.leader().head.seq)
       findings_.add("it recovers", name + " is behind");
   }
   const std::uint64_t last = nodes_[0]->log()->state()->last_seq_sent_to_edges();

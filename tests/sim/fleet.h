@@ -19,8 +19,8 @@ namespace meridian::sim {
 // What all schedules of a process share; it counts, and nobody reads the counts.
 struct Grounds {
   Grounds();
-  const std::unique_ptr<stats::Registry> control;
-  const std::unique_ptr<stats::Registry> edges;
+  const std::unique_ptr<stats::MetricsRegistry> control;
+  const std::unique_ptr<stats::MetricsRegistry> edges;
   stats::ThreadCounters& sheet;
   const std::unique_ptr<edge::AccessLog> log;
 };

@@ -25,24 +25,26 @@ void Findings::add(const std::string& check, const std::string& what) {
 
 const std::string& LogChecker::fold(std::uint64_t seq) {
   if (const auto found = folds_.find(seq); found != folds_.end()) return found->second;
-  ClusterState state = folded_.seq() <= seq ? folded_ : ClusterState();
-  for (std::uint64_t next = state.seq(); next < seq; ++next) (void)state.apply(etcd_.all_entries()[next]);
-  if (state.seq() > folded_.seq()) folded_ = state;
-  return folds_[seq] = state.to_text();
+  ClusterState state = folded_.last_applied_seq() <= seq ? folded_ : ClusterState();
+  for (std::uint64_t next = state.last_applied_seq(); next < seq; ++next)
+    (void)state.apply(etcd_.all_entries()[next]);
+  if (state.last_applied_seq() > folded_.last_applied_seq()) folded_ = state;
+  return folds_[seq] = state.to_snapshot_json();
 }
 
 void LogChecker::on_state(const std::string& node, std::uint64_t life, const ClusterState& state) {
   Seen& seen = seen_[node];
-  const std::string who = node + " at " + std::to_string(state.seq());
-  if (seen.life == life && (state.seq() < seen.seq || state.epoch() < seen.epoch))
+  const std::string who = node + " at " + std::to_string(state.last_applied_seq());
+  if (seen.life == life && (state.last_applied_seq() < seen.seq || state.leader_epoch() < seen.epoch))
     findings_.add("versions never go back", who + " after " + std::to_string(seen.seq));
-  seen = {life, state.seq(), state.epoch(), state.chain_checksum()};
-  if (state.seq() > etcd_.all_entries().size()) {
+  seen = {life, state.last_applied_seq(), state.leader_epoch(), state.edge_entries_running_checksum()};
+  if (state.last_applied_seq() > etcd_.all_entries().size()) {
     findings_.add("state equals the log", who + " is ahead of what was ever appended");
     return;
   }
-  const auto [first, is_new] = chains_.emplace(state.seq(), state.chain_checksum());
-  if (!is_new && first->second != state.chain_checksum())
+  const auto [first, is_new] =
+      chains_.emplace(state.last_applied_seq(), state.edge_entries_running_checksum());
+  if (!is_new && first->second != state.edge_entries_running_checksum())
     findings_.add("state equals the log", who + " has another chain than another node");
   if (world_.seed() % 4 == 0) compare(node, state);
 }
@@ -55,8 +57,8 @@ void LogChecker::on_put_back(std::uint64_t seq) {
 }
 
 void LogChecker::compare(const std::string& node, const ClusterState& state) {
-  if (state.to_text() != fold(state.seq()))
-    findings_.add("state equals the log", node + " at " + std::to_string(state.seq()));
+  if (state.to_snapshot_json() != fold(state.last_applied_seq()))
+    findings_.add("state equals the log", node + " at " + std::to_string(state.last_applied_seq()));
 }
 
 void LogChecker::on_leaders_write(const std::string& node, std::uint64_t epoch, std::uint64_t seq) {
@@ -81,7 +83,7 @@ void LogChecker::check_history() {
     if (!entry.key.empty() && !keys.insert(entry.key).second)
       findings_.add("a key is used once", what + " has the key " + entry.key + " again");
     if (ClusterState::is_sent_to_edges(entry.kind))
-      chain = wire::next_chain_checksum(chain, entry.seq, entry.time_ms, entry.kind, entry.payload);
+      chain = wire::extend_log_checksum(chain, entry.seq, entry.time_ms, entry.kind, entry.payload);
     const auto known = chains_.find(entry.seq);
     if (known != chains_.end() && known->second != chain)
       findings_.add("state equals the log", "another chain than that of the entries up to " + what);

@@ -107,9 +107,9 @@ class SimStream final : public Stream {
     internet_.send(out_, {}, true, false);
   }
   void reset_on_close() override { reset_on_close_ = true; }
-  const TlsInfo* tls() const override { return nullptr; }
-  const SocketAddress& peer() const override { return peer_; }
-  const SocketAddress& local() const override { return local_; }
+  const TlsInfo* tls_info() const override { return nullptr; }
+  const SocketAddress& peer_address() const override { return peer_; }
+  const SocketAddress& local_address() const override { return local_; }
   bool is_unfit_for_reuse() const override { return can_read(); }
   int fd() const override { return -1; }
 
@@ -284,7 +284,7 @@ struct Attempt {
   std::unique_ptr<Stream> stream;
 };
 
-class Connecting final : public Operation {
+class Connecting final : public AsyncOperation {
  public:
   Connecting(EventLoop& loop, std::int64_t timeout_ms, ConnectCallback done)
       : done_(std::move(done)),
@@ -324,8 +324,8 @@ class Connecting final : public Operation {
 
 }  // namespace
 
-std::unique_ptr<Operation> SimNetwork::connect(EventLoop& loop, const SocketAddress& address,
-                                               const ConnectOptions& options, ConnectCallback done) {
+std::unique_ptr<AsyncOperation> SimNetwork::connect(EventLoop& loop, const SocketAddress& address,
+                                                    const ConnectOptions& options, ConnectCallback done) {
   auto operation = std::make_unique<Connecting>(loop, options.timeout_ms, std::move(done));
   Connecting* const connecting = operation.get();
   Internet& internet = internet_;

@@ -70,11 +70,11 @@ class Internet {
 };
 
 // The internet as the loops of one machine see it.
-class SimNetwork final : public Network {
+class SimNetwork final : public StreamConnector {
  public:
   SimNetwork(Internet& internet, Machine& machine) : internet_(internet), machine_(machine) {}
-  std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, ConnectCallback done) override;
+  std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
+                                          const ConnectOptions& options, ConnectCallback done) override;
 
  private:
   Internet& internet_;

@@ -14,7 +14,7 @@ namespace meridian::sim {
 // The origin: it knows what it has answered and when it was asked, and each answer says which one it is
 // (X-Answer). Resources change; answers take their time, and now and then fail. A real HTTP server on the
 // simulated network.
-class Origin final : private http::ConnectionHost {
+class Origin final : private http::ServerConnectionOwner {
  public:
   struct Answer {
     std::size_t resource = 0;

@@ -30,7 +30,7 @@ void PurgeChecker::read_log() {
   for (; read_ < etcd_.all_entries().size(); ++read_) {
     const control::LogEntry& entry = etcd_.all_entries()[read_];
     (void)state_.apply(entry);
-    chains_.push_back(state_.chain_checksum());
+    chains_.push_back(state_.edge_entries_running_checksum());
     if (entry.kind == "era") {
       awaits_era_ = false;
       if (state_.era() > latest_era_) least_ = entry.seq;

@@ -8,7 +8,7 @@ namespace meridian::sim {
 Purgers::Purgers(EventLoop& loop, Machine& machine, std::vector<Machine*> nodes)
     : loop_(loop), machine_(machine) {
   for (Machine* const node : nodes) {
-    clients_.push_back(std::make_unique<http::Client>(
+    clients_.push_back(std::make_unique<http::HttpClient>(
         loop, resolver_, http::ServerEndpoint{node->ip().ip(), kApiPort, nullptr}));
   }
 }
@@ -24,7 +24,7 @@ void Purgers::purge(wire::Purge purge) {
 }
 
 void Purgers::ask(AskedPurge& purge, int attempts_left) {
-  http::Client& client = *clients_[machine_.dice().below(clients_.size())];
+  http::HttpClient& client = *clients_[machine_.dice().below(clients_.size())];
   http::ClientRequest request;
   request.method = "POST";
   request.target = "/v1/purges";

@@ -15,7 +15,7 @@ namespace meridian::sim {
 // Addresses as they stand: nobody has a name here.
 class Literals final : public Resolver {
  public:
-  std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port, Done done) override {
+  std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port, Done done) override {
     auto address = SocketAddress::from_ip(host, port);
     if (address) {
       done(std::vector<SocketAddress>{*address});
@@ -53,9 +53,9 @@ class Purgers {
   EventLoop& loop_;
   Machine& machine_;
   Literals resolver_;
-  std::vector<std::unique_ptr<http::Client>> clients_;
+  std::vector<std::unique_ptr<http::HttpClient>> clients_;
   std::vector<std::unique_ptr<AskedPurge>> asked_;
-  std::vector<std::unique_ptr<Operation>> operations_;
+  std::vector<std::unique_ptr<AsyncOperation>> operations_;
   std::vector<std::unique_ptr<Timer>> pauses_;
 };
 

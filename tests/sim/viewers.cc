@@ -16,7 +16,8 @@ Viewers::Way& Viewers::way_to(std::size_t edge, const std::string& host) {
   }
   Way way;
   way.resolver = std::make_unique<At>(edges_[edge]->ip());
-  way.client = std::make_unique<http::Client>(loop_, *way.resolver, http::ServerEndpoint{host, 80, nullptr});
+  way.client =
+      std::make_unique<http::HttpClient>(loop_, *way.resolver, http::ServerEndpoint{host, 80, nullptr});
   return ways_.emplace_back(name, std::move(way)).second;
 }
 
@@ -30,7 +31,7 @@ void Viewers::look_at(std::size_t edge, std::size_t resource) {
   request.target = wanted.path;
   request.timeout_ms = 10'000;
   request.idle_timeout_ms = 5'000;
-  http::Client::StreamHandlers handlers;
+  http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [served](const http::ResponseHead& head) {
     served->status = head.status;
     std::string scratch;

@@ -37,7 +37,7 @@ class Viewers {
   class At final : public Resolver {
    public:
     explicit At(const SocketAddress& address) : address_(address) {}
-    std::unique_ptr<Operation> resolve(const std::string&, std::uint16_t port, Done done) override {
+    std::unique_ptr<AsyncOperation> resolve(const std::string&, std::uint16_t port, Done done) override {
       SocketAddress address = address_;
       address.set_port(port);
       done(std::vector<SocketAddress>{address});
@@ -49,7 +49,7 @@ class Viewers {
   };
   struct Way {
     std::unique_ptr<At> resolver;
-    std::unique_ptr<http::Client> client;
+    std::unique_ptr<http::HttpClient> client;
   };
   Way& way_to(std::size_t edge, const std::string& host);
 
@@ -57,7 +57,7 @@ class Viewers {
   Machine& machine_;
   const std::vector<Machine*> edges_;
   std::vector<std::pair<std::string, Way>> ways_;
-  std::vector<std::unique_ptr<Operation>> operations_;
+  std::vector<std::unique_ptr<AsyncOperation>> operations_;
   std::uint64_t served_ = 0;
 };
 

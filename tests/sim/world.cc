@@ -101,7 +101,7 @@ Machine::Machine(World& world, std::string name, std::string region, const std::
       clock_(world),
       dice_(world.seed(), name_) {}
 
-SteppedLoop::SteppedLoop(Machine& machine, Network& network)
+SteppedLoop::SteppedLoop(Machine& machine, StreamConnector& network)
     : world_(machine.world()), loop_(*EventLoop::create(machine.clock(), network, machine.dice())) {
   world_.add(*loop_, machine);
 }

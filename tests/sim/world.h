@@ -119,7 +119,7 @@ class Machine {
 // A loop on a machine, stepped by the world while this lives.
 class SteppedLoop {
  public:
-  SteppedLoop(Machine& machine, Network& network);
+  SteppedLoop(Machine& machine, StreamConnector& network);
   ~SteppedLoop();
   SteppedLoop(const SteppedLoop&) = delete;
   SteppedLoop& operator=(const SteppedLoop&) = delete;

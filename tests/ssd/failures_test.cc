@@ -34,7 +34,7 @@ TEST_F(SsdFailures, FailedWritesAreMissesThenTheTierTakesNoMoreAndThenRecovers) 
     EXPECT_FALSE(harness.flush());
     EXPECT_FALSE(harness.get("lost")) << "its batch was not written";
   }
-  EXPECT_EQ(harness.ssd().state(), State::kReadOnly);
+  EXPECT_EQ(harness.ssd().health_state(), State::kReadOnly);
   EXPECT_NE(harness.ssd().failure_reason().find("write"), std::string::npos);
   EXPECT_FALSE(harness.ssd().put(test::object_of("refused", 1, 1000)));
   EXPECT_TRUE(harness.get("before")) << "reading goes on";
@@ -44,7 +44,7 @@ TEST_F(SsdFailures, FailedWritesAreMissesThenTheTierTakesNoMoreAndThenRecovers) 
   clock_.advance_ms(ssd::DiskHealth::kRetryMs);
   EXPECT_TRUE(harness.ssd().put(test::object_of("after", 1, 1000)));
   EXPECT_TRUE(harness.flush());
-  EXPECT_EQ(harness.ssd().state(), State::kOk);
+  EXPECT_EQ(harness.ssd().health_state(), State::kOk);
   EXPECT_EQ(harness.ssd().failure_reason(), "");
   EXPECT_TRUE(harness.get("after"));
 }
@@ -102,14 +102,14 @@ TEST_F(SsdFailures, FailedReadsAreMissesAndThenTheDiskIsLeftAlone) {
   disk_.fail_read = EIO;
   for (unsigned i = 0; i < ssd::DiskHealth::kMaxReadFailures; ++i)
     EXPECT_FALSE(harness.get("key " + std::to_string(i)));
-  EXPECT_EQ(harness.ssd().state(), State::kOff);
+  EXPECT_EQ(harness.ssd().health_state(), State::kOff);
   EXPECT_FALSE(harness.get("key 30"));
   EXPECT_EQ(harness.ssd().counters().read_errors, ssd::DiskHealth::kMaxReadFailures);
   EXPECT_GE(harness.ssd().counters().shed_reads, 1U);
   disk_.fail_read = 0;
   clock_.advance_ms(ssd::DiskHealth::kRetryMs);
   EXPECT_TRUE(harness.get("key 31"));
-  EXPECT_EQ(harness.ssd().state(), State::kOk);
+  EXPECT_EQ(harness.ssd().health_state(), State::kOk);
   EXPECT_TRUE(harness.get("key 0")) << "an error of the disk does not make it forget";
 }
 
@@ -147,7 +147,7 @@ TEST_F(SsdFailures, AReadOnlyDiskStillServes) {
   disk_.read_only = true;
   test::SsdHarness harness(options());
   ASSERT_TRUE(harness.is_open());
-  EXPECT_EQ(harness.ssd().state(), State::kReadOnly);
+  EXPECT_EQ(harness.ssd().health_state(), State::kReadOnly);
   EXPECT_TRUE(harness.get("key"));
   EXPECT_FALSE(harness.ssd().put(test::object_of("other", 1, 1000)));
   EXPECT_EQ(harness.ssd().begin_fill("other", {}, "", 5), nullptr);

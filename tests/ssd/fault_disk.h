@@ -198,7 +198,7 @@ class FaultFile final : public ssd::DiskFile {
     if (disk_.record) image_->events.push_back({true, 0, {}});
     return 0;
   }
-  bool writable() const override { return !disk_.read_only; }
+  bool is_writable() const override { return !disk_.read_only; }
 
  private:
   FaultDisk& disk_;

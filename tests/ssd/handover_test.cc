@@ -85,7 +85,7 @@ TEST(SsdHandover, IsTakenBackAsItWas) {
   EXPECT_TRUE(disk.bytes(test::kCacheFile) == before) << "it wrote before it was allowed to";
   old.ssd().remove(test::url_of(2));
   ASSERT_TRUE(old.ssd().reclaim_after_handover());
-  EXPECT_EQ(old.ssd().state(), ssd::DiskHealth::State::kOk);
+  EXPECT_EQ(old.ssd().health_state(), ssd::DiskHealth::State::kOk);
   // More than the tier holds, so that the cleaner has to work too.
   for (std::size_t i = 0; i < 600; ++i) {
     old.ssd().put(test::object_of("later " + std::to_string(i), 1, 30'000));
@@ -147,7 +147,7 @@ TEST(SsdHandover, ABodyThatIsArrivingGoesOn) {
     ASSERT_TRUE(old.ssd().may_contain_chunk(large, chunk));
     ASSERT_EQ(old.chunk(large, chunk).view(), view.substr(chunk * large.chunk_bytes, large.chunk_bytes));
   }
-  EXPECT_FALSE(next.ssd().may_contain(hash_of_key("key"))) << "it belongs to the first process alone";
+  EXPECT_FALSE(next.ssd().may_contain(hash_cache_key("key"))) << "it belongs to the first process alone";
   EXPECT_FALSE(std::filesystem::exists(folder.path("meridian.overflow")));
 }
 

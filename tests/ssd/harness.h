@@ -76,8 +76,8 @@ class SsdHarness {
   }
   SsdLookupResult find(std::string_view key) {
     Answer<SsdLookupResult> found(*loop_);
-    const SsdReadHandle read =
-        reader_->find(hash_of_key(key), key, [&](SsdLookupResult answer) { found.give(std::move(answer)); });
+    const SsdReadHandle read = reader_->find(hash_cache_key(key), key,
+                                             [&](SsdLookupResult answer) { found.give(std::move(answer)); });
     return found.await();
   }
   Ref<const Object> get(std::string_view key) {

@@ -57,7 +57,8 @@ TEST(SsdMounted, WithRoomItRunsInMemoryToo) {
     harness.ssd().put(test::object_of("last", 1, 20'000));
     harness.settle();
     const auto last = harness.get("last");
-    return last && test::is_whole(*last, "last") && harness.ssd().state() == ssd::DiskHealth::State::kOk;
+    return last && test::is_whole(*last, "last") &&
+           harness.ssd().health_state() == ssd::DiskHealth::State::kOk;
   });
   if (!done) GTEST_SKIP() << "mounts of its own are refused to this process";
   EXPECT_TRUE(*done);
@@ -78,7 +79,7 @@ TEST(SsdMounted, AReadOnlyFileSystemIsServedFrom) {
     }
     test::SsdHarness harness(test::small_options(folder.path()));
     const auto found = harness.get("key");
-    return harness.ssd().state() == ssd::DiskHealth::State::kReadOnly && found &&
+    return harness.ssd().health_state() == ssd::DiskHealth::State::kReadOnly && found &&
            test::is_whole(*found, "key") && !harness.ssd().put(test::object_of("other", 1, 100)) &&
            !harness.ssd().failure_reason().empty();
   });

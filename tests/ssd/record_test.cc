@@ -27,11 +27,11 @@ struct Written {
 
   explicit Written(const Keyring& keyring, RecordKind kind = RecordKind::kObject) {
     const SharedBytes slice = SharedBytes::from_static(body);
-    RecordSource source;
+    RecordToWrite source;
     source.header.kind = static_cast<std::uint8_t>(kind);
     source.header.key_id = keyring.current_key_id();
     source.header.key_bytes = 3;
-    source.header.key_hash = hash_of_key("key");
+    source.header.key_hash = hash_cache_key("key");
     source.header.fill_id = 9;
     source.header.fill_seq = meta.fill_seq;
     source.header.length = body.size();
@@ -62,7 +62,7 @@ TEST_P(SsdRecord, ComesBackAsItWasWritten) {
   EXPECT_EQ(view->body, written.body);
   EXPECT_EQ(view->meta, written.meta);
   EXPECT_EQ(view->header.fill_id, 9U);
-  EXPECT_EQ(record_index_hash(view->header), hash_of_key("key"));
+  EXPECT_EQ(record_index_hash(view->header), hash_cache_key("key"));
 }
 
 TEST_P(SsdRecord, AChunkHasNoHeadAndAHashOfItsOwn) {
@@ -71,7 +71,8 @@ TEST_P(SsdRecord, AChunkHasNoHeadAndAHashOfItsOwn) {
   ASSERT_TRUE(view);
   EXPECT_EQ(view->key, "key");
   EXPECT_EQ(view->body, written.body);
-  EXPECT_EQ(record_index_hash(view->header), chunk_index_hash(hash_of_key("key"), view->header.fill_id, 12));
+  EXPECT_EQ(record_index_hash(view->header),
+            chunk_index_hash(hash_cache_key("key"), view->header.fill_id, 12));
 }
 
 TEST_P(SsdRecord, IsValidNowhereElse) {

@@ -20,7 +20,7 @@ class SsdRemoval : public ::testing::Test {
   }
   // As the edge does: what is surely not there needs no removal.
   static void remove(test::SsdHarness& harness, const std::string& key) {
-    if (harness.ssd().may_contain(hash_of_key(key))) harness.ssd().remove(key);
+    if (harness.ssd().may_contain(hash_cache_key(key))) harness.ssd().remove(key);
   }
   // What the disk would bring back had the machine stopped here: nothing that was not synced.
   bool comes_back(const std::string& key) {
@@ -35,7 +35,7 @@ class SsdRemoval : public ::testing::Test {
   }
   std::string fill_until_evicted(test::SsdHarness& harness, const std::string& key) {
     std::string last;
-    for (int i = 0; i < 3000 && harness.ssd().may_contain(hash_of_key(key)); ++i) {
+    for (int i = 0; i < 3000 && harness.ssd().may_contain(hash_cache_key(key)); ++i) {
       last = "other " + std::to_string(i);
       harness.ssd().put(test::object_of(last, 1, 20'000));
       if (i % 20 == 0) harness.settle();
@@ -92,7 +92,7 @@ TEST_F(SsdRemoval, WhatWasGivenUpWithItsSegmentThatIsNotUsedAgainYet) {
   ASSERT_TRUE(harness.ssd().put(test::object_of("key", 1, 3000)));
   ASSERT_TRUE(harness.flush());
   const std::string last = fill_until_evicted(harness, "key");
-  ASSERT_FALSE(harness.ssd().may_contain(hash_of_key("key")));
+  ASSERT_FALSE(harness.ssd().may_contain(hash_cache_key("key")));
   EXPECT_EQ(disk_.bytes(test::kCacheFile).substr(ssd::FileLayout::kFirstSegment + ssd::kPageBytes, 4), "MSR1")
       << "the disk still has it";
   remove(harness, "key");
@@ -132,7 +132,7 @@ TEST_F(SsdRemoval, ASegmentIsGivenUpLaterWhenTheDiskDoesNotTakeIt) {
   disk_.fail_page_at = ssd::FileLayout::kFirstSegment;
   fill_until_evicted(harness, "key");
   EXPECT_EQ(disk_.fail_page_at, 0U) << "it was tried once in vain";
-  EXPECT_FALSE(harness.ssd().may_contain(hash_of_key("key")));
+  EXPECT_FALSE(harness.ssd().may_contain(hash_cache_key("key")));
   ASSERT_TRUE(harness.flush());
   EXPECT_FALSE(comes_back("key"));
 }

@@ -57,7 +57,7 @@ TEST(SsdTier, TheCallerMayDropAReadAtAnyTime) {
   int calls = 0;
   {
     const SsdReadHandle dropped =
-        harness.reader().find(hash_of_key("key"), "key", [&](const SsdLookupResult&) { ++calls; });
+        harness.reader().find(hash_cache_key("key"), "key", [&](const SsdLookupResult&) { ++calls; });
     EXPECT_EQ(harness.reader().reads_in_flight(), 1U);
   }
   disk.hold_reads(false);
@@ -300,7 +300,7 @@ TEST(SsdTier, ReadsThatTheKernelRefusesAreMissesAndThenTheDiskIsLeftAlone) {
   EXPECT_EQ(harness.ssd().counters().read_errors, ssd::DiskHealth::kMaxReadFailures);
   EXPECT_EQ(harness.ssd().counters().slow_reads, 0U);
   EXPECT_EQ(harness.reader().reads_in_flight(), 0U);
-  EXPECT_EQ(harness.ssd().state(), ssd::DiskHealth::State::kOff);
+  EXPECT_EQ(harness.ssd().health_state(), ssd::DiskHealth::State::kOff);
 }
 
 }  // namespace

@@ -13,8 +13,8 @@ using testing::HasSubstr;
 using testing::Not;
 
 // What both formats are made of.
-std::unique_ptr<Registry> busy_registry() {
-  auto registry = Registry::create(Program::kEdge, "1");
+std::unique_ptr<MetricsRegistry> busy_registry() {
+  auto registry = MetricsRegistry::create(Program::kEdge, "1");
   ThreadCounters& sheet = registry->add_thread_counters();
   sheet.add_n(kBytesOut, 1500);
   sheet.observe(kRequestDuration, 300, CacheResult::kHit);
@@ -44,7 +44,7 @@ TEST(OpenMetrics, WritesBoundsAsFloats) {
 }
 
 TEST(OpenMetrics, LeadsFromABucketToTheLatestTraceInIt) {
-  const auto registry = Registry::create(Program::kEdge, "1");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "1");
   ThreadCounters& one = registry->add_thread_counters();
   ThreadCounters& other = registry->add_thread_counters();
   for (ThreadCounters* const sheet : {&one, &other}) sheet->observe(kRequestDuration, 300, CacheResult::kHit);
@@ -67,10 +67,10 @@ TEST(PrometheusText, KeepsTheBoundsThatItHasAlwaysHad) {
 // Both formats ask for the lines of a family to stand together, and for each series to be there once.
 TEST(Text, HasEachFamilyAndSeriesOnce) {
   const auto registry = busy_registry();
-  const auto source = registry->add_source([](MetricSink& scrape) {
+  const auto source = registry->add_scrape_callback([](MetricSink& scrape) {
     for (const std::string_view site : {"b", "a", "b"}) {
-      scrape.set(SourcedMetric::kOriginRequests, 1, {site, "http://o"});
-      scrape.set(SourcedMetric::kOriginFailures, 2, {site, "http://o"});
+      scrape.report_value(SourcedMetric::kOriginRequests, 1, {site, "http://o"});
+      scrape.report_value(SourcedMetric::kOriginFailures, 2, {site, "http://o"});
     }
   });
   for (const TextFormat format : {TextFormat::kPrometheus, TextFormat::kOpenMetrics}) {
@@ -86,12 +86,12 @@ TEST(Text, HasEachFamilyAndSeriesOnce) {
 }
 
 TEST(Text, NumbersAreExactOrShort) {
-  const auto registry = Registry::create(Program::kEdge, "1");
-  const auto source = registry->add_source([](MetricSink& scrape) {
-    scrape.set(SourcedMetric::kCacheBytes, 1e12, {"whole"});
-    scrape.set(SourcedMetric::kCacheBytes, 0.1, {"part"});
-    scrape.set(SourcedMetric::kCacheBytes, -3, {"below"});
-    scrape.set(SourcedMetric::kCacheBytes, 1.0 / 0.0, {"endless"});
+  const auto registry = MetricsRegistry::create(Program::kEdge, "1");
+  const auto source = registry->add_scrape_callback([](MetricSink& scrape) {
+    scrape.report_value(SourcedMetric::kCacheBytes, 1e12, {"whole"});
+    scrape.report_value(SourcedMetric::kCacheBytes, 0.1, {"part"});
+    scrape.report_value(SourcedMetric::kCacheBytes, -3, {"below"});
+    scrape.report_value(SourcedMetric::kCacheBytes, 1.0 / 0.0, {"endless"});
   });
   const std::string text = registry->scrape_as_text();
   EXPECT_THAT(text, HasSubstr(R"({tier="whole"} 1000000000000)"));
@@ -102,10 +102,10 @@ TEST(Text, NumbersAreExactOrShort) {
 
 // Prometheus refuses a whole scrape for one value that is not UTF-8.
 TEST(Text, IsUtf8WhateverAFileIsCalled) {
-  const auto registry = Registry::create(Program::kEdge, "1");
-  const auto source = registry->add_source([](MetricSink& scrape) {
-    scrape.set(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xfcnchen.mmdb"});
-    scrape.set(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xc3\xbcnchen.mmdb"});
+  const auto registry = MetricsRegistry::create(Program::kEdge, "1");
+  const auto source = registry->add_scrape_callback([](MetricSink& scrape) {
+    scrape.report_value(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xfcnchen.mmdb"});
+    scrape.report_value(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xc3\xbcnchen.mmdb"});
   });
   const std::string text = registry->scrape_as_text();
   EXPECT_THAT(text, HasSubstr(R"({file="/geo/M?nchen.mmdb"})"));

@@ -20,7 +20,7 @@ double value_of(const std::string& text, const std::string& series) {
 }
 
 TEST(Registry, CountsUnderLabels) {
-  const auto registry = Registry::create(Program::kEdge, "1.2.3");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "1.2.3");
   ThreadCounters& sheet = registry->add_thread_counters();
   sheet.add(kRequests, CacheResult::kHit, status_class(200));
   sheet.add(kRequests, CacheResult::kHit, status_class(204));
@@ -37,7 +37,7 @@ TEST(Registry, CountsUnderLabels) {
 }
 
 TEST(Registry, SumsSheetsOfSeveralThreads) {
-  const auto registry = Registry::create(Program::kEdge, "v");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "v");
   constexpr int kThreads = 4;
   constexpr int kRounds = 20'000;
   std::vector<std::thread> threads;
@@ -59,7 +59,7 @@ TEST(Registry, SumsSheetsOfSeveralThreads) {
 }
 
 TEST(Registry, LevelsMoveUpAndDownAcrossSheets) {
-  const auto registry = Registry::create(Program::kEdge, "v");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "v");
   ThreadCounters& a = registry->add_thread_counters();
   ThreadCounters& b = registry->add_thread_counters();
   a.adjust_gauge(kConnections, +3, Transport::kTls);
@@ -70,7 +70,7 @@ TEST(Registry, LevelsMoveUpAndDownAcrossSheets) {
 }
 
 TEST(Registry, HistogramBucketsAreCumulativeAndScaled) {
-  const auto registry = Registry::create(Program::kEdge, "v");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "v");
   ThreadCounters& sheet = registry->add_thread_counters();
   sheet.observe(kRequestDuration, 100, CacheResult::kHit);         // on the first bound: inside it
   sheet.observe(kRequestDuration, 101, CacheResult::kHit);         // just above
@@ -90,11 +90,11 @@ TEST(Registry, HistogramBucketsAreCumulativeAndScaled) {
 
 TEST(Registry, RegisteredLabelsAreNamedAndBounded) {
   enum class Reason : std::uint8_t { kNone, kPrivate };
-  const auto registry = Registry::create(Program::kEdge, "v");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "v");
   const std::string_view names[] = {"stored", "private"};
   registry->register_labels(LabelSet::kNotStoredReason, names);
   ThreadCounters& sheet = registry->add_thread_counters();
-  sheet.add(kNotStored, label<NotStoredReason>(Reason::kPrivate));
+  sheet.add(kNotStored, to_label_value<NotStoredReason>(Reason::kPrivate));
   const std::string text = registry->scrape_as_text();
   EXPECT_EQ(value_of(text, R"(meridian_edge_not_stored_total{reason="private"})"), 1);
   EXPECT_EQ(value_of(text, R"(meridian_edge_not_stored_total{reason="stored"})"), 0);
@@ -104,14 +104,14 @@ TEST(Registry, RegisteredLabelsAreNamedAndBounded) {
 }
 
 TEST(Registry, SourcesAreAskedAtEachScrapeUntilDropped) {
-  const auto registry = Registry::create(Program::kEdge, "v");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "v");
   double objects = 1;
-  auto source = registry->add_source([&](MetricSink& scrape) {
-    scrape.set(SourcedMetric::kCacheObjects, objects, {"ram"});
-    scrape.set(SourcedMetric::kOriginRequests, 5, {"www", "http://a\"b\\c\n"});
+  auto source = registry->add_scrape_callback([&](MetricSink& scrape) {
+    scrape.report_value(SourcedMetric::kCacheObjects, objects, {"ram"});
+    scrape.report_value(SourcedMetric::kOriginRequests, 5, {"www", "http://a\"b\\c\n"});
   });
-  auto other =
-      registry->add_source([](MetricSink& scrape) { scrape.set(SourcedMetric::kCacheObjects, 10, {"ram"}); });
+  auto other = registry->add_scrape_callback(
+      [](MetricSink& scrape) { scrape.report_value(SourcedMetric::kCacheObjects, 10, {"ram"}); });
   EXPECT_EQ(value_of(registry->scrape_as_text(), R"(meridian_edge_cache_objects{tier="ram"})"), 11);
   objects = 2;
   const std::string text = registry->scrape_as_text();
@@ -124,11 +124,12 @@ TEST(Registry, SourcesAreAskedAtEachScrapeUntilDropped) {
 }
 
 TEST(Registry, ASourceWithWrongLabelsIsCountedAsABug) {
-  const auto registry = Registry::create(Program::kEdge, "v");
+  const auto registry = MetricsRegistry::create(Program::kEdge, "v");
   const std::uint64_t before = bug_count();
-  auto few = registry->add_source(
-      [](MetricSink& scrape) { scrape.set(SourcedMetric::kOriginRequests, 1, {"www"}); });
-  auto many = registry->add_source([](MetricSink& scrape) { scrape.set(SourcedMetric::kWorkers, 1, {"x"}); });
+  auto few = registry->add_scrape_callback(
+      [](MetricSink& scrape) { scrape.report_value(SourcedMetric::kOriginRequests, 1, {"www"}); });
+  auto many = registry->add_scrape_callback(
+      [](MetricSink& scrape) { scrape.report_value(SourcedMetric::kWorkers, 1, {"x"}); });
   const std::string text = registry->scrape_as_text();
   EXPECT_EQ(text.find("meridian_edge_origin_requests_total"), std::string::npos);
   EXPECT_EQ(text.find("meridian_edge_workers"), std::string::npos);
@@ -136,7 +137,7 @@ TEST(Registry, ASourceWithWrongLabelsIsCountedAsABug) {
 }
 
 TEST(Registry, EachProgramShowsItsOwnMetrics) {
-  const auto registry = Registry::create(Program::kOrigin, "v");
+  const auto registry = MetricsRegistry::create(Program::kOrigin, "v");
   const std::string text = registry->scrape_as_text();
   EXPECT_EQ(text.find("meridian_edge_"), std::string::npos);
   EXPECT_NE(text.find("meridian_origin_requests_total"), std::string::npos);
@@ -144,7 +145,7 @@ TEST(Registry, EachProgramShowsItsOwnMetrics) {
 }
 
 TEST(Registry, TellsOfTheProcess) {
-  const std::string text = Registry::create(Program::kEdge, "v")->scrape_as_text();
+  const std::string text = MetricsRegistry::create(Program::kEdge, "v")->scrape_as_text();
   EXPECT_GT(value_of(text, "process_resident_memory_bytes"), 1e6);
   EXPECT_GE(value_of(text, "process_virtual_memory_bytes"), value_of(text, "process_resident_memory_bytes"));
   EXPECT_GE(value_of(text, "process_open_fds"), 3);

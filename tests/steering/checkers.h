@@ -34,14 +34,14 @@ std::string in_every_cell(const SteeringMap& map, Check check) {
 inline std::string everybody_is_served(const SteeringMap& map) {
   return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
     unsigned sum = 0;
-    for (const SteeringShare& share : map.region_shares(of, area)) sum += share.parts;
+    for (const RegionTrafficShare& share : map.region_shares(of, area)) sum += share.parts;
     return sum == SteeringMap::kParts ? "" : "the shares are " + std::to_string(sum);
   });
 }
 
 inline std::string no_fence_is_broken(const SteeringMap& map, const SteeringSnapshot& now) {
   return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
-    for (const SteeringShare& share : map.region_shares(of, area)) {
+    for (const RegionTrafficShare& share : map.region_shares(of, area)) {
       const Region& region = region_of(now, map, share.region);
       if (!map.site_classes()[of].allows(region.name, region.country))
         return region.name + " may not serve it";
@@ -56,7 +56,7 @@ inline std::string no_dead_region_serves(const SteeringMap& map, const SteeringS
       return map.site_classes()[of].allows(region.name, region.country) &&
              region.health != RegionHealthState::kDead;
     });
-    for (const SteeringShare& share : map.region_shares(of, area)) {
+    for (const RegionTrafficShare& share : map.region_shares(of, area)) {
       const Region& region = region_of(now, map, share.region);
       if (has_others && region.health == RegionHealthState::kDead) return region.name + " is dead";
     }
@@ -78,11 +78,11 @@ inline std::string few_move(const SteeringMap& before, const SteeringMap& after,
     // The shares of a cell lie in a row. Clients stay where the old and the new share of their region
     // overlap.
     unsigned moved = 0, old_begin = 0;
-    for (const SteeringShare& old : before.region_shares(*old_class, area)) {
+    for (const RegionTrafficShare& old : before.region_shares(*old_class, area)) {
       const std::string& name = before.regions()[old.region].name;
       const unsigned old_end = old_begin + old.parts;
       unsigned stayed = 0, begin = 0;
-      for (const SteeringShare& share : after.region_shares(of, area)) {
+      for (const RegionTrafficShare& share : after.region_shares(of, area)) {
         const unsigned end = begin + share.parts;
         if (begin < old_end && old_begin < end && after.regions()[share.region].name == name)
           stayed += std::min(end, old_end) - std::max(begin, old_begin);
@@ -100,7 +100,7 @@ inline std::vector<double> loads(const SteeringMap& map, const SteeringSnapshot&
   for (const SiteClass& each : now.classes) {
     const SteeringMap::ClassId of = map.find_site_class(each.region_constraint).value();
     for (geo::AreaId area = 0; area < each.demand.size(); ++area) {
-      for (const SteeringShare& share : map.region_shares(of, area))
+      for (const RegionTrafficShare& share : map.region_shares(of, area))
         sums[share.region] += each.demand[area] * share.parts / SteeringMap::kParts;
     }
   }

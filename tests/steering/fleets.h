@@ -35,13 +35,13 @@ inline geo::AreaId area(std::string_view name) { return geo::find_area(name).val
 inline std::vector<double> demand_of_people(double total) {
   std::vector<double> demand;
   double people = 0;
-  for (const geo::Area& area : geo::all_areas()) people += area.users_thousands;
-  for (const geo::Area& area : geo::all_areas()) demand.push_back(total * area.users_thousands / people);
+  for (const geo::GeoArea& area : geo::all_areas()) people += area.users_thousands;
+  for (const geo::GeoArea& area : geo::all_areas()) demand.push_back(total * area.users_thousands / people);
   return demand;
 }
 
 inline Region region_near(const std::string& name, std::string_view where, double capacity = 0) {
-  const geo::Area& at = geo::all_areas()[area(where)];
+  const geo::GeoArea& at = geo::all_areas()[area(where)];
   Region region;
   region.name = name;
   region.country = at.country;
@@ -56,7 +56,7 @@ inline SteeringSnapshot random_fleet(Dice& dice, std::size_t count, double use, 
   fleet.now_ms = 1'000'000'000;
   double sum = 0;
   while (fleet.regions.size() < count) {
-    const geo::Area& where = geo::all_areas()[dice.below(geo::all_areas().size())];
+    const geo::GeoArea& where = geo::all_areas()[dice.below(geo::all_areas().size())];
     if (where.users_thousands < 1000) continue;
     const std::string name = "r" + std::to_string(fleet.regions.size());
     fleet.regions.push_back(region_near(name, where.name, dice.between(1, 4)));

@@ -23,7 +23,7 @@ TEST(Map, KeepsTheClientsOfANetworkTogether) {
 }
 
 TEST(Map, DividesNetworksByTheShares) {
-  const std::vector<std::vector<SteeringShare>> cells(geo::all_areas().size(), {{0, 30}, {1, 70}});
+  const std::vector<std::vector<RegionTrafficShare>> cells(geo::all_areas().size(), {{0, 30}, {1, 70}});
   const SteeringMap map({{"a"}, {"b"}}, {{}}, cells, 0);
   int first = 0;
   for (int i = 0; i < 4096; ++i) {
@@ -52,8 +52,8 @@ TEST(MapText, GivesAreasThatItLacksToTheNearest) {
   const auto map = parse_steering_map(with_class(
       R"([{"areas":"BE XX-next-year","by":"a 100"},{"areas":"JP-kanto","by":"b 60, a 40","new":1}])"));
   ASSERT_TRUE(map) << map.error().context;
-  EXPECT_EQ(map->region_shares(0, geo::find_area("NL").value_or(0)).front(), (SteeringShare{0, 100}));
-  EXPECT_EQ(map->region_shares(0, geo::find_area("TW").value_or(0)).front(), (SteeringShare{1, 60}));
+  EXPECT_EQ(map->region_shares(0, geo::find_area("NL").value_or(0)).front(), (RegionTrafficShare{0, 100}));
+  EXPECT_EQ(map->region_shares(0, geo::find_area("TW").value_or(0)).front(), (RegionTrafficShare{1, 60}));
 }
 
 TEST(MapText, RefusesWhatNextNeverMakes) {
@@ -78,7 +78,7 @@ TEST(MapText, RefusesWhatNextNeverMakes) {
 }
 
 TEST(MapText, ReadsAnEmptyMap) {
-  const auto map = parse_steering_map(to_text(SteeringMap()));
+  const auto map = parse_steering_map(serialize_steering_map(SteeringMap()));
   ASSERT_TRUE(map) << map.error().context;
   EXPECT_EQ(*map, SteeringMap());
 }

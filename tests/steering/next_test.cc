@@ -17,7 +17,7 @@ using testing::HasSubstr;
 // "br 30, ie 70" for the clients of an area.
 std::string served_by(const SteeringMap& map, std::string_view name, const RegionConstraint& fence = {}) {
   std::map<std::string, unsigned> sums;
-  for (const SteeringShare& share : map.region_shares(map.find_site_class(fence).value(), area(name)))
+  for (const RegionTrafficShare& share : map.region_shares(map.find_site_class(fence).value(), area(name)))
     sums[map.regions()[share.region].name] += share.parts;
   std::string text;
   for (const auto& [region, parts] : sums)

@@ -29,7 +29,7 @@ std::string is_a_function(Dice& dice, const SteeringMap& before, const SteeringM
   dice.shuffle(other.classes);
   for (SiteClass& each : other.classes) dice.shuffle(each.region_constraint.regions);
   if (!(compute_next_steering_map(before, other) == after)) return "another order gives another map";
-  const Result<SteeringMap> read = meridian::steering::parse_steering_map(to_text(after));
+  const Result<SteeringMap> read = meridian::steering::parse_steering_map(serialize_steering_map(after));
   if (!read) return read.error().context;
   return *read == after ? "" : "another map was read";
 }
@@ -127,14 +127,14 @@ TEST(Checkers, FindPlantedMistakes) {
   const std::size_t cells = map.site_classes().size() * geo::all_areas().size();
   const auto all_at = [&](std::uint16_t region, std::uint16_t parts) {
     return SteeringMap(map.regions(), map.site_classes(),
-                       std::vector<std::vector<SteeringShare>>(cells, {{region, parts}}), 0);
+                       std::vector<std::vector<RegionTrafficShare>>(cells, {{region, parts}}), 0);
   };
   EXPECT_NE(everybody_is_served(all_at(0, 99)), "");
   EXPECT_NE(no_fence_is_broken(all_at(0, 100), fleet), "");
   EXPECT_NE(few_move(map, all_at(1, 100), fleet, kMaxPartsPerStep), "");
-  const auto split = [&](std::vector<SteeringShare> shares) {
+  const auto split = [&](std::vector<RegionTrafficShare> shares) {
     return SteeringMap(map.regions(), map.site_classes(),
-                       std::vector<std::vector<SteeringShare>>(cells, shares), 0);
+                       std::vector<std::vector<RegionTrafficShare>>(cells, shares), 0);
   };
   const SteeringMap halves = split({{0, 50}, {1, 50}}), shifted = split({{0, 40}, {1, 55}, {0, 5}});
   EXPECT_EQ(few_move(halves, shifted, fleet, 15), "");

@@ -58,10 +58,10 @@ TEST(PassedOver, NamesFencesWeightsAndRoom) {
 }
 
 TEST(Moves, AreWhatChangesBetweenTwoMaps) {
-  const auto map_with = [](std::vector<SteeringShare> shares) {
-    return SteeringMap({{"a"}, {"b"}, {"c"}}, {{}},
-                       std::vector<std::vector<SteeringShare>>(geo::all_areas().size(), std::move(shares)),
-                       0);
+  const auto map_with = [](std::vector<RegionTrafficShare> shares) {
+    return SteeringMap(
+        {{"a"}, {"b"}, {"c"}}, {{}},
+        std::vector<std::vector<RegionTrafficShare>>(geo::all_areas().size(), std::move(shares)), 0);
   };
   const auto all =
       list_client_moves(map_with({{0, 50}, {1, 50}}), 0, map_with({{0, 30}, {2, 40}, {1, 30}}), 0);

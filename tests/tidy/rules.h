@@ -189,12 +189,12 @@ inline const std::vector<std::string_view> kSystemHeaders = {
 // an entry when its class has been split, and add none.
 inline const std::vector<std::string_view> kClassesInSeveralFiles = {
     "config/YamlMappingReader",
-    "control-plane/Program",
+    "control-plane/ControlNodeProcess",
     "control-plane/api/EdgeRoutes",
     "control-plane/log/Membership",
     "control-plane/log/ClusterState",
     "control-plane/store/EtcdStore",
-    "edge/store/Store",
+    "edge/store/TieredStore",
     "edge/tiers/Object",
     "edge/tiers/ssd/SegmentLog",
     "edge/tiers/ssd/SsdReader",

@@ -32,7 +32,7 @@ TEST(Object, HoldsAllPartsInOneAllocationOfTheRightSize) {
   EXPECT_EQ(object->head().size(), 77U);
   EXPECT_EQ(object->body_size(), 1000U);
   EXPECT_EQ(object->inline_body(), body_of(*object));
-  EXPECT_EQ(object->key_hash(), hash_of_key("http://a.test/path"));
+  EXPECT_EQ(object->key_hash(), hash_cache_key("http://a.test/path"));
   EXPECT_EQ(object->body_piece_count(), 1U);
   const std::size_t content = sizeof(Object) + object->key().size() + 77 + 1000;
   EXPECT_GE(object->footprint_bytes(), content);
@@ -76,7 +76,7 @@ TEST(Object, DoesNotPinBlocksThatHoldLittleOfIt) {
   std::vector<SharedBytes> slices;
   for (std::size_t at = 0; at < body.size(); at += kBlock / 10) {
     const std::string_view part = std::string_view(body).substr(at, kBlock / 10);
-    Ref<Block> block = Block::allocate(kBlock);
+    Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(kBlock);
     char* to = block->data() + 17;
     part.copy(to, part.size());
     slices.push_back({std::move(block), to, part.size()});
@@ -89,7 +89,7 @@ TEST(Object, DoesNotPinBlocksThatHoldLittleOfIt) {
 TEST(Object, CopiesABodyInTinyPieces) {
   // Every second byte is framing, so that no two pieces adjoin.
   const std::string body = bytes_of("k", 1, "body", 100'000);
-  Ref<Block> block = Block::allocate(2 * body.size());
+  Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(2 * body.size());
   std::vector<SharedBytes> slices;
   for (std::size_t at = 0; at < body.size(); at += 10) {
     char* to = block->data() + at / 10 * 11;
@@ -153,26 +153,27 @@ TEST(Object, RefusesAKeyThatIsTooLong) {
 TEST(Object, ReturnsEveryBlockWhenItGoes) {
   const auto slices = slices_of(bytes_of("k", 1, "body", 128 * 1024), 64 * 1024);
   auto object = built_from(slices);
-  EXPECT_FALSE(slices[0].owner->unique());
+  EXPECT_FALSE(slices[0].owner->has_one_ref());
   object.reset();
-  for (const SharedBytes& slice : slices) EXPECT_TRUE(slice.owner->unique());
+  for (const SharedBytes& slice : slices) EXPECT_TRUE(slice.owner->has_one_ref());
 }
 
 // A body that lies elsewhere: everything but the bytes is as ever, and a newer head keeps the way to them.
 TEST(Object, AFarBodyHasItsSizeAndNoPieces) {
   const SharedBytes elsewhere = SharedBytes::copy_of("where");
-  const auto far = Object::make_detached("k", meta_of("k", 1), "head", 10'000'000'000, elsewhere.owner);
+  const auto far =
+      Object::make_with_detached_body("k", meta_of("k", 1), "head", 10'000'000'000, elsewhere.owner);
   EXPECT_EQ(far->key(), "k");
   EXPECT_EQ(far->head(), "head");
   EXPECT_EQ(far->body_size(), 10'000'000'000U);
   EXPECT_EQ(far->body_piece_count(), 0U);
   EXPECT_EQ(far->detached_body(), elsewhere.owner.get());
-  EXPECT_TRUE(far->has_cold_copy());
+  EXPECT_TRUE(far->is_stored_in_cold_tier());
   const auto fresh = far->with_new_head(meta_of("k", 2), "newer head");
   EXPECT_EQ(fresh->head(), "newer head");
   EXPECT_EQ(fresh->body_size(), far->body_size());
   EXPECT_EQ(fresh->detached_body(), elsewhere.owner.get());
-  EXPECT_TRUE(fresh->has_cold_copy());
+  EXPECT_TRUE(fresh->is_stored_in_cold_tier());
   for (const std::size_t size : {std::size_t{0}, std::size_t{10}, Object::kInlineBody + 1}) {
     const SharedBytes body = SharedBytes::copy_of(std::string(size, 'x'));
     EXPECT_EQ(Object::from_fetched_body("k", meta_of("k", 1), "head", {&body, 1})->detached_body(), nullptr)

@@ -16,7 +16,7 @@ using test::object_of;
 
 constexpr std::uint64_t kMiB = 1U << 20U;
 
-Ref<const Object> find(RamTier& tier, std::string_view key) { return tier.find(hash_of_key(key), key); }
+Ref<const Object> find(RamTier& tier, std::string_view key) { return tier.find(hash_cache_key(key), key); }
 
 TEST(RamTier, AHitIsTheVeryObject) {
   RamTier tier({.capacity_bytes = kMiB});
@@ -73,9 +73,9 @@ TEST(RamTier, ReplaceNeedsTheExpectedObject) {
 TEST(RamTier, PutIfAbsentSparesWhatIsThere) {
   RamTier tier({.capacity_bytes = kMiB});
   EXPECT_FALSE(tier.put_if_absent(object_of("k", 1, 100), [] { return false; }));
-  EXPECT_FALSE(tier.has_key(hash_of_key("k"), "k"));
+  EXPECT_FALSE(tier.has_key(hash_cache_key("k"), "k"));
   EXPECT_TRUE(tier.put_if_absent(object_of("k", 2, 100), [] { return true; }));
-  EXPECT_TRUE(tier.has_key(hash_of_key("k"), "k"));
+  EXPECT_TRUE(tier.has_key(hash_cache_key("k"), "k"));
   EXPECT_FALSE(tier.put_if_absent(object_of("k", 3, 100), [] { return true; }));
   EXPECT_EQ(find(tier, "k")->meta().fill_seq, 2U);
   EXPECT_FALSE(tier.put_if_absent({}, [] { return true; }));
@@ -253,7 +253,7 @@ TEST_P(RamTierModel, AgreesWithAModelAndCountsEveryByte) {
   EXPECT_EQ(tier.stats().objects, 0U);
   EXPECT_EQ(tier.stats().bytes, idle_bytes) << "every byte of the objects came back";
   for (const auto& [key, object] : model) {
-    ASSERT_TRUE(!object || object->unique()) << "the tier has let go of " << key;
+    ASSERT_TRUE(!object || object->has_one_ref()) << "the tier has let go of " << key;
   }
 }
 

@@ -38,7 +38,7 @@ TEST(RamTierThreads, NoWrongByteWhileAllChangeEverything) {
       const std::string key = "key " + std::to_string(random() % 300);
       const std::uint64_t version = step * kThreads + thread + 1;
       const std::size_t size = random() % 16 == 0 ? random() % 90'000 : random() % 5000;
-      const auto found = tier.find(hash_of_key(key), key);
+      const auto found = tier.find(hash_cache_key(key), key);
       if (found) ++hits;
       if (found && !is_whole(*found, key)) ++wrong;
       switch (random() % 16) {
@@ -83,7 +83,7 @@ TEST(RamTierThreads, OneReplacementWins) {
       winner = thread + 2;
     });
     ASSERT_EQ(wins, 1U);
-    ASSERT_EQ(tier.find(hash_of_key("k"), "k")->meta().fill_seq, winner);
+    ASSERT_EQ(tier.find(hash_cache_key("k"), "k")->meta().fill_seq, winner);
   }
 }
 
@@ -98,7 +98,7 @@ TEST(RamTierThreads, PutIfLeavesNoMomentAfterAnInvalidation) {
     for (int i = 0; i < 3000; ++i) {
       const std::uint64_t now = ++generation;
       tier.remove("k");
-      const auto found = tier.find(hash_of_key("k"), "k");
+      const auto found = tier.find(hash_cache_key("k"), "k");
       if (found && found->meta().fill_seq < now) ++stale;
     }
     done = true;

@@ -17,7 +17,7 @@ std::vector<BalanceCandidate> candidates(std::size_t count) {
 TEST(LeastOfTwo, SpreadsByLoad) {
   std::vector<BalanceCandidate> list = candidates(5);
   const PowerOfTwoChoices policy;
-  Random random(1);
+  SplitMix64Rng random(1);
   unsigned most = 0;
   for (int i = 0; i < 5000; ++i) ++list[policy.pick(list, 0, random.next())].running;
   for (const BalanceCandidate& c : list) most = std::max(most, c.running);
@@ -29,7 +29,7 @@ TEST(LeastOfTwo, AvoidsTheBusyOne) {
   std::vector<BalanceCandidate> list = candidates(2);
   list[0].running = 10;
   const PowerOfTwoChoices policy;
-  Random random(2);
+  SplitMix64Rng random(2);
   for (int i = 0; i < 100; ++i) EXPECT_EQ(policy.pick(list, 0, random.next()), 1U);
 }
 
@@ -37,7 +37,7 @@ TEST(LeastOfTwo, WeightsCountWhenIdleAndWhenBusy) {
   std::vector<BalanceCandidate> list = candidates(3);
   list[0].weight = 8;
   const PowerOfTwoChoices policy;
-  Random random(3);
+  SplitMix64Rng random(3);
   int heavy = 0;
   for (int i = 0; i < 10'000; ++i) heavy += policy.pick(list, 0, random.next()) == 0 ? 1 : 0;
   EXPECT_GT(heavy, 7000);

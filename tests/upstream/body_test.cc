@@ -51,7 +51,7 @@ TEST_F(BodyTest, ALargeUploadPassesThroughABoundedQueue) {
   auto client = start({.method = "POST", .has_body = true, .body_length = body.size()});
   std::size_t sent = 0;
   const auto send_some = [&] {
-    while (sent < body.size() && client->fetch->writable()) {
+    while (sent < body.size() && client->fetch->can_accept_body_bytes()) {
       const std::size_t size = std::min<std::size_t>(30'000, body.size() - sent);
       client->fetch->send_body(std::string_view(body).substr(sent, size));
       sent += size;
@@ -82,7 +82,7 @@ TEST_F(BodyTest, ALargeChunkedUploadKeepsItsFraming) {
   client->hook = [&](std::string_view) {};
   std::size_t sent = 0;
   ASSERT_TRUE(drive([&] {
-    while (sent < body.size() && client->fetch->writable()) {
+    while (sent < body.size() && client->fetch->can_accept_body_bytes()) {
       client->fetch->send_body(std::string_view(body).substr(sent, 10'000));
       sent += 10'000;
     }

@@ -1,5 +1,5 @@
 #include "origin/upstream/request_pacer.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 #include "tests/upstream/harness.h"
 
 // The most that an origin gets: requests wait for their turn, and are refused when that would take too long.

@@ -21,7 +21,7 @@ TEST_F(ConnectingTest, AddressesAreTriedInOrder) {
   origin.always(std::string(kOk));
   auto client = run({.method = "POST", .authority = ""});
   EXPECT_TRUE(client->done) << (client->error ? client->error->context : "");
-  EXPECT_EQ(client->fetch->info().attempts, 1U) << "one attempt, whatever it takes";
+  EXPECT_EQ(client->fetch->diagnostics().attempts, 1U) << "one attempt, whatever it takes";
   EXPECT_NE(origin.at(0).received.find("Host: app.test:" + std::to_string(origin.port())), std::string::npos);
 }
 
@@ -86,8 +86,8 @@ TEST_F(ConnectingTest, ANameThatChangesItsMindIsJudgedEachTime) {
 // A resolver that never answers.
 class SilentResolver final : public Resolver {
  public:
-  std::unique_ptr<Operation> resolve(const std::string&, std::uint16_t, Done) override {
-    return std::make_unique<Operation>();
+  std::unique_ptr<AsyncOperation> resolve(const std::string&, std::uint16_t, Done) override {
+    return std::make_unique<AsyncOperation>();
   }
 };
 

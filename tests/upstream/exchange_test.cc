@@ -44,8 +44,8 @@ TEST_F(ExchangeTest, OneConnectionServesMany) {
   for (int i = 0; i < 10; ++i) {
     auto client = answered(kOk);
     ASSERT_TRUE(client->done);
-    EXPECT_EQ(client->fetch->info().reused, i > 0);
-    EXPECT_EQ(client->fetch->info().attempts, 1U);
+    EXPECT_EQ(client->fetch->diagnostics().reused, i > 0);
+    EXPECT_EQ(client->fetch->diagnostics().attempts, 1U);
   }
   EXPECT_EQ(origin.connections.size(), 1U);
   EXPECT_EQ(state().connects, 1U);

@@ -142,7 +142,7 @@ class H2Test : public UpstreamTest {
     head.method_name = "POST";
     head.path = "/a.B/C";
     head.fields.add("grpc-timeout", "1H");
-    Request request;
+    UpstreamRequest request;
     request.head = &head;
     request.has_body = request.accepts_trailers = true;
     request.call.emplace();

@@ -102,7 +102,7 @@ TEST_F(H2Test, ALargeBodyWithTrailersFollowsTheOriginsWindow) {
   H2Peer& peer = asked(0, 1);
   std::string sent;
   for (std::size_t size = 1; sent.size() < 500'000; size = size * 7 % 40'009) {
-    ASSERT_TRUE(drive([&] { return client->fetch->writable(); }));
+    ASSERT_TRUE(drive([&] { return client->fetch->can_accept_body_bytes(); }));
     const std::string piece(size, static_cast<char>('0' + size % 3));
     client->fetch->send_body(piece);
     sent += piece;
@@ -123,7 +123,7 @@ TEST_F(H2Test, AnOriginThatOpensNoWindowTimesOut) {
   asked(0, 1).opens_windows = false;
   client->fetch->send_body(std::string(200'000, 'x'));
   ASSERT_TRUE(drive([&] { return peers[0]->streams[1].body.size() == 65535; }));
-  EXPECT_FALSE(client->fetch->writable());
+  EXPECT_FALSE(client->fetch->can_accept_body_bytes());
   advance(options.between_bytes_timeout_ms + 20);
   EXPECT_THAT(client->error.value().context, HasSubstr("stopped reading the request"));
 }

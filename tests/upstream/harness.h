@@ -140,7 +140,7 @@ class ScriptedOrigin {
 // Names as the test wants them; literals as themselves.
 class FakeResolver final : public Resolver {
  public:
-  std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port, Done done) override {
+  std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port, Done done) override {
     ++questions;
     if (const auto found = names.find(host); found != names.end()) {
       std::vector<SocketAddress> addresses = found->second;
@@ -201,7 +201,7 @@ class Client final : public FetchHandler {
     return std::find(events.begin(), events.end(), event) != events.end();
   }
 
-  std::unique_ptr<Fetch> fetch;
+  std::unique_ptr<UpstreamFetch> fetch;
   std::vector<std::string> events;
   int status = 0;
   std::optional<std::uint64_t> length;
@@ -257,7 +257,7 @@ class UpstreamTest : public ::testing::Test {
     head.method = http::parse_method(ask.method);
     head.path = ask.path;
     head.fields.add("Accept", "*/*");
-    Request request;
+    UpstreamRequest request;
     request.head = &head;
     request.block = ask.block;
     request.authority = ask.authority;
@@ -302,7 +302,7 @@ class UpstreamTest : public ::testing::Test {
   std::unique_ptr<EventLoop> loop = EventLoop::create(clock).value();
   FakeResolver resolver;
   UpstreamGroupOptions options{.name = "test"};
-  std::shared_ptr<SharedGroup> shared;
+  std::shared_ptr<SharedUpstreamGroup> shared;
   std::unique_ptr<UpstreamGroup> group;
 };
 

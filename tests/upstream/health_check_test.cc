@@ -2,7 +2,7 @@
 
 #include "origin/upstream/health_prober.h"
 #include "origin/upstream/server_health_registry.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 #include "tests/upstream/harness.h"
 
 // Probes: what counts as well, how often they come, and what they change for requests.
@@ -168,7 +168,7 @@ TEST_F(HealthCheckTest, TheRateHoldsForAllEdgesAndSitesTogether) {
   options.health_check->rate = 10;
   board.set_edge_count(100);
   probe({origin.url()});
-  const std::shared_ptr<SharedGroup> first = shared;
+  const std::shared_ptr<SharedUpstreamGroup> first = shared;
   pass_probes(1);
   EXPECT_GE(pass_probes(1), 9900);
   refuse(origin);
@@ -184,7 +184,7 @@ TEST_F(HealthCheckTest, GroupsThatAskTheSameShareTheProbes) {
   refuse(origin);
   probe({origin.url(), other.url()});
   pass_probes(1);
-  const std::shared_ptr<SharedGroup> before = shared;
+  const std::shared_ptr<SharedUpstreamGroup> before = shared;
   // As after a reload with another timeout.
   options.connect_timeout_ms = 1234;
   probe({origin.url(), other.url()});

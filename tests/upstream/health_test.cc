@@ -1,5 +1,5 @@
 #include "origin/upstream/retry_budget.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 #include "tests/upstream/harness.h"
 
 // Breakers, passive ejection, backups, and what happens when nobody is well.
@@ -79,7 +79,7 @@ TEST(RetryBudget, AShareOfTenSecondsAndAFewAlways) {
 }
 
 TEST(RateWindow, ForgetsSecondBySecond) {
-  RateWindow window;
+  SlidingRatioCounter window;
   for (int s = 0; s < 10; ++s) {
     window.increment_total(s * 1000);
     window.increment_subset(s * 1000 + 999);
@@ -245,14 +245,14 @@ TEST_F(HealthTest, OneOddPathMovesAloneToAnotherTarget) {
   use({origin.url(), other.url()});
   std::uint64_t hash = 0;
   for (ScriptedOrigin* each : {&origin, &other}) each->always(std::string(kOk));
-  while (run({.hash = hash})->fetch->info().target != origin.url()) ++hash;
+  while (run({.hash = hash})->fetch->diagnostics().target != origin.url()) ++hash;
   origin.answer_by([](OriginConnection& c) {
     if (c.received.find("GET /report") == std::string::npos) return c.send(kOk);
     c.reset();
   });
   const auto ask = [&](std::string_view path) {
     const auto client = run({.path = path, .hash = hash});
-    return client->done ? std::string(client->fetch->info().target) : "failed";
+    return client->done ? std::string(client->fetch->diagnostics().target) : "failed";
   };
   for (unsigned i = 0; i < options.breaker_failures; ++i)
     EXPECT_EQ(ask("/report?year=" + std::to_string(i)), "failed");
@@ -383,14 +383,15 @@ TEST_F(HealthTest, AKeyKeepsItsTargetAndMovesOnlyWhenThatIsOut) {
   origin.always(std::string(kOk));
   other.always(std::string(kOk));
   std::map<std::uint64_t, std::string> home;
-  for (std::uint64_t hash = 0; hash < 40; ++hash) home[hash] = run({.hash = hash})->fetch->info().target;
   for (std::uint64_t hash = 0; hash < 40; ++hash)
-    EXPECT_EQ(run({.hash = hash})->fetch->info().target, home[hash]);
+    home[hash] = run({.hash = hash})->fetch->diagnostics().target;
+  for (std::uint64_t hash = 0; hash < 40; ++hash)
+    EXPECT_EQ(run({.hash = hash})->fetch->diagnostics().target, home[hash]);
   EXPECT_GT(state(0).requests, 10U);
   EXPECT_GT(state(1).requests, 10U);
   shared->target(0).eject_until(clock.mono_ms() + 1000);
   for (std::uint64_t hash = 0; hash < 40; ++hash)
-    EXPECT_EQ(run({.hash = hash})->fetch->info().target, other.url());
+    EXPECT_EQ(run({.hash = hash})->fetch->diagnostics().target, other.url());
 }
 
 }  // namespace

@@ -37,17 +37,17 @@ TEST_F(PhasesTest, ANewConnectionAndAnOpenOne) {
   clock.advance_ms(40);
   origin.at(0).send(kOk);
   ASSERT_TRUE(drive([&] { return first->done; }));
-  EXPECT_EQ(first->fetch->info().phases.wait_us, 0);
-  EXPECT_EQ(first->fetch->info().phases.connect_us, 3'000);
-  EXPECT_EQ(first->fetch->info().phases.tls_us, 0);
-  EXPECT_EQ(first->fetch->info().phases.first_byte_us, 40'000);
+  EXPECT_EQ(first->fetch->diagnostics().phases.wait_us, 0);
+  EXPECT_EQ(first->fetch->diagnostics().phases.connect_us, 3'000);
+  EXPECT_EQ(first->fetch->diagnostics().phases.tls_us, 0);
+  EXPECT_EQ(first->fetch->diagnostics().phases.first_byte_us, 40'000);
   auto second = start();
   ASSERT_TRUE(drive([&] { return origin.heads() == 2; }));
   clock.advance_ms(7);
   origin.at(0).send(kOk);
   ASSERT_TRUE(drive([&] { return second->done; }));
-  EXPECT_EQ(second->fetch->info().phases.connect_us, 0);
-  EXPECT_EQ(second->fetch->info().phases.first_byte_us, 7'000);
+  EXPECT_EQ(second->fetch->diagnostics().phases.connect_us, 0);
+  EXPECT_EQ(second->fetch->diagnostics().phases.first_byte_us, 7'000);
   EXPECT_EQ(count(OriginPhase::kWait), 0U);
   EXPECT_EQ(count(OriginPhase::kConnect), 1U);
   EXPECT_EQ(count(OriginPhase::kFirstByte), 2U);
@@ -72,7 +72,7 @@ TEST_F(PhasesTest, TheHandshakeIsMeasuredByItself) {
   }));
   secure.at(0).send(kOk);
   ASSERT_TRUE(drive([&] { return client->done; }));
-  const PhaseDurations& phases = client->fetch->info().phases;
+  const PhaseDurations& phases = client->fetch->diagnostics().phases;
   EXPECT_GT(phases.connect_us, 0);
   EXPECT_GT(phases.tls_us, 0);
   EXPECT_LE(phases.connect_us + phases.tls_us + phases.first_byte_us, (clock.mono_ms() - began_ms) * 1000);
@@ -91,8 +91,8 @@ TEST_F(PhasesTest, WhoWaitsForASlotIsNotTakenForASlowOrigin) {
   clock.advance_ms(5);
   origin.at(0).send(kOk);
   ASSERT_TRUE(drive([&] { return second->done; }));
-  EXPECT_EQ(second->fetch->info().phases.wait_us, 200'000);
-  EXPECT_EQ(second->fetch->info().phases.first_byte_us, 5'000);
+  EXPECT_EQ(second->fetch->diagnostics().phases.wait_us, 200'000);
+  EXPECT_EQ(second->fetch->diagnostics().phases.first_byte_us, 5'000);
 }
 
 TEST_F(PhasesTest, NorAClientThatSendsItsBodySlowly) {
@@ -108,7 +108,7 @@ TEST_F(PhasesTest, NorAClientThatSendsItsBodySlowly) {
   clock.advance_ms(20);
   origin.at(0).send(kOk);
   ASSERT_TRUE(drive([&] { return client->done; }));
-  EXPECT_EQ(client->fetch->info().phases.first_byte_us, 20'000);
+  EXPECT_EQ(client->fetch->diagnostics().phases.first_byte_us, 20'000);
 }
 
 // Otherwise an origin that nobody waits for would look fast.
@@ -138,7 +138,7 @@ TEST_F(PhasesTest, ARepetitionOnANewConnectionCountsOnce) {
   origin.at(1).send(kOk);
   ASSERT_TRUE(drive([&] { return client->over(); }));
   EXPECT_TRUE(client->done);
-  EXPECT_EQ(client->fetch->info().phases.first_byte_us, 10'000);
+  EXPECT_EQ(client->fetch->diagnostics().phases.first_byte_us, 10'000);
   EXPECT_EQ(count(OriginPhase::kFirstByte), 1U);
 }
 

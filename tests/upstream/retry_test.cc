@@ -38,7 +38,7 @@ TEST_F(RetryTest, ARefusedConnectionIsReportedWhenNothingElseHelps) {
   ASSERT_TRUE(client->error);
   EXPECT_EQ(client->error->code, ErrorCode::kRefused);
   EXPECT_EQ(client->error->source, ErrorSource::kOrigin);
-  EXPECT_EQ(client->fetch->info().attempts, 3U);
+  EXPECT_EQ(client->fetch->diagnostics().attempts, 3U);
 }
 
 TEST_F(RetryTest, NothingIsReportedInsideStart) {
@@ -64,8 +64,8 @@ TEST_F(RetryTest, AnIdleConnectionThatClosesUnderARequestIsReplacedAtOnce) {
   origin.at(1).send(kOk);
   ASSERT_TRUE(drive([&] { return client->over(); }));
   EXPECT_TRUE(client->done);
-  EXPECT_FALSE(client->fetch->info().reused);
-  EXPECT_EQ(client->fetch->info().attempts, 2U);
+  EXPECT_FALSE(client->fetch->diagnostics().reused);
+  EXPECT_EQ(client->fetch->diagnostics().attempts, 2U);
   EXPECT_EQ(state().retries, 0U);
   EXPECT_EQ(state().failures, 0U);
 }
@@ -101,7 +101,7 @@ TEST_F(RetryTest, AGetIsRepeatedWhenAFreshConnectionBreaksBeforeTheHead) {
   auto client = start();
   finish(*client);
   EXPECT_TRUE(client->done);
-  EXPECT_EQ(client->fetch->info().attempts, 3U);
+  EXPECT_EQ(client->fetch->diagnostics().attempts, 3U);
   EXPECT_EQ(state().retries, 2U);
   EXPECT_EQ(state().failures, 2U);
 }
@@ -293,7 +293,7 @@ TEST_F(RetryTest, AnUploadThatTheOriginDoesNotTake) {
   auto client = start({.method = "POST", .has_body = true});
   ASSERT_TRUE(drive([&] { return origin.heads() == 1; }));
   origin.at(0).deafen(true);
-  while (client->fetch->writable()) {
+  while (client->fetch->can_accept_body_bytes()) {
     client->fetch->send_body(std::string(65536, 'x'));
     turns(2);
   }

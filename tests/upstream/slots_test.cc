@@ -116,7 +116,7 @@ TEST_F(SlowClientTest, ASmallBodyIsWholeBeforeItTakesASlot) {
   turns();
   EXPECT_TRUE(origin.connections.empty());
   EXPECT_EQ(state().running, 0U);
-  EXPECT_TRUE(upload->fetch->writable());
+  EXPECT_TRUE(upload->fetch->can_accept_body_bytes());
   upload->fetch->send_body("y");
   upload->fetch->finish_body();
   ASSERT_TRUE(drive([&] { return origin.heads() == 1 && origin.at(0).received.ends_with("xy"); }));
@@ -224,8 +224,8 @@ TEST(Slots, ManyWorkersNeverExceedTheCapAndNoneIsForgotten) {
   for (std::thread& thread : threads) thread.join();
   holders.clear();
   EXPECT_LE(most.load(), 2);
-  EXPECT_EQ(slots->running(), 0U);
-  EXPECT_EQ(slots->waiting(), 0U);
+  EXPECT_EQ(slots->running_request_count(), 0U);
+  EXPECT_EQ(slots->waiting_request_count(), 0U);
 }
 
 TEST(Slots, WhoeverWaitsBeginsWhenThereAreMore) {
@@ -244,7 +244,7 @@ TEST(Slots, WhoeverWaitsBeginsWhenThereAreMore) {
   loop->run();
   EXPECT_TRUE(second.slot);
   EXPECT_FALSE(third.slot);
-  EXPECT_EQ(slots->waiting(), 1U);
+  EXPECT_EQ(slots->waiting_request_count(), 1U);
 }
 
 class Lanes : public testing::Test {
@@ -308,7 +308,7 @@ TEST(SharedGroup, TwoWorkersOnTwoThreads) {
   UpstreamGroupOptions options{.name = "two"};
   options.targets = {{.url = origin.url()}};
   options.connections = 3;
-  std::shared_ptr<SharedGroup> shared = make_shared_group(options).value();
+  std::shared_ptr<SharedUpstreamGroup> shared = make_shared_group(options).value();
   std::atomic<int> done{0};
   const auto worker = [&] {
     std::unique_ptr<EventLoop> loop = EventLoop::create().value();
@@ -319,7 +319,7 @@ TEST(SharedGroup, TwoWorkersOnTwoThreads) {
     http::RequestHead head;
     head.method_name = "GET";
     head.path = "/";
-    Request request;
+    UpstreamRequest request;
     request.head = &head;
     for (int i = 0; i < 4; ++i) {
       clients.push_back(std::make_unique<Client>());

@@ -34,7 +34,7 @@ DecodedRecords decode_records(std::string_view input, std::optional<std::uint64_
   BodyRecordDecoder decoder(length);
   std::deque<SharedBytes> verified;
   for (std::size_t at = 0; at < input.size(); at += piece_bytes) {
-    if (decoder.add(SharedBytes::from_static(input.substr(at, piece_bytes)), verified) !=
+    if (decoder.feed(SharedBytes::from_static(input.substr(at, piece_bytes)), verified) !=
         BodyRecordError::kNone)
       break;
   }
@@ -53,7 +53,7 @@ TEST(BodyRecords, LastPayloadIsReleasedOnlyAtTheEnd) {
   const std::string records = records_of("abcdef", 3);
   BodyRecordDecoder decoder(6);
   std::deque<SharedBytes> verified;
-  EXPECT_EQ(decoder.add(SharedBytes::from_static(records), verified), BodyRecordError::kNone);
+  EXPECT_EQ(decoder.feed(SharedBytes::from_static(records), verified), BodyRecordError::kNone);
   EXPECT_EQ(verified.size(), 1U);
   EXPECT_EQ(decoder.finish(verified), BodyRecordError::kNone);
   EXPECT_EQ(verified.size(), 2U);

@@ -7,9 +7,9 @@
 namespace meridian::wire {
 namespace {
 
-Event delta() {
-  Event event;
-  event.type = Event::Type::kDelta;
+ControlStreamEvent delta() {
+  ControlStreamEvent event;
+  event.type = ControlStreamEvent::Type::kDelta;
   event.epoch = 3, event.seq = 121, event.prev = 119, event.chain = 0xff, event.time_ms = 1'700'000'000'123;
   event.kind = "purge";
   event.body = serialize(Purge{PurgeMode::kHard, {{PurgeScope::kTag, "a", ""}}});
@@ -23,11 +23,11 @@ TEST(Event, IsReadAsItWasWritten) {
       R"({"event":"delta","epoch":3,"seq":121,"prev":119,"chain":"00000000000000ff","time_ms":1700000000123,)"
       R"("kind":"purge","payload":{"mode":"hard","targets":[{"tag":"a"}]}})");
   EXPECT_EQ(*parse_event(line), delta());
-  Event snapshot;
-  snapshot.type = Event::Type::kSnapshot;
+  ControlStreamEvent snapshot;
+  snapshot.type = ControlStreamEvent::Type::kSnapshot;
   snapshot.seq = 7, snapshot.body = R"({"purges":[]})";
   EXPECT_EQ(*parse_event(serialize(snapshot)), snapshot);
-  Event heartbeat;
+  ControlStreamEvent heartbeat;
   heartbeat.epoch = UINT64_MAX;
   EXPECT_EQ(*parse_event(serialize(heartbeat)), heartbeat);
   EXPECT_EQ(serialize(heartbeat).find("current"), std::string::npos);
@@ -65,17 +65,17 @@ TEST(Event, WhatIsBrokenIsRefused) {
 }
 
 TEST(Chain, TellsHistoriesApart) {
-  const std::uint64_t one = next_chain_checksum(0, 1, 5, "purge", "{}");
-  EXPECT_EQ(one, next_chain_checksum(0, 1, 5, "purge", "{}"));
-  EXPECT_NE(one, next_chain_checksum(1, 1, 5, "purge", "{}"));
-  EXPECT_NE(one, next_chain_checksum(0, 2, 5, "purge", "{}"));
-  EXPECT_NE(one, next_chain_checksum(0, 1, 6, "purge", "{}"))
+  const std::uint64_t one = extend_log_checksum(0, 1, 5, "purge", "{}");
+  EXPECT_EQ(one, extend_log_checksum(0, 1, 5, "purge", "{}"));
+  EXPECT_NE(one, extend_log_checksum(1, 1, 5, "purge", "{}"));
+  EXPECT_NE(one, extend_log_checksum(0, 2, 5, "purge", "{}"));
+  EXPECT_NE(one, extend_log_checksum(0, 1, 6, "purge", "{}"))
       << "a wish that a log has lost, and that comes again";
-  EXPECT_NE(one, next_chain_checksum(0, 1, 5, "purg", "e{}"));
-  EXPECT_NE(next_chain_checksum(next_chain_checksum(0, 1, 5, "a", "x"), 2, 5, "a", "y"),
-            next_chain_checksum(next_chain_checksum(0, 1, 5, "a", "y"), 2, 5, "a", "x"));
+  EXPECT_NE(one, extend_log_checksum(0, 1, 5, "purg", "e{}"));
+  EXPECT_NE(extend_log_checksum(extend_log_checksum(0, 1, 5, "a", "x"), 2, 5, "a", "y"),
+            extend_log_checksum(extend_log_checksum(0, 1, 5, "a", "y"), 2, 5, "a", "x"));
   // The same in every version: edges keep it on disk.
-  EXPECT_EQ(format_chain_checksum(next_chain_checksum(0, 1, 5, "purge", "{}")), "67ac8d01e8829001");
+  EXPECT_EQ(format_chain_checksum(extend_log_checksum(0, 1, 5, "purge", "{}")), "67ac8d01e8829001");
   EXPECT_EQ(*parse_chain_checksum(format_chain_checksum(0x0123456789abcdefULL)), 0x0123456789abcdefULL);
 }
 

@@ -31,7 +31,7 @@ std::uint64_t wanted(const FleetConfig& fleet, std::string_view region, std::vec
 std::string text_of(const FleetConfig& fleet) {
   std::string text;
   JsonWriter writer(text);
-  fleet.write(writer);
+  fleet.write_json(writer);
   return text;
 }
 FleetConfig again(const FleetConfig& fleet) {
@@ -103,7 +103,7 @@ TEST(FleetConfig, EntriesAreReadAsTheyWereWritten) {
   EXPECT_EQ(*parse_config_entry(*Json::parse(serialize(entry))), entry);
   entry.restores = 1, entry.baseline_ppm.reset();
   EXPECT_EQ(*parse_config_entry(*Json::parse(serialize(entry))), entry);
-  const ConfigPart part{entry.digest, 4, "\x01\n"};
+  const ConfigChunkLogEntry part{entry.digest, 4, "\x01\n"};
   EXPECT_EQ(*parse_config_part(*Json::parse(serialize(part))), part);
   RolloutLogEntry stage = step(3, RolloutStep::kStage, 1);
   stage.baseline_ppm = 5;
@@ -117,22 +117,22 @@ TEST(FleetConfig, EntriesAreReadAsTheyWereWritten) {
 TEST(FleetConfig, StagesLetEdgesIn) {
   FleetConfig fleet;
   EXPECT_EQ(wanted(fleet, "eu"), 0U);
-  ASSERT_TRUE(fleet.apply(version(1, "one")));
+  ASSERT_TRUE(fleet.apply_log_entry(version(1, "one")));
   // The first version has no other to fall back to: who is not in its stage has none.
   EXPECT_EQ(wanted(fleet, "eu"), 1U);
-  ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kFinish)));
-  ASSERT_TRUE(
-      fleet.apply(version(2, "two", {RolloutStage{{}, {{"canary", "yes"}}, 0}, region("eu"), all()})));
+  ASSERT_TRUE(fleet.apply_log_entry(step(1, RolloutStep::kFinish)));
+  ASSERT_TRUE(fleet.apply_log_entry(
+      version(2, "two", {RolloutStage{{}, {{"canary", "yes"}}, 0}, region("eu"), all()})));
   EXPECT_EQ(wanted(fleet, "eu"), 1U);
   EXPECT_EQ(wanted(fleet, "us", {{"canary", "yes"}}), 2U);
-  ASSERT_TRUE(fleet.apply(step(2, RolloutStep::kStage, 1)));
+  ASSERT_TRUE(fleet.apply_log_entry(step(2, RolloutStep::kStage, 1)));
   EXPECT_EQ(wanted(fleet, "eu"), 2U);
   EXPECT_EQ(wanted(fleet, "us", {{"canary", "yes"}}), 2U);
   EXPECT_EQ(wanted(fleet, "us"), 1U);
   EXPECT_EQ(text_of(again(fleet)), text_of(fleet));
-  ASSERT_TRUE(fleet.apply(step(2, RolloutStep::kStage, 2)));
+  ASSERT_TRUE(fleet.apply_log_entry(step(2, RolloutStep::kStage, 2)));
   EXPECT_EQ(wanted(fleet, "us"), 2U);
-  ASSERT_TRUE(fleet.apply(step(2, RolloutStep::kFinish)));
+  ASSERT_TRUE(fleet.apply_log_entry(step(2, RolloutStep::kFinish)));
   EXPECT_EQ(fleet.stable_version()->version, 2U);
   EXPECT_EQ(fleet.rollout(), nullptr);
 }
@@ -141,7 +141,7 @@ TEST(FleetConfig, WhatDoesNotFollowChangesNothing) {
   FleetConfig fleet;
   const auto refused = [&fleet](const auto& entry) {
     const std::string before = text_of(fleet);
-    EXPECT_FALSE(fleet.apply(entry));
+    EXPECT_FALSE(fleet.apply_log_entry(entry));
     EXPECT_EQ(text_of(fleet), before);
   };
   refused(version(2, "two"));
@@ -151,7 +151,7 @@ TEST(FleetConfig, WhatDoesNotFollowChangesNothing) {
   refused(other);
   refused(version(1, "one", {}));
   refused(step(1, RolloutStep::kFinish));
-  ASSERT_TRUE(fleet.apply(version(1, "one", {region("eu"), all()})));
+  ASSERT_TRUE(fleet.apply_log_entry(version(1, "one", {region("eu"), all()})));
   refused(version(1, "one"));
   refused(version(2, "two"));  // while the first is on its way
   refused(step(2, RolloutStep::kStage, 1));
@@ -159,12 +159,12 @@ TEST(FleetConfig, WhatDoesNotFollowChangesNothing) {
   refused(step(1, RolloutStep::kStage, 0));
   refused(step(1, RolloutStep::kFinish));
   refused(step(1, RolloutStep::kResume));
-  ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kHalt)));
+  ASSERT_TRUE(fleet.apply_log_entry(step(1, RolloutStep::kHalt)));
   refused(step(1, RolloutStep::kHalt));
   refused(step(1, RolloutStep::kStage, 1));
   EXPECT_EQ(text_of(again(fleet)), text_of(fleet));
-  ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kResume)));
-  ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kStage, 1)));
+  ASSERT_TRUE(fleet.apply_log_entry(step(1, RolloutStep::kResume)));
+  ASSERT_TRUE(fleet.apply_log_entry(step(1, RolloutStep::kStage, 1)));
   refused(step(1, RolloutStep::kStage, 2));
   ConfigLogEntry back = version(2, "two", {region("eu"), all()});
   back.restores = 1;
@@ -176,30 +176,31 @@ TEST(FleetConfig, WhatDoesNotFollowChangesNothing) {
 
 TEST(FleetConfig, WhereThereIsNoWayBackAnotherVersionIsTheWayOut) {
   FleetConfig fleet;
-  ASSERT_TRUE(fleet.apply(version(1, "one", {region("eu"), all()})));
-  EXPECT_FALSE(fleet.apply(version(2, "two")));
-  ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kHalt)));
-  ASSERT_TRUE(fleet.apply(version(2, "two")));
+  ASSERT_TRUE(fleet.apply_log_entry(version(1, "one", {region("eu"), all()})));
+  EXPECT_FALSE(fleet.apply_log_entry(version(2, "two")));
+  ASSERT_TRUE(fleet.apply_log_entry(step(1, RolloutStep::kHalt)));
+  ASSERT_TRUE(fleet.apply_log_entry(version(2, "two")));
   EXPECT_EQ(wanted(fleet, "us"), 2U);
   EXPECT_FALSE(fleet.rollout()->is_halted);
-  ASSERT_TRUE(fleet.apply(step(2, RolloutStep::kFinish)));
-  ASSERT_TRUE(fleet.apply(version(3, "three", {region("eu"), all()})) &&
-              fleet.apply(step(3, RolloutStep::kHalt)));
-  EXPECT_FALSE(fleet.apply(version(4, "four")));
+  ASSERT_TRUE(fleet.apply_log_entry(step(2, RolloutStep::kFinish)));
+  ASSERT_TRUE(fleet.apply_log_entry(version(3, "three", {region("eu"), all()})) &&
+              fleet.apply_log_entry(step(3, RolloutStep::kHalt)));
+  EXPECT_FALSE(fleet.apply_log_entry(version(4, "four")));
 }
 
 TEST(FleetConfig, TheWayBackHoldsEverywhereAtOnce) {
   FleetConfig fleet;
-  ASSERT_TRUE(fleet.apply(version(1, "one")) && fleet.apply(step(1, RolloutStep::kFinish)));
-  ASSERT_TRUE(fleet.apply(version(2, "two", {region("eu"), all()})));
+  ASSERT_TRUE(fleet.apply_log_entry(version(1, "one")) &&
+              fleet.apply_log_entry(step(1, RolloutStep::kFinish)));
+  ASSERT_TRUE(fleet.apply_log_entry(version(2, "two", {region("eu"), all()})));
   ConfigLogEntry back = version(3, "one");
   back.restores = 1;
-  ASSERT_TRUE(fleet.apply(back));
+  ASSERT_TRUE(fleet.apply_log_entry(back));
   EXPECT_EQ(wanted(fleet, "eu"), 3U);
   EXPECT_EQ(wanted(fleet, "us"), 3U);
   EXPECT_EQ(*fleet.stable_version()->text, "one");
   EXPECT_EQ(fleet.rollout(), nullptr);
-  EXPECT_EQ(fleet.version(), 3U);
+  EXPECT_EQ(fleet.latest_version_number(), 3U);
 }
 
 TEST(FleetConfig, LongDocumentsComeInPieces) {
@@ -211,17 +212,17 @@ TEST(FleetConfig, LongDocumentsComeInPieces) {
   const std::string digest = sha256_hex(text);
   ConfigLogEntry entry = version(1, pieces.back());
   entry.digest = digest, entry.parts = pieces.size() - 1;
-  EXPECT_FALSE(fleet.apply(entry));
+  EXPECT_FALSE(fleet.apply_log_entry(entry));
   for (std::size_t i = 0; i + 1 < pieces.size(); ++i) {
-    const ConfigPart part{digest, i, pieces[i]};
+    const ConfigChunkLogEntry part{digest, i, pieces[i]};
     EXPECT_LE(serialize(part).size(), kMaxConfigChunkBytes + 1024);
     EXPECT_TRUE(is_utf8(pieces[i]));
-    EXPECT_FALSE(fleet.apply(ConfigPart{digest, i + 1, pieces[i]}));
-    EXPECT_FALSE(fleet.apply(entry));
-    ASSERT_TRUE(fleet.apply(part));
+    EXPECT_FALSE(fleet.apply_log_entry(ConfigChunkLogEntry{digest, i + 1, pieces[i]}));
+    EXPECT_FALSE(fleet.apply_log_entry(entry));
+    ASSERT_TRUE(fleet.apply_log_entry(part));
     fleet = again(fleet);
   }
-  ASSERT_TRUE(fleet.apply(entry));
+  ASSERT_TRUE(fleet.apply_log_entry(entry));
   EXPECT_EQ(*fleet.version_for_edge("eu", {})->text, text);
   // Nothing is kept of what is whole.
   EXPECT_LT(text_of(fleet).size(), text.size() * 5 / 4);
@@ -229,20 +230,21 @@ TEST(FleetConfig, LongDocumentsComeInPieces) {
 
 TEST(FleetConfig, OnlySoManyDocumentsWaitForTheirEnd) {
   FleetConfig fleet;
-  for (int i = 0; i < 20; ++i) ASSERT_TRUE(fleet.apply(ConfigPart{sha256_hex(std::to_string(i)), 0, "x"}));
+  for (int i = 0; i < 20; ++i)
+    ASSERT_TRUE(fleet.apply_log_entry(ConfigChunkLogEntry{sha256_hex(std::to_string(i)), 0, "x"}));
   EXPECT_LT(text_of(fleet).size(), FleetConfig::kMaxPending * 150);
-  EXPECT_FALSE(fleet.apply(ConfigPart{sha256_hex("0"), 1, "x"}));
-  EXPECT_TRUE(fleet.apply(ConfigPart{sha256_hex("19"), 1, "x"}));
+  EXPECT_FALSE(fleet.apply_log_entry(ConfigChunkLogEntry{sha256_hex("0"), 1, "x"}));
+  EXPECT_TRUE(fleet.apply_log_entry(ConfigChunkLogEntry{sha256_hex("19"), 1, "x"}));
   // One that is too long is refused when it becomes so.
   const std::string digest = sha256_hex("long"), piece(90'000, 'x');
   std::uint64_t part = 0;
-  while (fleet.apply(ConfigPart{digest, part, piece})) ++part;
+  while (fleet.apply_log_entry(ConfigChunkLogEntry{digest, part, piece})) ++part;
   EXPECT_EQ(part, kMaxFleetConfigBytes / piece.size());
 }
 
 TEST(FleetConfig, DamagedTextsAreRefused) {
   FleetConfig fleet;
-  ASSERT_TRUE(fleet.apply(version(1, "one")));
+  ASSERT_TRUE(fleet.apply_log_entry(version(1, "one")));
   std::string text = text_of(fleet);
   text.replace(text.find("one"), 3, "two");
   EXPECT_FALSE(FleetConfig::parse(*Json::parse(text)));

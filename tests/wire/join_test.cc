@@ -6,10 +6,10 @@ namespace meridian::wire {
 namespace {
 
 TEST(JoinToken, IsReadAsItWasWritten) {
-  const JoinTokenText full{"fra-1.eu", std::string(48, 'a'), std::string(64, '0')};
+  const ParsedJoinToken full{"fra-1.eu", std::string(48, 'a'), std::string(64, '0')};
   EXPECT_EQ(serialize(full), "mjt1:fra-1.eu:" + std::string(48, 'a') + ":" + std::string(64, '0'));
   EXPECT_EQ(*parse_join_token(serialize(full)), full);
-  const JoinTokenText bare{"a", std::string(48, '9'), ""};
+  const ParsedJoinToken bare{"a", std::string(48, '9'), ""};
   EXPECT_EQ(*parse_join_token(serialize(bare)), bare);
   const std::string good = serialize(bare);
   for (const std::string& bad :

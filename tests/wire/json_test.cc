@@ -129,7 +129,7 @@ TEST(JsonFields, SaysTheFirstMistake) {
     (void)fields.read_string("name", 1, 5);
     (void)fields.read_number_or("count", 1, 10);
     (void)fields.read_bool_or("now", false);
-    const Result<void> end = fields.finish();
+    const Result<void> end = fields.finish_validation();
     return end ? std::string("ok") : end.error().context;
   };
   EXPECT_EQ(problem(R"({"name":"a"})"), "ok");

@@ -5,7 +5,9 @@
 namespace meridian::wire {
 namespace {
 
-bool takes(SteeringMapAssembler& map, const std::string& payload) { return map.apply(*Json::parse(payload)); }
+bool takes(SteeringMapAssembler& map, const std::string& payload) {
+  return map.apply_chunk_entry(*Json::parse(payload));
+}
 
 std::string written(const SteeringMapAssembler& map) {
   std::string text;

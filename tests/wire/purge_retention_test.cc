@@ -33,8 +33,8 @@ struct RetainedList {
     return seq;
   }
 
-  PurgeRetention retention{kMaxPurges, kMaxBytes};
-  std::deque<PurgeRetention::Item> kept;
+  PurgeRetentionPolicy retention{kMaxPurges, kMaxBytes};
+  std::deque<PurgeRetentionPolicy::Item> kept;
   std::vector<RetainedPurge> all;
 };
 
@@ -48,8 +48,8 @@ TEST(PurgeRetention, AFloodForOneSiteKeepsTheFloorAndOtherPurges) {
     EXPECT_EQ(list.retention.discarded_through_seq(), 0U);
     for (std::size_t i = 0; i < 3; ++i) EXPECT_TRUE(list.has(list.all[i])) << i;
     EXPECT_EQ(list.summary_of("bank"), 0U);
-    EXPECT_EQ(list.summary_of("blog"), list.retention.complete_after_seq());
-    EXPECT_GT(list.retention.complete_after_seq(), 1500U);
+    EXPECT_EQ(list.summary_of("blog"), list.retention.last_dropped_or_merged_seq());
+    EXPECT_GT(list.retention.last_dropped_or_merged_seq(), 1500U);
   }
 }
 
@@ -66,7 +66,7 @@ TEST(PurgeRetention, EveryDiscardedPurgeIsCoveredByTheFloorOrASummary) {
     ASSERT_LE(list.kept.size(), RetainedList::kMaxPurges);
     for (const RetainedPurge& purge : list.all) {
       if (purge.seq <= list.retention.discarded_through_seq() || list.has(purge)) continue;
-      ASSERT_LE(purge.seq, list.retention.complete_after_seq()) << "seed " << seed;
+      ASSERT_LE(purge.seq, list.retention.last_dropped_or_merged_seq()) << "seed " << seed;
       ASSERT_FALSE(purge.sites.empty()) << "seed " << seed;
       for (const std::string& name : purge.sites)
         ASSERT_GE(list.summary_of(name), purge.seq) << "seed " << seed;

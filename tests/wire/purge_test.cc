@@ -72,7 +72,7 @@ TEST(Purge, Matching) {
   const std::string_view tags[] = {"red", "blue"};
   const PurgeableObject subject{"https://h/img/a.png?v=1", "shop", tags};
   const auto hits = [&](PurgeScope scope, std::string value, std::string site = "") {
-    return matches(PurgeTarget{scope, std::move(value), std::move(site)}, subject);
+    return purge_matches_object(PurgeTarget{scope, std::move(value), std::move(site)}, subject);
   };
   EXPECT_TRUE(hits(PurgeScope::kUrl, "https://h/img/a.png?v=1"));
   EXPECT_TRUE(hits(PurgeScope::kUrl, "https://h/img/a.png?v=1", "shop"));
@@ -91,9 +91,9 @@ TEST(Purge, Matching) {
   EXPECT_TRUE(hits(PurgeScope::kSite, "shop"));
   EXPECT_FALSE(hits(PurgeScope::kSite, "blog"));
   EXPECT_TRUE(hits(PurgeScope::kAll, ""));
-  EXPECT_TRUE(matches(
+  EXPECT_TRUE(purge_matches_object(
       Purge{PurgeMode::kSoft, {{PurgeScope::kTag, "green", ""}, {PurgeScope::kSite, "shop", ""}}}, subject));
-  EXPECT_FALSE(matches(Purge{PurgeMode::kHard, {{PurgeScope::kTag, "green", ""}}}, subject));
+  EXPECT_FALSE(purge_matches_object(Purge{PurgeMode::kHard, {{PurgeScope::kTag, "green", ""}}}, subject));
 }
 
 TEST(Purge, LargeOnesAreSplitAndStayWhole) {

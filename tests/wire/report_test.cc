@@ -13,7 +13,7 @@ EdgeStatusReport full() {
   report.started_ms = 1'700'000'000'000, report.after_crash = true, report.draining = true;
   report.applied_seq = 121, report.epoch = 3, report.era = 7, report.chain = 0xff;
   report.config_version = 7, report.config_hash = "9a";
-  report.refused = RefusedConfig{8, "sites[0] has no origin"};
+  report.refused = RejectedConfigVersion{8, "sites[0] has no origin"};
   report.load_permille = 210, report.requests = 1000, report.hits = 900, report.errors = 2;
   report.purge_hits = {{120, 3}, {121, 14}};
   report.widened = {{119, "site shop", "its target is of a kind that is not known here"}};
@@ -57,7 +57,8 @@ TEST(Report, WhatALaterVersionAddsIsPassedOver) {
 
 TEST(Report, SaysWhatTheEdgeSeesOfOtherRegions) {
   EdgeStatusReport report = full();
-  report.health_view = HealthView{1000, 2, false, {{"us", RegionHealthState::kDead, "no answer: refused"}}};
+  report.health_view =
+      ObserverHealthReport{1000, 2, false, {{"us", RegionHealthState::kDead, "no answer: refused"}}};
   EXPECT_EQ(*parse_edge_status_report(serialize(report)), report);
   EXPECT_FALSE(
       parse_edge_status_report(with(R"("edge":"a","sight":{"again_ms":1,"regions":[{"region":"us"}]})")));
@@ -77,7 +78,7 @@ TEST(Report, SaysWhereClientsAre) {
 
 TEST(Report, SaysWhatSitesServe) {
   EdgeStatusReport report = full();
-  SiteCounts counts;
+  SiteRequestCounters counts;
   counts.requests = 120, counts.hits = 90, counts.origin_errors = 1;
   counts.from_cache = {80, 10}, counts.from_origin = {0, 20, 9, 1};
   report.sites = {{"shop, \"new\"", 10'000, counts}, {"other", 1, {}}};

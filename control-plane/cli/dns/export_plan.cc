@@ -82,7 +82,7 @@ bool DnsExportPlan::all_regions_have_addresses(const SiteDnsPlan& site, AddressK
 
 Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
                                             control::steering::SteeringSnapshot healthy,
-                                            const ExportSettings& settings) {
+                                            const DnsExportSettings& settings) {
   DnsExportPlan plan;
   plan.settings = settings;
   plan.ttl_s = static_cast<std::uint32_t>(healthy.ttl_ms / 1000);
@@ -96,7 +96,7 @@ Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
   for (const config::FleetRegionConfig& region : fleet.regions) region_names.push_back(region.name);
   const config::RegionalHostNames region_hosts(fleet.sites, region_names);
 
-  std::map<steering::SteeringMap::ClassId, std::vector<GeoRule>> rules;
+  std::map<steering::SteeringMap::ClassId, std::vector<GeoDnsRule>> rules;
   for (const config::SiteConfig& site : fleet.sites) {
     if (!settings.site.empty() && site.name != settings.site) continue;
     SiteDnsPlan made;
@@ -119,7 +119,7 @@ Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
         const std::string name = region_hosts.regional_name(region->name, host);
         if (is_in_zone(name, settings.zone))
           made.names.push_back(
-              {name, {GeoRule{"", "", "", failover_chain_from(world, constraint, *region)}}});
+              {name, {GeoDnsRule{"", "", "", build_failover_chain(world, constraint, *region)}}});
         else if (!name.empty())
           plan.warnings.push_back("site " + site.name + ": " + name +
                                   " is not a name in the zone, and is left out");
@@ -134,14 +134,14 @@ Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
   return plan;
 }
 
-std::vector<WeightedAddress> weighted_pool_addresses(const DnsExportPlan& plan, const RegionPool& pool,
-                                                     const std::vector<DnsExportPlan::AddressKind>& kinds) {
+std::vector<WeightedAddress> assign_address_weights(const DnsExportPlan& plan, const RegionPool& pool,
+                                                    const std::vector<DnsExportPlan::AddressKind>& kinds) {
   constexpr unsigned kMaxWeight = 100;
   unsigned total = 0;
-  for (const RegionShare& share : pool) total += share.weight;
+  for (const WeightedRegion& share : pool) total += share.weight;
   std::vector<WeightedAddress> values;
   std::set<std::string> seen;
-  for (const RegionShare& share : pool) {
+  for (const WeightedRegion& share : pool) {
     std::vector<std::string> own;
     for (const DnsExportPlan::AddressKind kind : kinds) {
       for (const std::string& value : plan.regions.at(share.region).*kind) {

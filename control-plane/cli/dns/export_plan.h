@@ -13,7 +13,7 @@
 // lower case, without a trailing dot.
 namespace meridian::cli::dns_export {
 
-struct ExportSettings {
+struct DnsExportSettings {
   std::string zone;
   std::string site;  // the only site to export; empty means all sites
   bool uses_https = true;
@@ -23,7 +23,7 @@ struct ExportSettings {
 
 struct GeoSteeredDnsName {
   std::string name;  // DNS name; may begin with "*."
-  std::vector<GeoRule> rules;
+  std::vector<GeoDnsRule> rules;
 };
 
 struct SiteDnsPlan {
@@ -39,7 +39,7 @@ struct RegionAddresses {
 };
 
 struct DnsExportPlan {
-  ExportSettings settings;
+  DnsExportSettings settings;
   std::uint32_t ttl_s = 0;
   std::map<std::string, RegionAddresses> regions;
   std::vector<SiteDnsPlan> sites;  // the sites to export; never empty
@@ -56,7 +56,7 @@ struct DnsExportPlan {
 // and none draining; the provider detects outages through its own health checks.
 [[nodiscard]] Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
                                                           control::steering::SteeringSnapshot healthy,
-                                                          const ExportSettings& settings);
+                                                          const DnsExportSettings& settings);
 
 struct WeightedAddress {
   std::string region;
@@ -64,8 +64,8 @@ struct WeightedAddress {
   unsigned weight = 1;  // relative weight in the DNS record, from 1 to 100
 };
 // Divides each region's weight among its addresses of the given kinds. Duplicate addresses are dropped.
-std::vector<WeightedAddress> weighted_pool_addresses(const DnsExportPlan& plan, const RegionPool& pool,
-                                                     const std::vector<DnsExportPlan::AddressKind>& kinds);
+std::vector<WeightedAddress> assign_address_weights(const DnsExportPlan& plan, const RegionPool& pool,
+                                                    const std::vector<DnsExportPlan::AddressKind>& kinds);
 
 // Returns a DNS label of at most 40 characters: the start of `hint`, and a hash of `identity`.
 std::string make_hashed_dns_label(std::string_view hint, std::string_view identity);

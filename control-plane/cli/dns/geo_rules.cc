@@ -34,7 +34,7 @@ FailoverChain with_fallbacks(const SteeringModel& world, const steering::RegionC
     const control::steering::Region& region = *world.regions()[id];
     if (!constraint.allows(region.name, region.country)) continue;
     if (region.weight > 0) all.push_back({region.name});
-    const auto is_it = [&](const RegionShare& share) { return share.region == region.name; };
+    const auto is_it = [&](const WeightedRegion& share) { return share.region == region.name; };
     if (std::any_of(first.begin(), first.end(), is_it)) continue;
     if (region.weight == 0)
       resting.push_back({region.name});
@@ -53,7 +53,7 @@ FailoverChain with_fallbacks(const SteeringModel& world, const steering::RegionC
 FailoverChain chain_of_area(const SteeringModel& world, const steering::SteeringMap& map,
                             steering::SteeringMap::ClassId of, geo::AreaId area) {
   std::map<std::string, unsigned> parts;
-  for (const steering::SteeringShare& share : map.region_shares(of, area))
+  for (const steering::RegionTrafficShare& share : map.region_shares(of, area))
     parts[map.regions()[share.region].name] += share.parts;
   RegionPool first;
   for (const auto& [region, weight] : parts) first.push_back({region, parts.size() == 1 ? 1 : weight});
@@ -88,7 +88,7 @@ class ChainVotes {
 };
 
 struct RankedRule {
-  GeoRule rule;
+  GeoDnsRule rule;
   // True if the rule's first-choice regions differ from those of the broader location: the continent for a
   // country, or the US for a state.
   bool moves_clients = true;
@@ -107,16 +107,16 @@ bool is_pinned(const SteeringModel& world, geo::Country country) {
 // Returns the continents in which a provider may place the country.
 std::string_view continents_of(geo::Country country) {
   for (const auto& [code, continents] : kDisputedContinents) {
-    if (code == country.text()) return continents;
+    if (code == country.iso_code()) return continents;
   }
   return country.continent();
 }
 
-std::vector<GeoRule> within_quota(std::vector<RankedRule> ranked, std::vector<std::string>& warnings) {
+std::vector<GeoDnsRule> within_quota(std::vector<RankedRule> ranked, std::vector<std::string>& warnings) {
   std::stable_sort(ranked.begin(), ranked.end(), [](const RankedRule& a, const RankedRule& b) {
     return std::pair(a.moves_clients, a.people) > std::pair(b.moves_clients, b.people);
   });
-  std::vector<GeoRule> rules;
+  std::vector<GeoDnsRule> rules;
   std::string moved, fallbacks;
   for (RankedRule& each : ranked) {
     const std::string name = each.rule.country + (each.rule.state.empty() ? "" : "-" + each.rule.state);
@@ -128,19 +128,20 @@ std::vector<GeoRule> within_quota(std::vector<RankedRule> ranked, std::vector<st
   const std::string limit = "a name can have only " + std::to_string(kMaxGeoRules) + " locations, so these ";
   if (!moved.empty()) warnings.push_back(limit + "get the region of the location around them:" + moved);
   if (!fallbacks.empty()) warnings.push_back(limit + "fail over like the location around them:" + fallbacks);
-  const auto order = [](const GeoRule& rule) {
+  const auto order = [](const GeoDnsRule& rule) {
     return std::to_string(rule.geographic_breadth()) + rule.continent + rule.country + rule.state;
   };
   std::sort(rules.begin(), rules.end(),
-            [&](const GeoRule& a, const GeoRule& b) { return order(a) < order(b); });
+            [&](const GeoDnsRule& a, const GeoDnsRule& b) { return order(a) < order(b); });
   return rules;
 }
 
 }  // namespace
 
-std::vector<GeoRule> build_geo_rules(const SteeringModel& world, const steering::SteeringMap& map,
-                                     steering::SteeringMap::ClassId of, std::vector<std::string>& warnings) {
-  const std::span<const geo::Area> areas = geo::all_areas();
+std::vector<GeoDnsRule> build_geo_rules(const SteeringModel& world, const steering::SteeringMap& map,
+                                        steering::SteeringMap::ClassId of,
+                                        std::vector<std::string>& warnings) {
+  const std::span<const geo::GeoArea> areas = geo::all_areas();
   std::vector<FailoverChain> chains;
   std::map<geo::Country, ChainVotes> countries;
   for (std::size_t i = 0; i < areas.size(); ++i) {
@@ -162,12 +163,12 @@ std::vector<GeoRule> build_geo_rules(const SteeringModel& world, const steering:
   const geo::Country us = geo::Country::parse("US");
   std::string split;
   for (const auto& [country, votes] : countries) {
-    if (votes.is_split() && country != us) split.append(" ").append(country.text());
+    if (votes.is_split() && country != us) split.append(" ").append(country.iso_code());
     const bool is_wanted = is_pinned(world, country);
     if (votes.total() < kMinPeople && !is_wanted) continue;
     const FailoverChain& chain = votes.winner();
     // Rank the US rule so that the quota never drops it: US states without their own rule rely on it.
-    RankedRule rule{{std::string(country.continent()), country.text(), "", chain},
+    RankedRule rule{{std::string(country.continent()), country.iso_code(), "", chain},
                     country == us,
                     country == us || is_wanted ? UINT64_MAX - 1 : votes.total()};
     bool differs = false;
@@ -194,8 +195,8 @@ std::vector<GeoRule> build_geo_rules(const SteeringModel& world, const steering:
   return within_quota(std::move(ranked), warnings);
 }
 
-FailoverChain failover_chain_from(const SteeringModel& world, const steering::RegionConstraint& constraint,
-                                  const control::steering::Region& first) {
+FailoverChain build_failover_chain(const SteeringModel& world, const steering::RegionConstraint& constraint,
+                                   const control::steering::Region& first) {
   return with_fallbacks(world, constraint, geo::nearest_area(first.country, first.location),
                         RegionPool{{first.name}});
 }

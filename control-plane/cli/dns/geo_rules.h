@@ -11,19 +11,19 @@
 // Translates the steering map into the locations that DNS providers know. Pure functions.
 namespace meridian::cli::dns_export {
 
-struct RegionShare {
+struct WeightedRegion {
   std::string region;
   unsigned weight = 1;  // the region's relative share of the clients, from 1 to 100
-  auto operator<=>(const RegionShare&) const = default;
+  auto operator<=>(const WeightedRegion&) const = default;
 };
 // Regions that share clients by weight, as long as at least one of them is healthy.
-using RegionPool = std::vector<RegionShare>;
+using RegionPool = std::vector<WeightedRegion>;
 // Region pools in failover order. Never empty.
 using FailoverChain = std::vector<RegionPool>;
 
 // The failover chain for one location: a US state, a country, a continent, or the default if all three are
 // empty.
-struct GeoRule {
+struct GeoDnsRule {
   std::string continent;
   std::string country;
   std::string state;
@@ -41,13 +41,13 @@ inline constexpr std::size_t kMaxGeoRules = 100;
 // Returns the geolocation rules for one site class of the map, narrowest first and the default last. A
 // location gets a rule only if it differs from the enclosing location. `map` must come from the same snapshot
 // as `world`.
-std::vector<GeoRule> build_geo_rules(const control::steering::SteeringModel& world,
-                                     const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
-                                     std::vector<std::string>& warnings);
+std::vector<GeoDnsRule> build_geo_rules(const control::steering::SteeringModel& world,
+                                        const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
+                                        std::vector<std::string>& warnings);
 
 // Returns a failover chain from `first` to its nearest neighbours that the region constraint allows.
-FailoverChain failover_chain_from(const control::steering::SteeringModel& world,
-                                  const steering::RegionConstraint& constraint,
-                                  const control::steering::Region& first);
+FailoverChain build_failover_chain(const control::steering::SteeringModel& world,
+                                   const steering::RegionConstraint& constraint,
+                                   const control::steering::Region& first);
 
 }  // namespace meridian::cli::dns_export

@@ -30,7 +30,7 @@ using YamlEntries = std::map<std::string, std::string, NaturalOrder>;
 
 // Returns the rule's octoDNS geo code, or "" for Kosovo, which octoDNS does not know. octoDNS places three
 // territories in a different continent.
-std::string octodns_geo(const GeoRule& rule) {
+std::string octodns_geo(const GeoDnsRule& rule) {
   if (rule.country == "XK") return {};
   std::string code = rule.country == "CC" || rule.country == "CX" ? "AS"
                      : rule.country == "GS"                       ? "SA"
@@ -58,7 +58,7 @@ class DynamicRecord {
     // The record's top-level values are its default answer. DNS providers return them when every pool (group
     // of addresses) is unhealthy.
     const std::vector<WeightedAddress> last =
-        weighted_pool_addresses(plan_, name.rules.back().chain.front(), {kind_});
+        assign_address_weights(plan_, name.rules.back().chain.front(), {kind_});
     if (type_ == "CNAME") return text + "  value: " + quoted(last.front()) + "\n";
     text += "  values:\n";
     for (const WeightedAddress& value : last) text.append("  - ").append(quoted(value)).append("\n");
@@ -77,7 +77,7 @@ class DynamicRecord {
     for (std::size_t i = chain.size(); i-- > 0;) {
       std::string body = name.empty() ? "" : "        fallback: '" + name + "'\n";
       body += "        values:\n";
-      for (const WeightedAddress& value : weighted_pool_addresses(plan_, chain[i], {kind_})) {
+      for (const WeightedAddress& value : assign_address_weights(plan_, chain[i], {kind_})) {
         body.append("        - value: ").append(quoted(value)).append("\n");
         if (value.weight != 1)
           body.append("          weight: ").append(std::to_string(value.weight)).append("\n");
@@ -93,12 +93,12 @@ class DynamicRecord {
   // - Narrow locations must come before broad ones, so the order is states, countries, continents.
   // - Only one rule with `geos` may refer to each address pool. So locations of one level that have the same
   //   failover chain share a rule. If another level uses that chain too, it gets a copy of the pool.
-  std::string write_rules(const std::vector<GeoRule>& rules) {
+  std::string write_rules(const std::vector<GeoDnsRule>& rules) {
     std::string text;
     std::set<std::string> used;
     for (int breadth = 0; breadth < rules.back().geographic_breadth(); ++breadth) {
       std::map<FailoverChain, std::string> geos;
-      for (const GeoRule& rule : rules) {
+      for (const GeoDnsRule& rule : rules) {
         const std::string code = rule.geographic_breadth() == breadth ? octodns_geo(rule) : "";
         if (!code.empty()) geos[rule.chain].append("      - '").append(code).append("'\n");
       }
@@ -152,7 +152,7 @@ Result<std::string> generate_octodns_zone(DnsExportPlan& plan) {
           names[name.name == zone ? "" : name.name.substr(0, name.name.size() - zone.size() - 1)];
       for (const auto& [type, kind] : types) records += DynamicRecord(plan, site, type, kind).write(name);
       if (std::any_of(name.rules.begin(), name.rules.end(),
-                      [](const GeoRule& rule) { return rule.country == "XK"; }))
+                      [](const GeoDnsRule& rule) { return rule.country == "XK"; }))
         plan.warnings.emplace_back(
             "octoDNS does not know the country XK, which is steered like its continent");
     }

@@ -13,10 +13,10 @@ namespace {
 class ChangeBatches {
  public:
   // Adds deletions and upserts, all to the same batch, which Route 53 applies atomically.
-  void add(const std::vector<RecordSet>& deleted, const std::vector<RecordSet>& upserted) {
+  void add(const std::vector<Route53RecordSet>& deleted, const std::vector<Route53RecordSet>& upserted) {
     std::string text;
     std::size_t values = 0, characters = 0;
-    const auto append = [&](const RecordSet& set, std::string_view action, std::size_t factor) {
+    const auto append = [&](const Route53RecordSet& set, std::string_view action, std::size_t factor) {
       text.append(",\n{\"Action\":\"")
           .append(action)
           .append("\",\"ResourceRecordSet\":")
@@ -25,8 +25,8 @@ class ChangeBatches {
       values += factor * set.values;
       characters += factor * set.characters;
     };
-    for (const RecordSet& set : deleted) append(set, "DELETE", 1);
-    for (const RecordSet& set : upserted) append(set, "UPSERT", 2);
+    for (const Route53RecordSet& set : deleted) append(set, "DELETE", 1);
+    for (const Route53RecordSet& set : upserted) append(set, "UPSERT", 2);
     if (batches_.empty() || values_ + values > kMaxValues || characters_ + characters > kMaxCharacters) {
       batches_.emplace_back();
       values_ = characters_ = 0;
@@ -91,7 +91,9 @@ std::string member_text(const wire::Json& object, std::string_view name) {
   return member == nullptr ? "" : member->text();
 }
 
-std::string identity_of(const RecordSet& set) { return set.name + " " + set.type + " " + set.identifier; }
+std::string identity_of(const Route53RecordSet& set) {
+  return set.name + " " + set.type + " " + set.identifier;
+}
 
 }  // namespace
 
@@ -100,7 +102,7 @@ Result<std::vector<ExistingDnsRecord>> parse_existing_dns_records(std::string_vi
   const Result<wire::Json> json = wire::Json::parse(text, {.bytes = text.size(), .values = 2'000'000});
   if (!json) return make_export_error(json.error().context);
   const wire::Json* const sets = json->find("ResourceRecordSets");
-  if (sets == nullptr || !sets->is(wire::Json::Kind::kArray))
+  if (sets == nullptr || !sets->is_kind(wire::Json::Kind::kArray))
     return make_export_error(
         "expected the JSON of `aws route53 list-resource-record-sets`, with ResourceRecordSets");
   if (json->find("NextToken") != nullptr || json->find("NextRecordName") != nullptr)
@@ -108,8 +110,8 @@ Result<std::vector<ExistingDnsRecord>> parse_existing_dns_records(std::string_vi
         "the list of record sets is incomplete; list them without --max-items and --no-paginate");
   std::vector<ExistingDnsRecord> records;
   for (const wire::Json& item : sets->items()) {
-    RecordSet set{member_text(item, "Name"), member_text(item, "Type"), member_text(item, "SetIdentifier"),
-                  item.to_text()};
+    Route53RecordSet set{member_text(item, "Name"), member_text(item, "Type"),
+                         member_text(item, "SetIdentifier"), item.to_text()};
     if (set.name.empty() || set.type.empty()) return make_export_error("a record set lacks Name or Type");
     if (set.name.ends_with('.')) set.name.pop_back();
     // Route 53 lists the asterisk as an octal escape.
@@ -132,14 +134,14 @@ Result<std::vector<ExistingDnsRecord>> parse_existing_dns_records(std::string_vi
 std::map<std::string, std::string> generate_route53_files(const Route53Records& records,
                                                           const std::vector<ExistingDnsRecord>& current) {
   std::set<std::string> wanted, old_checks;
-  for (const RecordSet& set : records.inner) wanted.insert(identity_of(set));
+  for (const Route53RecordSet& set : records.inner) wanted.insert(identity_of(set));
   for (const auto& [name, sets] : records.locations) {
-    for (const RecordSet& set : sets) wanted.insert(identity_of(set));
+    for (const Route53RecordSet& set : sets) wanted.insert(identity_of(set));
   }
-  std::map<std::string, std::vector<RecordSet>> replaced;
-  std::vector<RecordSet> stale;
+  std::map<std::string, std::vector<Route53RecordSet>> replaced;
+  std::vector<Route53RecordSet> stale;
   for (const ExistingDnsRecord& record : current) {
-    const RecordSet& set = record.set;
+    const Route53RecordSet& set = record.set;
     const bool is_steered = records.locations.contains(set.name);
     const bool is_inner = std::any_of(records.subtrees.begin(), records.subtrees.end(),
                                       [&](const std::string& top) { return set.name.ends_with("." + top); });
@@ -150,14 +152,14 @@ std::map<std::string, std::string> generate_route53_files(const Route53Records& 
   // Delete each alias before its target. A record's name starts with its height in the alias tree, as in
   // "2-..." pointing to "1-...", so sort by name in descending order.
   std::stable_sort(stale.begin(), stale.end(),
-                   [](const RecordSet& a, const RecordSet& b) { return a.name > b.name; });
+                   [](const Route53RecordSet& a, const Route53RecordSet& b) { return a.name > b.name; });
 
   ChangeBatches batches;
-  for (const RecordSet& set : records.inner) batches.add({}, {set});
+  for (const Route53RecordSet& set : records.inner) batches.add({}, {set});
   batches.close();
   for (const auto& [name, sets] : records.locations) batches.add(replaced[name], sets);
   batches.close();
-  for (const RecordSet& set : stale) batches.add({set}, {});
+  for (const Route53RecordSet& set : stale) batches.add({set}, {});
 
   std::map<std::string, std::string> files;
   std::string script(kApplyScript);

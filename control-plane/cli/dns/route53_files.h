@@ -13,7 +13,7 @@ namespace meridian::cli::dns_export {
 
 // A record set that already exists in the hosted zone.
 struct ExistingDnsRecord {
-  RecordSet set;
+  Route53RecordSet set;
   std::string health_check;  // ID of the record's health check; may be empty
 };
 // Parses the output of `aws route53 list-resource-record-sets`, which must be complete and of this zone.

@@ -17,9 +17,9 @@ constexpr std::size_t kMaxNameBytes = 253;
 
 using RecordFields = std::function<void(wire::JsonWriter&)>;
 
-RecordSet record_set(const std::string& name, const std::string& type, const std::string& identifier,
-                     const RecordFields& fields) {
-  RecordSet set{name, type, identifier, {}};
+Route53RecordSet record_set(const std::string& name, const std::string& type, const std::string& identifier,
+                            const RecordFields& fields) {
+  Route53RecordSet set{name, type, identifier, {}};
   wire::JsonWriter json(set.json);
   json.begin_object().key("Name").string(name + ".").key("Type").string(type);
   json.key("SetIdentifier").string(identifier);
@@ -50,7 +50,7 @@ class RecordTree {
   RecordTree(TreeInputs parts, Route53Records& to) : parts_(std::move(parts)), to_(to) {}
 
   void add(const GeoSteeredDnsName& name) {
-    for (const GeoRule& rule : name.rules) {
+    for (const GeoDnsRule& rule : name.rules) {
       const std::string target = add_chain(rule.chain);
       const std::string place = !rule.state.empty()       ? "country " + rule.country + "-" + rule.state
                                 : !rule.country.empty()   ? "country " + rule.country
@@ -102,7 +102,7 @@ class RecordTree {
   }
 
   std::string add_pool(const RegionPool& pool) {
-    const std::vector<WeightedAddress> values = weighted_pool_addresses(parts_.plan, pool, parts_.kinds);
+    const std::vector<WeightedAddress> values = assign_address_weights(parts_.plan, pool, parts_.kinds);
     largest_pool_ = std::max(largest_pool_, values.size());
     std::string content;
     for (const WeightedAddress& each : values)
@@ -131,7 +131,7 @@ class RecordTree {
   // Adds a health check for `target` and returns its key. An IP target gets no domain name: Route 53 then
   // sends the IP address as Host, so the edge knows which address is checked.
   std::string add_health_check(const WeightedAddress& target) {
-    const ExportSettings& settings = parts_.plan.settings;
+    const DnsExportSettings& settings = parts_.plan.settings;
     const bool is_ip = SocketAddress::from_ip(target.value, 0).has_value();
     std::string config;
     wire::JsonWriter json(config);
@@ -216,7 +216,7 @@ Result<Route53Records> build_route53_records(DnsExportPlan& plan, const Route53S
       }
     }
   }
-  for (const RecordSet& set : records.inner) {
+  for (const Route53RecordSet& set : records.inner) {
     if (set.name.size() > kMaxNameBytes)
       return make_export_error("the zone's name is too long for " + set.name);
   }

@@ -18,7 +18,7 @@ struct Route53Settings {
   std::string reference;                           // salt for the health checks' CallerReference
 };
 
-struct RecordSet {
+struct Route53RecordSet {
   std::string name;
   std::string type;
   std::string identifier;  // Route 53's SetIdentifier; empty for a simple record
@@ -34,8 +34,8 @@ struct Route53Records {
   // CreateHealthCheck requests by key. Records refer to a health check as "@KEY@".
   std::map<std::string, std::string> health_checks;
   // Failover and weighted records behind the geolocation aliases; targets come first.
-  std::vector<RecordSet> inner;
-  std::map<std::string, std::vector<RecordSet>> locations;  // geolocation records, keyed by DNS name
+  std::vector<Route53RecordSet> inner;
+  std::map<std::string, std::vector<Route53RecordSet>> locations;  // geolocation records, keyed by DNS name
 
   // One domain per site under `_meridian`, holding its failover and weighted records.
   std::vector<std::string> subtrees;

@@ -65,7 +65,7 @@ void collect(const config::EdgeConfig& edge, std::vector<OwnCertificate>& own_ce
 }
 
 // Collects the configuration's own and CA certificate files, without duplicates.
-void collect(const CheckContext& subject, std::vector<OwnCertificate>& own_certificates,
+void collect(const DiagnosticContext& subject, std::vector<OwnCertificate>& own_certificates,
              std::vector<TrustedCaFile>& trusted) {
   if (subject.edge) collect(*subject.edge, own_certificates, trusted);
   if (subject.control && subject.control->tls)
@@ -110,7 +110,7 @@ ValidityPeriod common_validity(const std::vector<CertificateInfo>& chain) {
 }
 
 void report_validity(const std::string& key, const std::string& file, const ValidityPeriod& validity,
-                     const std::string& means, const CheckContext& subject, Findings& to) {
+                     const std::string& means, const DiagnosticContext& subject, DiagnosticFindings& to) {
   const std::int64_t now_ms = system_clock().wall_ms();
   const std::string trouble = config::certificate_validity_warning(validity, now_ms);
   if (trouble.empty()) return;
@@ -155,7 +155,7 @@ std::optional<std::vector<std::string>> client_facing_names(const config::EdgeCo
   return names;
 }
 
-void check_hosts(const config::EdgeConfig& edge, Findings& to) {
+void check_hosts(const config::EdgeConfig& edge, DiagnosticFindings& to) {
   const auto names = client_facing_names(edge);
   if (!names || edge.acme) return;
   std::vector<std::string> hosts;
@@ -166,7 +166,7 @@ void check_hosts(const config::EdgeConfig& edge, Findings& to) {
     }
   }
   if (hosts.empty()) return;
-  const std::string what = "no certificate of a listener is for " + abbreviated_list(hosts);
+  const std::string what = "no certificate of a listener is for " + join_first_few_names(hosts);
   const std::string next =
       "Get a certificate with these names, write it to the files of `listen.tls`, and run "
       "`systemctl reload meridian-edge`.";
@@ -180,7 +180,7 @@ void check_hosts(const config::EdgeConfig& edge, Findings& to) {
 
 }  // namespace
 
-void check_certificate_expiry(const CheckContext& subject, Findings& to) {
+void check_certificate_expiry(const DiagnosticContext& subject, DiagnosticFindings& to) {
   std::vector<OwnCertificate> own_certificates;
   std::vector<TrustedCaFile> trusted;
   collect(subject, own_certificates, trusted);
@@ -203,7 +203,7 @@ void check_certificate_expiry(const CheckContext& subject, Findings& to) {
   }
 }
 
-void check_certificate_keys(const CheckContext& subject, Findings& to) {
+void check_certificate_keys(const DiagnosticContext& subject, DiagnosticFindings& to) {
   std::vector<OwnCertificate> own_certificates;
   std::vector<TrustedCaFile> trusted;
   collect(subject, own_certificates, trusted);
@@ -223,7 +223,7 @@ void check_certificate_keys(const CheckContext& subject, Findings& to) {
   }
 }
 
-void check_certificate_names(const CheckContext& subject, Findings& to) {
+void check_certificate_names(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (!subject.edge) return;
   const config::EdgeConfig& edge = *subject.edge;
   if (!config::has_control_plane(edge)) check_hosts(edge, to);

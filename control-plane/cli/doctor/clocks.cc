@@ -18,7 +18,7 @@ std::string seconds(std::int64_t ms) { return std::to_string(ms / 1000) + " s"; 
 
 }  // namespace
 
-void report_clock_skew(const std::vector<ClockReading>& clocks, Findings& to) {
+void report_clock_skew(const std::vector<ClockReading>& clocks, DiagnosticFindings& to) {
   if (clocks.empty()) return;
   const auto apart_from = [&](const ClockReading& clock) {
     return std::count_if(clocks.begin(), clocks.end(),

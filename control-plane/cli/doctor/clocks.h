@@ -19,6 +19,6 @@ struct ClockReading {
 
 // Reports clocks that definitely differ from the majority. With only two clocks the faulty one is unknown, so
 // the finding only states the difference.
-void report_clock_skew(const std::vector<ClockReading>& clocks, Findings& to);
+void report_clock_skew(const std::vector<ClockReading>& clocks, DiagnosticFindings& to);
 
 }  // namespace meridian::doctor

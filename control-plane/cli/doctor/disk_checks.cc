@@ -50,7 +50,8 @@ std::uint64_t allocated_size(const std::string& file) {
 }
 
 // Checks a data folder, which holds the state that a program needs to start.
-void check_data(const std::string& key, const std::string& folder, std::uint64_t needed, Findings& to) {
+void check_data(const std::string& key, const std::string& folder, std::uint64_t needed,
+                DiagnosticFindings& to) {
   std::error_code failed;
   // A missing folder is fine: the program creates it.
   if (folder.empty() || !std::filesystem::exists(folder, failed)) return;
@@ -68,7 +69,7 @@ void check_data(const std::string& key, const std::string& folder, std::uint64_t
 
 }  // namespace
 
-void check_ssd_cache_disk(const CheckContext& subject, Findings& to) {
+void check_ssd_cache_disk(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (!subject.edge || !subject.edge->cache.ssd) return;
   const config::SsdConfig& ssd = *subject.edge->cache.ssd;
   const std::string means =
@@ -87,7 +88,7 @@ void check_ssd_cache_disk(const CheckContext& subject, Findings& to) {
                means, "Lower `cache.ssd.size`, or free disk space.");
 }
 
-void check_data_and_log_disks(const CheckContext& subject, Findings& to) {
+void check_data_and_log_disks(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (subject.edge && subject.edge->control)
     // Rewriting the journal needs space for both the old and the new copy.
     check_data("control.data", subject.edge->control->data_folder,

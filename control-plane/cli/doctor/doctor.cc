@@ -7,15 +7,15 @@
 namespace meridian::doctor {
 namespace {
 
-void run_checks(const CheckContext& subject, const std::string& where, Findings& to) {
-  for (const FileCheck& check : file_checks()) {
-    to.begin_check(check.name, where);
+void run_checks(const DiagnosticContext& subject, const std::string& where, DiagnosticFindings& to) {
+  for (const ConfigFileCheck& check : all_config_file_checks()) {
+    to.set_current_check(check.name, where);
     check.run(subject, to);
   }
 }
 
 Result<void> examine(const std::string& file, const std::vector<RunningProgram>& programs, DoctorReport& to) {
-  const Result<CheckContext> subject = load_check_context(file, programs);
+  const Result<DiagnosticContext> subject = load_diagnostic_context(file, programs);
   if (!subject) return Failure(subject.error());
   run_checks(*subject, file, to.findings);
   to.examined.push_back(file);
@@ -25,21 +25,21 @@ Result<void> examine(const std::string& file, const std::vector<RunningProgram>&
 // Runs only the machine checks for a program whose configuration file is unknown.
 void examine_without_config(const RunningProgram& program, DoctorReport& to) {
   const std::string name = program.name + " (process " + program.process + ")";
-  CheckContext subject;
+  DiagnosticContext subject;
   subject.running_program = program;
   run_checks(subject, name, to.findings);
-  to.findings.begin_check("configuration", name);
+  to.findings.set_current_check("configuration", name);
   if (!program.why_no_file.empty()) to.findings.add_inconclusive(program.why_no_file);
   to.examined.push_back(name);
 }
 
 }  // namespace
 
-Result<void> examine_file(const std::string& file, DoctorReport& to) {
+Result<void> diagnose_config_file(const std::string& file, DoctorReport& to) {
   return examine(file, running_programs(), to);
 }
 
-Result<void> examine_machine(DoctorReport& to) {
+Result<void> diagnose_local_machine(DoctorReport& to) {
   const std::vector<RunningProgram> programs = running_programs();
   for (const RunningProgram& program : programs) {
     if (std::find(to.examined.begin(), to.examined.end(), program.file) != to.examined.end()) continue;
@@ -52,12 +52,12 @@ Result<void> examine_machine(DoctorReport& to) {
   return {};
 }
 
-Result<void> examine_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
-                           const FleetApiCallbacks& calls, DoctorReport& to) {
+Result<void> diagnose_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
+                            const FleetApiCallbacks& calls, DoctorReport& to) {
   const Result<FleetStatus> fleet = collect_fleet_status(urls, trust, calls);
   if (!fleet) return Failure(fleet.error());
-  for (const FleetCheck& check : fleet_checks()) {
-    to.findings.begin_check(check.name, kFleetLocation);
+  for (const FleetDiagnosticCheck& check : fleet_checks()) {
+    to.findings.set_current_check(check.name, kFleetLocation);
     check.run(*fleet, to.findings);
   }
   to.examined.emplace_back(kFleetLocation);

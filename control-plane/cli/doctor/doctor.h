@@ -11,16 +11,16 @@
 namespace meridian::doctor {
 
 struct DoctorReport {
-  Findings findings = {};
+  DiagnosticFindings findings = {};
   std::vector<std::string> examined = {};
 };
 
 // Checks a configuration file, the local machine and the servers that the file names.
-[[nodiscard]] Result<void> examine_file(const std::string& file, DoctorReport& to);
+[[nodiscard]] Result<void> diagnose_config_file(const std::string& file, DoctorReport& to);
 // Checks all Meridian programs running on this machine, with their configuration files.
-[[nodiscard]] Result<void> examine_machine(DoctorReport& to);
+[[nodiscard]] Result<void> diagnose_local_machine(DoctorReport& to);
 // Checks a fleet through its control plane. For the parameters, see collect_fleet_status().
-[[nodiscard]] Result<void> examine_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
-                                         const FleetApiCallbacks& calls, DoctorReport& to);
+[[nodiscard]] Result<void> diagnose_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
+                                          const FleetApiCallbacks& calls, DoctorReport& to);
 
 }  // namespace meridian::doctor

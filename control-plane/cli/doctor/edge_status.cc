@@ -8,7 +8,7 @@ std::vector<const wire::Json*> section_items(const wire::Json& status, std::stri
   std::vector<const wire::Json*> parts;
   const wire::Json* const value = status.find(name);
   if (value == nullptr) return parts;
-  if (value->is(wire::Json::Kind::kObject)) return {value};
+  if (value->is_kind(wire::Json::Kind::kObject)) return {value};
   for (const wire::Json& each : value->items()) parts.push_back(&each);
   return parts;
 }
@@ -43,7 +43,7 @@ constexpr StatusProblemRule kMachineProblemRules[] = {
      "Start the server, or make it reachable."},
 };
 
-void report_matching(const wire::Json& status, const StatusProblemRule& kind, Findings& to) {
+void report_matching(const wire::Json& status, const StatusProblemRule& kind, DiagnosticFindings& to) {
   for (const wire::Json* const part : section_items(status, kind.part)) {
     const std::string trouble = json_member_text(*part, kind.member);
     if (trouble.empty()) continue;
@@ -66,7 +66,7 @@ std::string json_member_text(const wire::Json& json, std::string_view name) {
   return value == nullptr ? std::string() : value->text();
 }
 
-void report_pending_restart(const wire::Json& status, Findings& to) {
+void report_pending_restart(const wire::Json& status, DiagnosticFindings& to) {
   const wire::Json* const waits = status.find("waits_for_restart");
   if (waits == nullptr)
     return to.add_inconclusive("this release of the edge does not report which changes need a restart");
@@ -80,7 +80,7 @@ void report_pending_restart(const wire::Json& status, Findings& to) {
       "is lost.");
 }
 
-void report_edge_problems(const wire::Json& status, Findings& to) {
+void report_edge_internal_problems(const wire::Json& status, DiagnosticFindings& to) {
   for (const StatusProblemRule& each : kEdgeProblemRules) report_matching(status, each, to);
   for (const wire::Json* const tier : section_items(status, "tiers")) {
     const std::string state = json_member_text(*tier, "state");
@@ -90,7 +90,7 @@ void report_edge_problems(const wire::Json& status, Findings& to) {
   }
 }
 
-void report_machine_problems(const wire::Json& status, Findings& to) {
+void report_cert_dns_origin_problems(const wire::Json& status, DiagnosticFindings& to) {
   for (const StatusProblemRule& each : kMachineProblemRules) report_matching(status, each, to);
 }
 

@@ -15,13 +15,13 @@ namespace meridian::doctor {
 std::string json_member_text(const wire::Json& json, std::string_view name);
 
 // Reports configuration changes that take effect only after the edge restarts.
-void report_pending_restart(const wire::Json& status, Findings& to);
+void report_pending_restart(const wire::Json& status, DiagnosticFindings& to);
 
 // Reports problems that only the edge can see: in its cache tiers, geolocation databases, route announcements
 // and journal.
-void report_edge_problems(const wire::Json& status, Findings& to);
+void report_edge_internal_problems(const wire::Json& status, DiagnosticFindings& to);
 // Reports the certificate, name resolution and origin problems in an edge's status. The command `meridian
 // doctor` also finds these directly when run on the edge's machine.
-void report_machine_problems(const wire::Json& status, Findings& to);
+void report_cert_dns_origin_problems(const wire::Json& status, DiagnosticFindings& to);
 
 }  // namespace meridian::doctor

@@ -3,7 +3,7 @@
 namespace meridian::doctor {
 namespace {
 
-void check_file(const CheckContext& subject, Findings& to) {
+void check_file(const DiagnosticContext& subject, DiagnosticFindings& to) {
   for (const std::string& warning : subject.warnings) {
     to.add_warning(warning.substr(warning.find(' ') + 1),
                    "The file loads, but this setting may not do what you intend.",
@@ -18,7 +18,7 @@ void check_file(const CheckContext& subject, Findings& to) {
       "root.");
 }
 
-constexpr FileCheck kFileChecks[] = {
+constexpr ConfigFileCheck kFileChecks[] = {
     {"configuration", check_file},
     {"open-files", check_open_file_limit},
     {"mappings", check_max_map_count},
@@ -30,11 +30,11 @@ constexpr FileCheck kFileChecks[] = {
     {"certificate-times", check_certificate_expiry},
     {"certificate-keys", check_certificate_keys},
     {"certificate-names", check_certificate_names},
-    {"origins", check_origins},
-    {"control-nodes", check_control_nodes},
-    {"memcached", check_memcached},
-    {"peers", check_peers},
-    {"etcd", check_etcd},
+    {"origins", check_origin_reachability},
+    {"control-nodes", check_control_node_reachability},
+    {"memcached", check_memcached_reachability},
+    {"peers", check_peer_reachability},
+    {"etcd", check_etcd_reachability},
     {"clock", check_clock_skew},
     {"restart", check_pending_restart},
     {"edge-status", check_edge_status},
@@ -42,13 +42,13 @@ constexpr FileCheck kFileChecks[] = {
 
 }  // namespace
 
-std::span<const FileCheck> file_checks() { return kFileChecks; }
+std::span<const ConfigFileCheck> all_config_file_checks() { return kFileChecks; }
 
-std::string_view edge_description(const CheckContext& subject) {
+std::string_view edge_phrase_for_messages(const DiagnosticContext& subject) {
   return subject.running_program ? "the running edge" : "an edge that is started from here";
 }
 
-std::string systemd_unit_name(const CheckContext& subject) {
+std::string systemd_unit_name(const DiagnosticContext& subject) {
   if (subject.running_program) return subject.running_program->name;
   return subject.control ? "meridian-control" : subject.dns ? "meridian-dns" : "meridian-edge";
 }

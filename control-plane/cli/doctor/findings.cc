@@ -40,7 +40,7 @@ void append_lines(std::string_view text, std::size_t indent, std::string& to) {
   to += '\n';
 }
 
-void append(const Finding& finding, std::string& to) {
+void append(const DiagnosticFinding& finding, std::string& to) {
   constexpr std::size_t kIndent = 2;
   constexpr std::string_view kNext = "  Next: ";
   to.append(name_of(finding.level)).append(": ").append(finding.where).append(": ");
@@ -52,25 +52,25 @@ void append(const Finding& finding, std::string& to) {
 
 }  // namespace
 
-std::string abbreviated_list(const std::vector<std::string>& names) {
+std::string join_first_few_names(const std::vector<std::string>& names) {
   constexpr std::size_t kMax = 8;
   std::string text;
   for (std::size_t i = 0; i < names.size() && i < kMax; ++i) text.append(i == 0 ? "" : ", ").append(names[i]);
   return names.size() > kMax ? text + " and " + std::to_string(names.size() - kMax) + " more" : text;
 }
 
-std::string to_text(const Findings& findings, bool is_verbose) {
+std::string to_text(const DiagnosticFindings& findings, bool is_verbose) {
   std::string text;
   for (const Severity level : kLevels) {
-    for (const Finding& finding : findings.all()) {
+    for (const DiagnosticFinding& finding : findings.all()) {
       if (finding.level == level && (level != Severity::kUnknown || is_verbose)) append(finding, text);
     }
   }
   return text;
 }
 
-std::string summary_line(const Findings& findings, const std::vector<std::string>& examined,
-                         bool is_verbose) {
+std::string format_findings_summary(const DiagnosticFindings& findings,
+                                    const std::vector<std::string>& examined, bool is_verbose) {
   const std::size_t wrong = findings.count(Severity::kError);
   const std::size_t warnings = findings.count(Severity::kWarning);
   const std::size_t unknown = findings.count(Severity::kUnknown);
@@ -82,7 +82,7 @@ std::string summary_line(const Findings& findings, const std::vector<std::string
   return text;
 }
 
-std::string to_json(const Findings& findings, const std::vector<std::string>& examined) {
+std::string to_json(const DiagnosticFindings& findings, const std::vector<std::string>& examined) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("examined").begin_array();
@@ -91,7 +91,7 @@ std::string to_json(const Findings& findings, const std::vector<std::string>& ex
   writer.key("wrong").number(findings.count(Severity::kError));
   writer.key("warnings").number(findings.count(Severity::kWarning));
   writer.key("findings").begin_array();
-  for (const Finding& finding : findings.all()) {
+  for (const DiagnosticFinding& finding : findings.all()) {
     writer.begin_object().key("level").string(name_of(finding.level)).key("check").string(finding.check);
     writer.key("where").string(finding.where).key("what").string(finding.what);
     if (finding.level != Severity::kUnknown)

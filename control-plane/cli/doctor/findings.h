@@ -13,7 +13,7 @@ enum class Severity : std::uint8_t {
   kUnknown,  // the check could not be run
 };
 
-struct Finding {
+struct DiagnosticFinding {
   Severity level = Severity::kError;
   std::string check = {};  // name of the check that produced this finding
   std::string where = {};  // location of the problem: a configuration file, or a part of the fleet
@@ -23,10 +23,10 @@ struct Finding {
 };
 
 // Collects the findings of the doctor's checks.
-class Findings {
+class DiagnosticFindings {
  public:
   // Sets the check name and location for the findings that follow.
-  void begin_check(std::string_view check, std::string_view where) { check_ = check, where_ = where; }
+  void set_current_check(std::string_view check, std::string_view where) { check_ = check, where_ = where; }
 
   void add_error(std::string what, std::string consequence, std::string next) {
     add(Severity::kError, std::move(what), std::move(consequence), std::move(next));
@@ -37,10 +37,10 @@ class Findings {
   // Records that the check could not run, with the reason.
   void add_inconclusive(std::string why) { add(Severity::kUnknown, std::move(why), {}, {}); }
 
-  const std::vector<Finding>& all() const { return all_; }
+  const std::vector<DiagnosticFinding>& all() const { return all_; }
   std::size_t count(Severity level) const {
     std::size_t count = 0;
-    for (const Finding& each : all_) count += each.level == level ? 1 : 0;
+    for (const DiagnosticFinding& each : all_) count += each.level == level ? 1 : 0;
     return count;
   }
 
@@ -50,18 +50,19 @@ class Findings {
   }
 
   std::string check_, where_;
-  std::vector<Finding> all_;
+  std::vector<DiagnosticFinding> all_;
 };
 
 // Joins the first few names, such as "a, b and 30 more".
-std::string abbreviated_list(const std::vector<std::string>& names);
+std::string join_first_few_names(const std::vector<std::string>& names);
 
 // Formats the findings: errors first, then warnings, then, if `is_verbose`, skipped checks. Returns "" if
 // there is nothing to report.
-std::string to_text(const Findings& findings, bool is_verbose);
+std::string to_text(const DiagnosticFindings& findings, bool is_verbose);
 // Summarizes the findings in one line. `examined` lists what was checked.
-std::string summary_line(const Findings& findings, const std::vector<std::string>& examined, bool is_verbose);
+std::string format_findings_summary(const DiagnosticFindings& findings,
+                                    const std::vector<std::string>& examined, bool is_verbose);
 // Serializes all findings as JSON.
-std::string to_json(const Findings& findings, const std::vector<std::string>& examined);
+std::string to_json(const DiagnosticFindings& findings, const std::vector<std::string>& examined);
 
 }  // namespace meridian::doctor

@@ -14,7 +14,7 @@ Result<std::vector<ControlNodeStatus>> probe_nodes(const std::vector<std::string
                                                    const TlsClientOptions& trust) {
   auto tls = TlsClientContext::create(trust);
   if (!tls) return Failure(tls.error());
-  std::vector<ServerProbe> probes;
+  std::vector<ServerProbeRequest> probes;
   for (const std::string& url : urls) {
     auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
     if (!server) return Failure(server.error());
@@ -70,7 +70,7 @@ Result<void> probe_edges(const std::map<std::string, std::string>& urls, const s
   options.ca_pem = cluster_cas;
   auto tls = TlsClientContext::create(options);
   if (!tls) return Failure(tls.error());
-  std::vector<ServerProbe> probes;
+  std::vector<ServerProbeRequest> probes;
   std::vector<FleetEdgeStatus*> asked;
   for (FleetEdgeStatus& edge : edges) {
     edge.status_error = "no admin listener of this edge is reachable from other machines";

@@ -51,12 +51,12 @@ struct FleetStatus {
                                                        const TlsClientOptions& trust,
                                                        const FleetApiCallbacks& calls);
 
-// A named check of a whole fleet's status; compare FileCheck.
-struct FleetCheck {
+// A named check of a whole fleet's status; compare ConfigFileCheck.
+struct FleetDiagnosticCheck {
   std::string_view name;
-  void (*run)(const FleetStatus&, Findings&);
+  void (*run)(const FleetStatus&, DiagnosticFindings&);
 };
-std::span<const FleetCheck> fleet_checks();
+std::span<const FleetDiagnosticCheck> fleet_checks();
 
 // The location shown for findings about the fleet as a whole.
 inline constexpr std::string_view kFleetLocation = "the fleet";

@@ -41,7 +41,7 @@ std::string label_in(const std::string& labels, const std::string& name) {
   return labels.substr(begin, labels.find('"', begin) - begin);
 }
 
-void check_nodes(const FleetStatus& fleet, Findings& to) {
+void check_nodes(const FleetStatus& fleet, DiagnosticFindings& to) {
   const bool has_good = std::any_of(fleet.nodes.begin(), fleet.nodes.end(),
                                     [](const ControlNodeStatus& node) { return node.ready.is_ok(); });
   for (const ControlNodeStatus& node : fleet.nodes) {
@@ -57,20 +57,20 @@ void check_nodes(const FleetStatus& fleet, Findings& to) {
   }
 }
 
-void check_login(const FleetStatus& fleet, Findings& to) {
+void check_login(const FleetStatus& fleet, DiagnosticFindings& to) {
   if (fleet.api_error.empty()) return;
   to.add_error("the control plane does not answer this login: " + fleet.api_error,
                "The edges cannot be checked.", "Log in again with `meridian login`.");
 }
 
 // Reports edges that are unreachable or lagging.
-void check_edges(const FleetStatus& fleet, Findings& to) {
+void check_edges(const FleetStatus& fleet, DiagnosticFindings& to) {
   if (!fleet.edges.empty() && !fleet.has_all_reports)
     return to.add_inconclusive("the node has just started, and not every edge has reported to it yet");
   std::map<std::string, std::vector<std::string>> by_state;
   for (const FleetEdgeStatus& edge : fleet.edges)
     by_state[json_member_text(edge.record, "state")].push_back(edge.name);
-  const auto names = [&](const std::string& state) { return abbreviated_list(by_state[state]); };
+  const auto names = [&](const std::string& state) { return join_first_few_names(by_state[state]); };
   if (by_state.contains("unreachable"))
     to.add_error(
         "no node gets reports from " + names("unreachable"),
@@ -82,7 +82,7 @@ void check_edges(const FleetStatus& fleet, Findings& to) {
                  "Run `meridian doctor` on that machine.");
 }
 
-void check_configuration(const FleetStatus& fleet, Findings& to) {
+void check_configuration(const FleetStatus& fleet, DiagnosticFindings& to) {
   std::map<std::string, std::vector<std::string>> by_reason;
   for (const FleetEdgeStatus& edge : fleet.edges) {
     const wire::Json* const report = edge.record.find("report");
@@ -93,7 +93,7 @@ void check_configuration(const FleetStatus& fleet, Findings& to) {
           .push_back(edge.name);
   }
   for (const auto& [reason, edges] : by_reason)
-    to.add_error(abbreviated_list(edges) + (edges.size() == 1 ? " refuses " : " refuse ") + reason,
+    to.add_error(join_first_few_names(edges) + (edges.size() == 1 ? " refuses " : " refuse ") + reason,
                  "The previous version stays in force there.",
                  "Correct the document or the edge's machine, then run `meridian config apply`.");
   const wire::Json* const config = fleet.overview.find("config");
@@ -105,7 +105,7 @@ void check_configuration(const FleetStatus& fleet, Findings& to) {
                    "Run `meridian config resume`, or `meridian config rollback`.");
 }
 
-void check_regions(const FleetStatus& fleet, Findings& to) {
+void check_regions(const FleetStatus& fleet, DiagnosticFindings& to) {
   const wire::Json* const regions = fleet.overview.find("regions");
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
     const wire::Json& region = regions->items()[i];
@@ -120,7 +120,7 @@ void check_regions(const FleetStatus& fleet, Findings& to) {
   }
 }
 
-void check_versions(const FleetStatus& fleet, Findings& to) {
+void check_versions(const FleetStatus& fleet, DiagnosticFindings& to) {
   std::map<std::string, std::vector<std::string>> by_version;
   for (const ControlNodeStatus& node : fleet.nodes) {
     for (const Sample& info : parse_metric_samples(node.metrics.body, "meridian_build_info"))
@@ -133,12 +133,12 @@ void check_versions(const FleetStatus& fleet, Findings& to) {
   }
   if (by_version.size() < 2) return;
   std::string what = "several releases run at once:";
-  for (const auto& [version, names] : by_version) what += "\n" + version + ": " + abbreviated_list(names);
+  for (const auto& [version, names] : by_version) what += "\n" + version + ": " + join_first_few_names(names);
   to.add_warning(what, "This is normal during an upgrade. Features of the newest release may be refused.",
                  "Upgrade the others.");
 }
 
-void check_clocks(const FleetStatus& fleet, Findings& to) {
+void check_clocks(const FleetStatus& fleet, DiagnosticFindings& to) {
   std::vector<ClockReading> clocks;
   for (const ControlNodeStatus& node : fleet.nodes) {
     if (node.ready.clock_offset) clocks.push_back({node.url, *node.ready.clock_offset});
@@ -152,7 +152,7 @@ void check_clocks(const FleetStatus& fleet, Findings& to) {
 // Reports certificates that expire soon, from the control nodes' metrics. The threshold is 3 days, as in the
 // alert MeridianClusterCertificateEnds. The CA certificate's threshold is 30 days, the longest default
 // lifetime of the certificates that it signs.
-void check_certificates(const FleetStatus& fleet, Findings& to) {
+void check_certificates(const FleetStatus& fleet, DiagnosticFindings& to) {
   std::map<std::string, double> left_s;
   for (const ControlNodeStatus& node : fleet.nodes) {
     for (const Sample& left :
@@ -179,9 +179,9 @@ void check_certificates(const FleetStatus& fleet, Findings& to) {
 }
 
 // Reports the problems in each edge's own /readyz status.
-void check_edge_statuses(const FleetStatus& fleet, Findings& to) {
+void check_edge_statuses(const FleetStatus& fleet, DiagnosticFindings& to) {
   for (const FleetEdgeStatus& edge : fleet.edges) {
-    to.begin_check("edge-status", edge.name);
+    to.set_current_check("edge-status", edge.name);
     const std::string state = json_member_text(edge.record, "state");
     // Skip edges that are not expected to respond.
     if (state == "not-joined" || state == "unreachable") continue;
@@ -191,12 +191,12 @@ void check_edge_statuses(const FleetStatus& fleet, Findings& to) {
       continue;
     }
     report_pending_restart(*edge.status, to);
-    report_edge_problems(*edge.status, to);
-    report_machine_problems(*edge.status, to);
+    report_edge_internal_problems(*edge.status, to);
+    report_cert_dns_origin_problems(*edge.status, to);
   }
 }
 
-constexpr FleetCheck kFleetChecks[] = {
+constexpr FleetDiagnosticCheck kFleetChecks[] = {
     {"nodes", check_nodes},
     {"login", check_login},
     {"edges", check_edges},
@@ -210,6 +210,6 @@ constexpr FleetCheck kFleetChecks[] = {
 
 }  // namespace
 
-std::span<const FleetCheck> fleet_checks() { return kFleetChecks; }
+std::span<const FleetDiagnosticCheck> fleet_checks() { return kFleetChecks; }
 
 }  // namespace meridian::doctor

@@ -5,7 +5,8 @@
 namespace meridian::doctor {
 namespace {
 
-void report_geo_files(const config::GeoFileInspection& files, const CheckContext& subject, Findings& to) {
+void report_geo_files(const config::GeoFileInspection& files, const DiagnosticContext& subject,
+                      DiagnosticFindings& to) {
   const std::string fetch = "Correct the file, or fetch it again: `meridian geo fetch`.";
   for (const std::string& error : files.errors) {
     if (subject.dns)
@@ -23,7 +24,7 @@ void report_geo_files(const config::GeoFileInspection& files, const CheckContext
 }
 
 void check_name_server_geo(const config::DnsConfig& dns, const config::GeoFileInspection& files,
-                           Findings& to) {
+                           DiagnosticFindings& to) {
   // A name server that follows a control plane saves the fleet configuration in its data folder.
   const Result<config::FleetZoneConfig> fleet_config =
       config::load_fleet_zone_config(dns.control ? dns.control->data_folder + "/fleet.yaml" : dns.fleet_file);
@@ -36,7 +37,8 @@ void check_name_server_geo(const config::DnsConfig& dns, const config::GeoFileIn
   }
 }
 
-void check_edge_geo(const config::EdgeConfig& edge, const config::GeoFileInspection& files, Findings& to) {
+void check_edge_geo(const config::EdgeConfig& edge, const config::GeoFileInspection& files,
+                    DiagnosticFindings& to) {
   for (const std::string& warning :
        config::missing_geo_field_warnings(edge.sites, edge.places, files.coverage)) {
     to.add_warning(warning, "The rule treats all clients alike.",
@@ -46,7 +48,7 @@ void check_edge_geo(const config::EdgeConfig& edge, const config::GeoFileInspect
 
 }  // namespace
 
-void check_geo_databases(const CheckContext& subject, Findings& to) {
+void check_geo_databases(const DiagnosticContext& subject, DiagnosticFindings& to) {
   const config::GeoConfig* const geo = subject.edge  ? &subject.edge->geo
                                        : subject.dns ? &subject.dns->geo
                                                      : nullptr;

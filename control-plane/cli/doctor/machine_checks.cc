@@ -29,14 +29,14 @@ std::uint64_t cache_buffer_bytes(const config::CacheConfig& cache) {
 
 }  // namespace
 
-void check_open_file_limit(const CheckContext& subject, Findings& to) {
+void check_open_file_limit(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (!subject.edge || subject.limits.open_files == UINT64_MAX) return;
   const std::uint64_t files = subject.limits.open_files;
   const auto clients =
       static_cast<std::uint64_t>(static_cast<double>(files) * (1 - subject.edge->reserve_share));
   const std::uint64_t wanted = subject.edge->limits.connections;
   if (files >= kFewFiles && wanted <= clients) return;
-  std::string what = std::string(edge_description(subject)) + " may open " + std::to_string(files) +
+  std::string what = std::string(edge_phrase_for_messages(subject)) + " may open " + std::to_string(files) +
                      " files, which is enough for " + std::to_string(clients) + " client connections";
   if (wanted > clients) what += "; `limits.connections` is " + std::to_string(wanted);
   to.add_warning(
@@ -46,7 +46,7 @@ void check_open_file_limit(const CheckContext& subject, Findings& to) {
       "and restart the edge.");
 }
 
-void check_max_map_count(const CheckContext& subject, Findings& to) {
+void check_max_map_count(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (!subject.edge || subject.kernel.max_map_count == UINT64_MAX) return;
   const std::uint64_t limit = subject.kernel.max_map_count;
   const std::uint64_t bodies = subject.edge->cache.ram_bytes + cache_buffer_bytes(subject.edge->cache);
@@ -54,19 +54,19 @@ void check_max_map_count(const CheckContext& subject, Findings& to) {
   const std::uint64_t needed = std::max(used, bodies / kMappedBytes + kOtherMappings);
   if (needed <= limit) return;
   to.add_error("a process may have " + std::to_string(limit) + " memory mappings (vm.max_map_count), and " +
-                   std::string(edge_description(subject)) + " needs about " + std::to_string(needed),
+                   std::string(edge_phrase_for_messages(subject)) + " needs about " + std::to_string(needed),
                "At that limit the edge cannot allocate memory, and exits.",
                "Run `sysctl -w vm.max_map_count=65530`, and write the same to a file in /etc/sysctl.d.");
 }
 
-void check_locked_memory(const CheckContext& subject, Findings& to) {
+void check_locked_memory(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (!subject.edge || !subject.kernel.io_uring_locks_memory) return;
   const std::uint64_t workers =
       subject.edge->workers > 0 ? subject.edge->workers : std::max(1U, std::thread::hardware_concurrency());
   const std::uint64_t needed = workers * kRingBytes * (subject.edge->cache.ssd ? 2 : 1);
   if (subject.limits.locked_bytes >= needed) return;
   to.add_warning(
-      std::string(edge_description(subject)) + " may lock " + size_text(subject.limits.locked_bytes) +
+      std::string(edge_phrase_for_messages(subject)) + " may lock " + size_text(subject.limits.locked_bytes) +
           " of memory, and Linux " + subject.kernel.release + " counts what io_uring needs, " +
           size_text(needed) + ", as locked",
       "Without io_uring each response costs a system call of its own, and the disk is read by threads.",
@@ -74,7 +74,7 @@ void check_locked_memory(const CheckContext& subject, Findings& to) {
       "or later.");
 }
 
-void check_memory_limit(const CheckContext& subject, Findings& to) {
+void check_memory_limit(const DiagnosticContext& subject, DiagnosticFindings& to) {
   const std::uint64_t limit = subject.limits.memory_bytes;
   if (!subject.edge || limit == UINT64_MAX) return;
   const std::uint64_t ram = subject.edge->cache.ram_bytes;
@@ -83,12 +83,14 @@ void check_memory_limit(const CheckContext& subject, Findings& to) {
   const std::string next =
       "Lower `cache.ram`, or raise the limit: `MemoryMax` of the service, or that of the container.";
   if (ram > limit) {
-    to.add_error("`cache.ram` is " + size_text(ram) + ", and " + std::string(edge_description(subject)) +
-                     " may have " + size_text(limit) + " of memory",
+    to.add_error("`cache.ram` is " + size_text(ram) + ", and " +
+                     std::string(edge_phrase_for_messages(subject)) + " may have " + size_text(limit) +
+                     " of memory",
                  "The edge makes its cache smaller than configured.", next);
   } else {
     to.add_error("the cache may take " + size_text(ram + buffers) + " with its buffers, and " +
-                     std::string(edge_description(subject)) + " may have " + size_text(limit) + " of memory",
+                     std::string(edge_phrase_for_messages(subject)) + " may have " + size_text(limit) +
+                     " of memory",
                  "When the cache is full, the kernel kills the edge.", next);
   }
 }

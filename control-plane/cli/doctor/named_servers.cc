@@ -4,7 +4,7 @@
 #include "config/check.h"
 #include "config/site_overrides.h"
 #include "config/values.h"
-#include "control-plane/cli/doctor/check_context.h"
+#include "control-plane/cli/doctor/diagnostic_context.h"
 #include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
 #include "lib/http/url_parts.h"
@@ -55,7 +55,7 @@ class OriginCollector {
     const std::vector<config::RuleConfig> rules = std::move(site.rules);
     site.rules.clear();
     for (const config::RuleConfig& rule : rules) {
-      if (rule.settings->has("origins")) add_own(config::apply_rules_to_site(site, {&rule}));
+      if (rule.settings->overrides_key("origins")) add_own(config::apply_rules_to_site(site, {&rule}));
     }
   }
 

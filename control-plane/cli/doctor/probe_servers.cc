@@ -16,7 +16,8 @@ constexpr std::size_t kMaxBytes = std::size_t{16} << 20U;
 // Runs the probe of one server, and calls `on_done` once when it has finished.
 class RunningProbe {
  public:
-  RunningProbe(EventLoop& loop, Resolver& resolver, const ServerProbe& probe, std::function<void()> on_done)
+  RunningProbe(EventLoop& loop, Resolver& resolver, const ServerProbeRequest& probe,
+               std::function<void()> on_done)
       : loop_(loop), resolver_(resolver), probe_(probe), on_done_(std::move(on_done)) {}
 
   void begin() {
@@ -43,11 +44,11 @@ class RunningProbe {
   }
 
   void send_request() {
-    client_ = std::make_unique<http::Client>(loop_, resolver_, probe_.server);
+    client_ = std::make_unique<http::HttpClient>(loop_, resolver_, probe_.server);
     http::ClientRequest request;
     request.target = probe_.target;
     request.timeout_ms = request.idle_timeout_ms = kProbeTimeoutMs;
-    http::Client::StreamHandlers handlers;
+    http::HttpClient::StreamHandlers handlers;
     handlers.on_head = [this, sent_ms = loop_.clock().wall_ms()](const http::ResponseHead& head) {
       answer_.status = head.status;
       const std::int64_t now_ms = loop_.clock().wall_ms();
@@ -70,17 +71,17 @@ class RunningProbe {
 
   EventLoop& loop_;
   Resolver& resolver_;
-  const ServerProbe& probe_;
+  const ServerProbeRequest& probe_;
   const std::function<void()> on_done_;
   ProbeResponse answer_;
   UnresponsiveAddresses unanswered_;
-  std::unique_ptr<http::Client> client_;
-  std::unique_ptr<Operation> lookup_, connection_, request_;
+  std::unique_ptr<http::HttpClient> client_;
+  std::unique_ptr<AsyncOperation> lookup_, connection_, request_;
 };
 
 }  // namespace
 
-Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbe>& probes,
+Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbeRequest>& probes,
                                                  const Resolver::Options& options) {
   const auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
@@ -93,7 +94,7 @@ Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbe>&
     --running;
     (*loop)->stop();
   };
-  for (const ServerProbe& probe : probes)
+  for (const ServerProbeRequest& probe : probes)
     conversations.push_back(std::make_unique<RunningProbe>(**loop, *resolver, probe, on_done));
   while (begun < probes.size() || running > 0) {
     while (begun < probes.size() && running < kMaxAtOnce) {

@@ -11,7 +11,7 @@
 
 namespace meridian::doctor {
 
-struct ServerProbe {
+struct ServerProbeRequest {
   http::ServerEndpoint server;
   std::string target = {};  // request target of the probe's GET request; "" means only open a connection
 };
@@ -34,7 +34,7 @@ struct ProbeResponse {
 inline constexpr std::int64_t kProbeTimeoutMs = 3000;
 
 // Probes all servers concurrently, and returns the results in the same order.
-[[nodiscard]] Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbe>& probes,
+[[nodiscard]] Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbeRequest>& probes,
                                                                const Resolver::Options& resolver);
 
 }  // namespace meridian::doctor

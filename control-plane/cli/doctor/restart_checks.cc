@@ -4,7 +4,7 @@
 // Checks for binary or configuration changes that the running program has not loaded yet.
 namespace meridian::doctor {
 
-void check_pending_restart(const CheckContext& subject, Findings& to) {
+void check_pending_restart(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (!subject.running_program) return;
   const std::string unit = systemd_unit_name(subject);
   if (!subject.running_program->is_replaced)
@@ -27,8 +27,8 @@ void check_pending_restart(const CheckContext& subject, Findings& to) {
   report_pending_restart(*subject.status, to);
 }
 
-void check_edge_status(const CheckContext& subject, Findings& to) {
-  if (subject.status) report_edge_problems(*subject.status, to);
+void check_edge_status(const DiagnosticContext& subject, DiagnosticFindings& to) {
+  if (subject.status) report_edge_internal_problems(*subject.status, to);
 }
 
 }  // namespace meridian::doctor

@@ -27,8 +27,8 @@ std::string server_error(const ConfiguredServer& server) {
 // Reports each unusable server whose role is `server_role`. The finding is a warning if another server with
 // that role works, and an error otherwise. For an origin, it is a warning only if every site that uses the
 // origin has another working origin.
-void report_unusable(const CheckContext& subject, ServerRole server_role, const ServerMessages& words,
-                     Findings& to) {
+void report_unusable(const DiagnosticContext& subject, ServerRole server_role, const ServerMessages& words,
+                     DiagnosticFindings& to) {
   // Sites with a working origin; other roles have no sites, so "" means that one of their servers works.
   std::set<std::string> served = {};
   for (const ConfiguredServer& server : subject.servers) {
@@ -44,7 +44,7 @@ void report_unusable(const CheckContext& subject, ServerRole server_role, const 
                                 : std::all_of(server.sites.begin(), server.sites.end(),
                                               [&](const std::string& site) { return served.contains(site); });
     const std::string what = std::string(words.kind) + " " + server.name +
-                             (server.sites.empty() ? "" : " of " + abbreviated_list(server.sites)) +
+                             (server.sites.empty() ? "" : " of " + join_first_few_names(server.sites)) +
                              " cannot be used: " + trouble;
     if (has_others)
       to.add_warning(what, std::string(words.some_gone), std::string(words.next));
@@ -55,7 +55,7 @@ void report_unusable(const CheckContext& subject, ServerRole server_role, const 
 
 }  // namespace
 
-void check_origins(const CheckContext& subject, Findings& to) {
+void check_origin_reachability(const DiagnosticContext& subject, DiagnosticFindings& to) {
   report_unusable(
       subject, ServerRole::kOrigin,
       {"the origin", "The edge serves stored responses. All other requests get 502 or 504.",
@@ -63,7 +63,7 @@ void check_origins(const CheckContext& subject, Findings& to) {
       to);
 }
 
-void check_control_nodes(const CheckContext& subject, Findings& to) {
+void check_control_node_reachability(const DiagnosticContext& subject, DiagnosticFindings& to) {
   report_unusable(subject, ServerRole::kControl,
                   {"the control node",
                    "This program gets no purges and no new configuration. Requests are still answered.",
@@ -72,7 +72,7 @@ void check_control_nodes(const CheckContext& subject, Findings& to) {
                   to);
 }
 
-void check_memcached(const CheckContext& subject, Findings& to) {
+void check_memcached_reachability(const DiagnosticContext& subject, DiagnosticFindings& to) {
   report_unusable(
       subject, ServerRole::kMemcached,
       {"the memcached server", "The edge serves without this tier: more requests go to the origin.",
@@ -81,7 +81,7 @@ void check_memcached(const CheckContext& subject, Findings& to) {
       to);
 }
 
-void check_peers(const CheckContext& subject, Findings& to) {
+void check_peer_reachability(const DiagnosticContext& subject, DiagnosticFindings& to) {
   report_unusable(
       subject, ServerRole::kPeer,
       {"the edge", "This edge shares its cache with no other edge: more requests go to the origin.",
@@ -90,7 +90,7 @@ void check_peers(const CheckContext& subject, Findings& to) {
       to);
 }
 
-void check_etcd(const CheckContext& subject, Findings& to) {
+void check_etcd_reachability(const DiagnosticContext& subject, DiagnosticFindings& to) {
   report_unusable(subject, ServerRole::kEtcd,
                   {"the etcd server", "Purges and other changes of the fleet fail. Edges keep serving.",
                    "While most servers of etcd answer, everything works.",
@@ -98,7 +98,7 @@ void check_etcd(const CheckContext& subject, Findings& to) {
                   to);
 }
 
-void check_clock_skew(const CheckContext& subject, Findings& to) {
+void check_clock_skew(const DiagnosticContext& subject, DiagnosticFindings& to) {
   std::vector<ClockReading> clocks = {{"this machine", {0, 0}}};
   for (const ConfiguredServer& server : subject.servers) {
     if (server.role == ServerRole::kControl && server.response.clock_offset)

@@ -28,12 +28,12 @@ std::string host_in_authority(std::string authority) {
 Result<std::optional<LoggedRequest>> parse_log_line(std::string_view line) {
   const std::optional<LoggedRequest> skipped;
   const Result<wire::Json> json = wire::Json::parse(line);
-  if (!json || !json->is(wire::Json::Kind::kObject))
+  if (!json || !json->is_kind(wire::Json::Kind::kObject))
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "not a JSON object");
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  const bool was_unreadable = !fields.has("method") && fields.has("detail");
-  if (was_unreadable || fields.has("peer")) return skipped;
+  const bool was_unreadable = !fields.has_member("method") && fields.has_member("detail");
+  if (was_unreadable || fields.has_member("peer")) return skipped;
   LoggedRequest request;
   request.method = fields.read_string("method", 1, kMaxLoggedTextBytes);
   if (fields.ok() && request.method != "GET" && request.method != "HEAD") return skipped;
@@ -51,7 +51,7 @@ Result<std::optional<LoggedRequest>> parse_log_line(std::string_view line) {
     fields.report_invalid("host", "must be without spaces and control characters");
   if (fields.ok() && (!request.path.starts_with('/') || !is_visible_text(request.path)))
     fields.report_invalid("path", "must begin with / and be without spaces and control characters");
-  if (const Result<void> read = fields.finish(); !read) return Failure(read.error());
+  if (const Result<void> read = fields.finish_validation(); !read) return Failure(read.error());
   constexpr int kSwitchingProtocols = 101;
   if (cache == "tunnel" || request.status == kSwitchingProtocols) return skipped;
   return std::optional(std::move(request));

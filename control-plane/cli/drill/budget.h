@@ -9,7 +9,7 @@
 namespace meridian::drill {
 
 // The result of comparing a drill's measurement with one limit of its budget.
-struct BudgetCheck {
+struct DrillLimitResult {
   std::string limit_key;    // key in the budget file, such as "errors" or "bystanders.blackout"
   std::string result_text;  // result text, such as "2.1 % of 5,400 requests failed, allowed: 0.1 %"
   bool is_exceeded = false;
@@ -25,7 +25,7 @@ struct BudgetCheck {
 //
 // `min_us` is for checks while the drill runs. Error rates are divided by at least the number of requests
 // sent in that time, so that one early failure does not exceed the budget.
-std::vector<BudgetCheck> check_budget(const config::FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
-                                      std::int64_t min_us = 0);
+std::vector<DrillLimitResult> check_budget(const config::FailureDrillBudget& budget,
+                                           const DrillAnalyzer& analyzer, std::int64_t min_us = 0);
 
 }  // namespace meridian::drill

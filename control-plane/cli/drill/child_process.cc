@@ -35,9 +35,9 @@ Result<pid_t> spawn_process(std::vector<std::string> command, int input, int out
   return pid;
 }
 
-CapturedOutput::CapturedOutput() : file_(::memfd_create("output", MFD_CLOEXEC)) {}
+ChildOutputCapture::ChildOutputCapture() : file_(::memfd_create("output", MFD_CLOEXEC)) {}
 
-std::string CapturedOutput::text() const {
+std::string ChildOutputCapture::text() const {
   std::string text;
   char buffer[4096];
   while (true) {

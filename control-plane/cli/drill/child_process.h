@@ -16,9 +16,9 @@ namespace meridian::drill {
                                           int errors);
 
 // An in-memory file that collects the output of a child process.
-class CapturedOutput {
+class ChildOutputCapture {
  public:
-  CapturedOutput();
+  ChildOutputCapture();
   int fd() const { return file_.get(); }
   // Returns the output so far, without the trailing newline.
   std::string text() const;

@@ -21,13 +21,14 @@ ClientLocationMatcher::ClientLocationMatcher(const std::vector<ClientLocation>& 
   }
 }
 
-const std::vector<std::size_t>& ClientLocationMatcher::find(const geo::Place& client) {
+const std::vector<std::size_t>& ClientLocationMatcher::find_matching_locations(
+    const geo::GeoLocation& client) {
   const auto [entry, is_new] = found_.try_emplace({client.country, client.coordinates});
-  if (is_new) entry->second = search(entry->first);
+  if (is_new) entry->second = compute_matching_locations(entry->first);
   return entry->second;
 }
 
-std::vector<std::size_t> ClientLocationMatcher::search(const Location& client) const {
+std::vector<std::size_t> ClientLocationMatcher::compute_matching_locations(const Location& client) const {
   const std::optional<geo::Coordinates> at = coordinates_or_centre(client.first, client.second);
   if (!at) return {};
   std::vector<std::size_t> in_country;

@@ -9,7 +9,7 @@ std::vector<SimulatedClient> make_drill_clients(const DrillTopology& topology) {
   const bool has_phases = !topology.name_servers.empty();
   for (std::size_t at = 0; at < topology.places.size(); ++at) {
     const ClientLocation& place = topology.places[at];
-    const auto add = [&](ClientKind kind, const ClientResolver& resolver) {
+    const auto add = [&](ClientKind kind, const ClientDnsResolver& resolver) {
       const std::int64_t min_ttl_ms = has_phases ? resolver.min_ttl_ms : 0;
       for (const bool is_ipv6 : {false, true}) {
         if (is_ipv6 && !place.has_ipv6) continue;
@@ -19,10 +19,10 @@ std::vector<SimulatedClient> make_drill_clients(const DrillTopology& topology) {
         }
       }
     };
-    for (const ClientResolver& resolver : place.resolvers) add(ClientKind::kNewConnection, resolver);
+    for (const ClientDnsResolver& resolver : place.resolvers) add(ClientKind::kNewConnection, resolver);
     const auto usual = std::min_element(
         place.resolvers.begin(), place.resolvers.end(),
-        [](const ClientResolver& a, const ClientResolver& b) { return a.min_ttl_ms < b.min_ttl_ms; });
+        [](const ClientDnsResolver& a, const ClientDnsResolver& b) { return a.min_ttl_ms < b.min_ttl_ms; });
     add(ClientKind::kKeepAlive, *usual);
     add(ClientKind::kStaleDns, *usual);
   }

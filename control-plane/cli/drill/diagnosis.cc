@@ -28,7 +28,7 @@ class CauseFinder {
       else
         found.push_back(evidence_.has_recovered ? delay() : no_failover());
     }
-    if (std::optional<FailureCause> shortage = find_capacity_flaw(setup_, name_);
+    if (std::optional<FailureCause> shortage = detect_failover_capacity_gap(setup_, name_);
         shortage && loses_region()) {
       // Do not fail this drill for it: `drill all` reports capacity in a separate row.
       shortage->is_flaw = false;
@@ -84,7 +84,7 @@ class CauseFinder {
 
   std::optional<FailureCause> serving_regions() const {
     const bool needs_other_region = loses_region() || !evidence_.has_recovered;
-    if (!needs_other_region || !affects_local_clients(evidence_.fault) ||
+    if (!needs_other_region || !affects_region_edges(evidence_.fault) ||
         !is_only(&LabDeployment::Region::may_serve))
       return std::nullopt;
     const bool is_alone = setup_.regions.size() == 1;
@@ -145,7 +145,7 @@ class CauseFinder {
   // Returns the cause of errors that lasted as long as the fault. Checks the failover steps in order (health
   // probes, verdict, DNS change) and reports the first that did not happen.
   FailureCause no_failover() const {
-    if (!setup_.has_health && affects_local_clients(evidence_.fault) && !evidence_.fails_elsewhere) {
+    if (!setup_.has_health && affects_region_edges(evidence_.fault) && !evidence_.fails_elsewhere) {
       return {"no health checks", "The configuration has no `health` block, so nobody probed " + name_ + ".",
               "health", "Add `health: {}` to the configuration."};
     }
@@ -180,7 +180,7 @@ class CauseFinder {
     if (!evidence_.verdict_us) return no_verdict();
     const std::string verdict =
         "The fleet found the fault after " + format_duration_us(*evidence_.verdict_us);
-    if (is_ill() && !find_capacity_flaw(setup_, name_)) {
+    if (is_ill() && !detect_failover_capacity_gap(setup_, name_)) {
       return {"gradual move",
               verdict + ", but an ill region loses at most a quarter of its clients in each TTL.",
               "steering.ttl", "A lower `steering.ttl` moves clients sooner."};
@@ -239,7 +239,7 @@ class CauseFinder {
               "`health.fall`."};
     }
     const auto count = static_cast<std::uint64_t>(std::count_if(votes.begin(), votes.end(), is_down));
-    return {find_observer_flaw(setup_) ? "no third observer" : "no majority",
+    return {detect_too_few_health_observers(setup_) ? "no third observer" : "no majority",
             start + format_count(count) + " of " + format_count_with_noun(votes.size(), "vote") +
                 " found it down (" + down->why + "), which was not enough.",
             "observe", "Add an observer in another location: a region, or a node with `observe`."};
@@ -265,12 +265,13 @@ class CauseFinder {
 
 }  // namespace
 
-Diagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence) {
+DrillDiagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence) {
   std::vector<FailureCause> causes = CauseFinder(setup, evidence).causes();
   return {std::move(evidence), std::move(causes)};
 }
 
-std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const std::string& region) {
+std::optional<FailureCause> detect_failover_capacity_gap(const LabDeployment& setup,
+                                                         const std::string& region) {
   const LabDeployment::Region* const lost = setup.find_region(region);
   if (lost == nullptr || lost->excess <= 0) return std::nullopt;
   return FailureCause{"too little spare capacity",
@@ -283,7 +284,7 @@ std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const
                       true};
 }
 
-std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup) {
+std::optional<FailureCause> detect_too_few_health_observers(const LabDeployment& setup) {
   if (setup.regions.size() != 2 || setup.has_outside_name_server) return std::nullopt;
   return FailureCause{
       "no third observer",
@@ -296,7 +297,7 @@ std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup) {
       true};
 }
 
-std::vector<std::string> format_failure_causes(const Diagnosis& diagnosis) {
+std::vector<std::string> format_failure_causes(const DrillDiagnosis& diagnosis) {
   std::vector<std::string> lines;
   lines.reserve(diagnosis.causes.size());
   for (const FailureCause& cause : diagnosis.causes) lines.push_back(cause.why + " " + cause.fix);

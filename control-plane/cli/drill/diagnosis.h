@@ -22,7 +22,7 @@ struct FaultEvidence {
   std::string region;
   std::int64_t fault_us = 0;  // how long the fault lasted
 
-  // How long clients may see errors before recovery counts as late; see recovery_limit_ms().
+  // How long clients may see errors before recovery counts as late; see max_failover_time_ms().
   std::int64_t limit_us = 0;
   bool had_clients = true;  // true if the region served at least one client before the fault
 
@@ -45,7 +45,7 @@ struct FaultEvidence {
   std::size_t false_recoveries = 0;
   // The region's health state and votes near the end of the fault; nullopt if the control plane did not
   // respond.
-  std::optional<wire::Verdict> verdict;
+  std::optional<wire::RegionHealthVerdict> verdict;
 };
 
 struct FailureCause {
@@ -60,27 +60,28 @@ struct FailureCause {
   bool operator==(const FailureCause&) const = default;
 };
 
-struct Diagnosis {
+struct DrillDiagnosis {
   FaultEvidence evidence;
   std::vector<FailureCause> causes;  // most important first; empty if no user was affected
 };
 
-Diagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence);
+DrillDiagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence);
 
 // Two checks of the configuration, for flaws that a drill's simulated traffic cannot reveal. Each returns
 // nullopt if there is no flaw.
-// - find_capacity_flaw(): the other regions lack the capacity to replace `region`.
-// - find_observer_flaw(): the fleet has only two health observers.
-std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const std::string& region);
-std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup);
+// - detect_failover_capacity_gap(): the other regions lack the capacity to replace `region`.
+// - detect_too_few_health_observers(): the fleet has only two health observers.
+std::optional<FailureCause> detect_failover_capacity_gap(const LabDeployment& setup,
+                                                         const std::string& region);
+std::optional<FailureCause> detect_too_few_health_observers(const LabDeployment& setup);
 
 // Returns one line per cause, with its fix.
-std::vector<std::string> format_failure_causes(const Diagnosis& diagnosis);
+std::vector<std::string> format_failure_causes(const DrillDiagnosis& diagnosis);
 
-void write(const FailureCause& cause, wire::JsonWriter& to);
-void write(const Diagnosis& diagnosis, wire::JsonWriter& to);
-// Parses a Diagnosis from the JSON that write() produced; only the causes and impact figures are restored.
-// Returns nullopt for any other JSON.
-std::optional<Diagnosis> parse_diagnosis(const wire::Json& json);
+void write_json(const FailureCause& cause, wire::JsonWriter& to);
+void write_json(const DrillDiagnosis& diagnosis, wire::JsonWriter& to);
+// Parses a DrillDiagnosis from the JSON that write_json() produced; only the causes and impact figures are
+// restored. Returns nullopt for any other JSON.
+std::optional<DrillDiagnosis> parse_diagnosis(const wire::Json& json);
 
 }  // namespace meridian::drill

@@ -6,13 +6,13 @@
 
 namespace meridian::drill {
 
-void write(const FailureCause& cause, wire::JsonWriter& to) {
+void write_json(const FailureCause& cause, wire::JsonWriter& to) {
   to.begin_object().key("label").string(cause.label).key("why").string(cause.why);
   to.key("setting").string(cause.setting).key("fix").string(cause.fix);
   to.key("flaw").boolean(cause.is_flaw).end_object();
 }
 
-void write(const Diagnosis& diagnosis, wire::JsonWriter& to) {
+void write_json(const DrillDiagnosis& diagnosis, wire::JsonWriter& to) {
   const FaultEvidence& evidence = diagnosis.evidence;
   to.begin_object().key("had_clients").boolean(evidence.had_clients);
   to.key("hurt_share")
@@ -25,16 +25,16 @@ void write(const Diagnosis& diagnosis, wire::JsonWriter& to) {
       .integer(evidence.stale_last_failure_us);
   to.key("fault_us").integer(evidence.fault_us).key("limit_us").integer(evidence.limit_us);
   to.key("causes").begin_array();
-  for (const FailureCause& cause : diagnosis.causes) write(cause, to);
+  for (const FailureCause& cause : diagnosis.causes) write_json(cause, to);
   to.end_array().end_object();
 }
 
-std::optional<Diagnosis> parse_diagnosis(const wire::Json& json) {
+std::optional<DrillDiagnosis> parse_diagnosis(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "");
   const auto time_us = [&](std::string_view name) {
     return static_cast<std::int64_t>(fields.read_number(name, INT64_MAX));
   };
-  Diagnosis diagnosis;
+  DrillDiagnosis diagnosis;
   FaultEvidence& evidence = diagnosis.evidence;
   evidence.had_clients = fields.read_bool("had_clients");
   evidence.has_recovered = fields.read_bool("recovered");

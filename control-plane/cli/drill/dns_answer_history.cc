@@ -5,7 +5,7 @@
 
 namespace meridian::drill {
 
-void DnsAnswerHistory::add(std::int64_t at_us, Addresses addresses, std::int64_t ttl_ms) {
+void DnsAnswerHistory::record_answer(std::int64_t at_us, Addresses addresses, std::int64_t ttl_ms) {
   std::sort(addresses.begin(), addresses.end(),
             [](const SocketAddress& a, const SocketAddress& b) { return a.ip() < b.ip(); });
   if (!entries_.empty() && entries_.back().addresses == addresses) {
@@ -15,8 +15,8 @@ void DnsAnswerHistory::add(std::int64_t at_us, Addresses addresses, std::int64_t
   }
 }
 
-bool DnsAnswerHistory::has_expired(std::size_t entry, const SimulatedClient& client,
-                                   std::int64_t now_us) const {
+bool DnsAnswerHistory::has_cached_answer_expired(std::size_t entry, const SimulatedClient& client,
+                                                 std::int64_t now_us) const {
   if (entry + 1 == entries_.size()) return false;
   const std::int64_t replaced_us = entries_[entry + 1].since_us;
   if (entries_[entry].addresses.empty() || replaced_us < warm_us_) return true;
@@ -28,14 +28,14 @@ bool DnsAnswerHistory::has_expired(std::size_t entry, const SimulatedClient& cli
 const DnsAnswerHistory::Addresses& DnsAnswerHistory::cached_addresses(const SimulatedClient& client,
                                                                       std::int64_t now_us,
                                                                       std::size_t& cursor) const {
-  while (has_expired(cursor, client, now_us)) ++cursor;
+  while (has_cached_answer_expired(cursor, client, now_us)) ++cursor;
   return entries_[cursor].addresses;
 }
 
-ConnectTargets select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
-                                      const DrillTopology& world, std::size_t drilled_region,
-                                      std::uint16_t port) {
-  ConnectTargets route;
+ConnectionAddressList select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
+                                             const DrillTopology& world, std::size_t drilled_region,
+                                             std::uint16_t port) {
+  ConnectionAddressList route;
   std::uint16_t first = kNoRegion;
   for (std::size_t i = 0; i < answer.size(); ++i) {
     SocketAddress address = answer[(turn + i) % answer.size()];

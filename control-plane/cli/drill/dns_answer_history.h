@@ -25,12 +25,12 @@ class DnsAnswerHistory {
 
   // Records an answer; times must not decrease. Empty `addresses` mean a failed lookup, which resolvers do
   // not cache.
-  void add(std::int64_t at_us, Addresses addresses, std::int64_t ttl_ms);
+  void record_answer(std::int64_t at_us, Addresses addresses, std::int64_t ttl_ms);
   bool empty() const { return entries_.empty(); }
 
   // Returns the addresses in the client's simulated DNS cache at `now_us`. The reference is valid until the
-  // next add(). `cursor` is the client's read position in this history, and starts at 0. The history must not
-  // be empty.
+  // next record_answer(). `cursor` is the client's read position in this history, and starts at 0. The
+  // history must not be empty.
   const Addresses& cached_addresses(const SimulatedClient& client, std::int64_t now_us,
                                     std::size_t& cursor) const;
 
@@ -40,14 +40,14 @@ class DnsAnswerHistory {
     Addresses addresses;  // the answer's addresses, sorted by IP
     std::int64_t ttl_ms;
   };
-  bool has_expired(std::size_t entry, const SimulatedClient& client, std::int64_t now_us) const;
+  bool has_cached_answer_expired(std::size_t entry, const SimulatedClient& client, std::int64_t now_us) const;
 
   const std::int64_t warm_us_;
   std::vector<Entry> entries_;
 };
 
 // The addresses that one connection tries, in order.
-struct ConnectTargets {
+struct ConnectionAddressList {
   std::vector<SocketAddress> addresses;
   // The drilled region (the one with the fault) if any address of the DNS answer is in it; otherwise the
   // region of the first address.
@@ -59,8 +59,8 @@ struct ConnectTargets {
 //
 // Other addresses in the first region are left out, so that a dead edge shows up as failed connections
 // instead of being hidden by a retry. `port` is used for edges that have no port in the topology.
-ConnectTargets select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
-                                      const DrillTopology& world, std::size_t drilled_region,
-                                      std::uint16_t port);
+ConnectionAddressList select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
+                                             const DrillTopology& world, std::size_t drilled_region,
+                                             std::uint16_t port);
 
 }  // namespace meridian::drill

@@ -46,7 +46,7 @@ void DnsAnswerPoller::record_answer(DnsAnswer answer) {
     if (!answer.addresses.empty() && answer.addresses.front().family() == address.family())
       answer.addresses.push_back(address);
   }
-  history_.add(now_us, std::move(answer.addresses), answer.ttl_ms);
+  history_.record_answer(now_us, std::move(answer.addresses), answer.ttl_ms);
 }
 
 }  // namespace meridian::drill

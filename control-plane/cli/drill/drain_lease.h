@@ -30,7 +30,7 @@ class DrainLease {
   void end(Done done);
 
   // Returns the number of this drain's latest log entry: 0 if there is none, kAnySeq if unknown.
-  std::uint64_t seq() const { return seq_; }
+  std::uint64_t drain_log_seq() const { return seq_; }
 
  private:
   void request_drain_lease(Done done);

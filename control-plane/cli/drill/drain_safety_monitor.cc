@@ -43,11 +43,11 @@ std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<DrillReg
   const std::uint64_t seq = region == statuses.end() ? 0 : region->drain_seq;
   // API responses arrive in request order, so `lease_` already knows the sequence number of any drain of ours
   // that this poll shows. A higher number means that someone else started the drain.
-  if (seq > lease_.seq())
+  if (seq > lease_.drain_log_seq())
     return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";
   // Tolerate one poll that shows no drain: the polled control node may lag behind the node that accepted the
   // drain.
-  const bool is_gone = seq == 0 && lease_.seq() != 0;
+  const bool is_gone = seq == 0 && lease_.drain_log_seq() != 0;
   without_drain_ = is_gone ? without_drain_ + 1 : 0;
   return without_drain_ > 1 ? "somebody has ended the drain of " + region_ : "";
 }

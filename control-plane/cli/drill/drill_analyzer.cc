@@ -34,7 +34,7 @@ struct Span {
   std::int64_t from_us;
   std::int64_t to_us;
 };
-Span phase_span(const DrillRecord& record, DrillPhase phase) {
+Span phase_span(const DrillMeasurements& record, DrillPhase phase) {
   const std::int64_t fault_us = std::min(record.fault_us, record.end_us);
   const std::int64_t heal_us = std::min(record.heal_us, record.end_us);
   switch (phase) {
@@ -59,7 +59,7 @@ struct OriginLoad {
   double requests = 0;
   double seconds = 0;
 };
-OriginLoad origin_load(const DrillRecord& record, const Span& span) {
+OriginLoad origin_load(const DrillMeasurements& record, const Span& span) {
   OriginLoad load;
   std::vector<const OriginRequestCount*> last;
   std::vector<double> seconds;
@@ -84,13 +84,13 @@ struct Outages {
   double failed_share = 0;  // fraction of the requests during the outages that failed
 };
 // Sums up one client's outages. `samples` must be ordered by time.
-Outages sum_outages(const DrillRecord& record, const std::vector<RequestSample>& samples) {
+Outages sum_outages(const DrillMeasurements& record, const std::vector<RequestSample>& samples) {
   const std::int64_t max_gap_us = std::max(2 * kSecondUs, 8 * record.interval_us);
   std::int64_t total_us = 0;
   std::int64_t failed_us = 0;
   const RequestSample* last = nullptr;
   for (const RequestSample& sample : samples) {
-    if (sample.succeeded() || record.sample_phase(sample) == DrillPhase::kBefore) continue;
+    if (sample.succeeded() || record.drill_phase_for_sample(sample) == DrillPhase::kBefore) continue;
     // For a request that was in flight when the fault began, count only the time after the fault.
     const std::int64_t early_us = std::max<std::int64_t>(record.fault_us - sample.planned_us, 0);
     const std::int64_t own_us = std::max<std::int64_t>(record.interval_us - early_us, 1);
@@ -109,11 +109,11 @@ Outages sum_outages(const DrillRecord& record, const std::vector<RequestSample>&
 
 }  // namespace
 
-std::string ImpactStats::failure_rate_text() const {
+std::string ClientImpactStats::failure_rate_text() const {
   return format_ratio_as_percent(failed_requests(), failure_rate_denominator());
 }
 
-DrillAnalyzer::DrillAnalyzer(const DrillRecord& record)
+DrillAnalyzer::DrillAnalyzer(const DrillMeasurements& record)
     : record_(record), by_client_(record.clients.size()), homes_(record.clients.size()) {
   for (const RequestSample& sample : record.samples) {
     if (sample.planned_us >= record.warm_us) by_client_[sample.client].push_back(sample);
@@ -123,26 +123,27 @@ DrillAnalyzer::DrillAnalyzer(const DrillRecord& record)
     std::sort(samples.begin(), samples.end(),
               [](const RequestSample& a, const RequestSample& b) { return a.planned_us < b.planned_us; });
     for (const RequestSample& sample : samples) {
-      const bool is_before = record.sample_phase(sample) == DrillPhase::kBefore;
-      if (is_before && sample.served_by != kNoRegion && !served_before_fault(client, sample.served_by))
+      const bool is_before = record.drill_phase_for_sample(sample) == DrillPhase::kBefore;
+      if (is_before && sample.served_by != kNoRegion &&
+          !did_region_serve_before_fault(client, sample.served_by))
         homes_[client].push_back(sample.served_by);
     }
   }
 }
 
-bool DrillAnalyzer::served_before_fault(std::size_t client, std::uint16_t region) const {
+bool DrillAnalyzer::did_region_serve_before_fault(std::size_t client, std::uint16_t region) const {
   const std::vector<std::uint16_t>& homes = homes_[client];
   return std::find(homes.begin(), homes.end(), region) != homes.end();
 }
 
 bool DrillAnalyzer::was_served_by_faulty_region(std::size_t client) const {
-  return served_before_fault(client, static_cast<std::uint16_t>(record_.region));
+  return did_region_serve_before_fault(client, static_cast<std::uint16_t>(record_.region));
 }
 
 std::optional<ClientRegionChange> DrillAnalyzer::first_region_change(std::size_t client) const {
   const std::vector<RequestSample>& samples = by_client_[client];
   const auto moved = std::find_if(samples.begin(), samples.end(), [&](const RequestSample& sample) {
-    return sample.served_by != kNoRegion && !served_before_fault(client, sample.served_by);
+    return sample.served_by != kNoRegion && !did_region_serve_before_fault(client, sample.served_by);
   });
   if (homes_[client].empty() || moved == samples.end()) return std::nullopt;
   const bool was_needed = was_served_by_faulty_region(client);
@@ -162,7 +163,7 @@ std::int64_t DrillAnalyzer::longest_blackout_us(std::size_t client) const {
   std::int64_t longest_us = 0;
   std::optional<std::int64_t> since_us;
   for (const RequestSample& sample : by_client_[client]) {
-    if (record_.sample_phase(sample) == DrillPhase::kBefore) continue;
+    if (record_.drill_phase_for_sample(sample) == DrillPhase::kBefore) continue;
     if (!sample.succeeded() && !since_us) since_us = std::max(sample.planned_us, record_.fault_us);
     // A blackout (a run of failed requests) ends at the next success. If none follows, it ends one request
     // interval after the last failure.
@@ -173,7 +174,7 @@ std::int64_t DrillAnalyzer::longest_blackout_us(std::size_t client) const {
   return longest_us;
 }
 
-UserImpact DrillAnalyzer::user_impact(const std::function<bool(std::size_t client)>& include) const {
+UserOutageStats DrillAnalyzer::user_impact(const std::function<bool(std::size_t client)>& include) const {
   std::map<std::size_t, double> clients_in;  // number of clients per place
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
     if (include(client)) ++clients_in[record_.clients[client].place];
@@ -193,7 +194,7 @@ UserImpact DrillAnalyzer::user_impact(const std::function<bool(std::size_t clien
   }
   if (hurt.empty()) return {};
   std::sort(hurt.begin(), hurt.end());
-  UserImpact harm{hurt_weight / all_weight, 0, hurt.back().first};
+  UserOutageStats harm{hurt_weight / all_weight, 0, hurt.back().first};
   double below = 0;
   for (const auto& [length_us, weight] : hurt) {
     harm.median_us = length_us;
@@ -203,8 +204,8 @@ UserImpact DrillAnalyzer::user_impact(const std::function<bool(std::size_t clien
   return harm;
 }
 
-ImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t client)>& include) const {
-  ImpactStats figures;
+ClientImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t client)>& include) const {
+  ClientImpactStats figures;
   figures.harm = user_impact(include);
   std::array<std::vector<std::int64_t>, kPhases> latencies_us;
   std::array<std::size_t, kPhases> answers{};
@@ -212,7 +213,7 @@ ImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t cli
     if (!include(client)) continue;
     ++figures.clients;
     for (const RequestSample& sample : by_client_[client]) {
-      const DrillPhase phase = record_.sample_phase(sample);
+      const DrillPhase phase = record_.drill_phase_for_sample(sample);
       if (sample.succeeded()) latencies_us[static_cast<std::size_t>(phase)].push_back(sample.latency_us);
       if (sample.succeeded() && !sample.is_copy) ++answers[static_cast<std::size_t>(phase)];
       if (phase == DrillPhase::kBefore) continue;
@@ -268,7 +269,7 @@ CacheEffectiveness DrillAnalyzer::cache_effectiveness() const {
   std::array<std::size_t, kPhases> hits{};
   for (const RequestSample& sample : record_.samples) {
     if (sample.is_copy || sample.planned_us < record_.warm_us) continue;
-    const auto phase = static_cast<std::size_t>(record_.sample_phase(sample));
+    const auto phase = static_cast<std::size_t>(record_.drill_phase_for_sample(sample));
     answers[phase] += sample.succeeded() ? 1 : 0;
     hits[phase] += sample.succeeded() && sample.is_hit ? 1 : 0;
   }

@@ -28,7 +28,7 @@ struct LatencyPercentiles {
 //
 // A client's outage lasts from the first to the last failure of a series. Successes in between do not end the
 // outage; they occur, for example, when only one of several edges is dead.
-struct UserImpact {
+struct UserOutageStats {
   // Fraction of all users affected, from 0 to 1. Each client is weighted by the fraction of its requests that
   // failed during its outages.
   double users = 0;
@@ -37,9 +37,9 @@ struct UserImpact {
   std::int64_t worst_us = 0;
 };
 
-struct ImpactStats {
+struct ClientImpactStats {
   std::size_t clients = 0;
-  UserImpact harm;
+  UserOutageStats harm;
   // Number of requests actually sent; a request shared by several clients counts once.
   std::uint64_t sent = 0;
   std::uint64_t requests = 0;  // number of requests since the fault began, counted once per client
@@ -88,27 +88,27 @@ struct CacheEffectiveness {
 // Indexes a drill's samples by client, and computes statistics from them. The record must outlive it.
 class DrillAnalyzer {
  public:
-  explicit DrillAnalyzer(const DrillRecord& record);
+  explicit DrillAnalyzer(const DrillMeasurements& record);
 
-  const DrillRecord& record() const { return record_; }
+  const DrillMeasurements& measurements() const { return record_; }
   // Returns a client's samples in order of their scheduled time.
   const std::vector<RequestSample>& client_samples(std::size_t client) const { return by_client_[client]; }
   // Returns true if the faulty region served this client before the fault.
   bool was_served_by_faulty_region(std::size_t client) const;
   // Computes the statistics of the clients for which `include` returns true.
-  ImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;
-  UserImpact user_impact(const std::function<bool(std::size_t client)>& include) const;
+  ClientImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;
+  UserOutageStats user_impact(const std::function<bool(std::size_t client)>& include) const;
   CacheEffectiveness cache_effectiveness() const;
   // Returns each client's first move to another region, ordered by client.
   std::vector<ClientRegionChange> region_changes() const;
 
  private:
-  bool served_before_fault(std::size_t client, std::uint16_t region) const;
+  bool did_region_serve_before_fault(std::size_t client, std::uint16_t region) const;
   std::optional<ClientRegionChange> first_region_change(std::size_t client) const;
   std::int64_t longest_blackout_us(std::size_t client) const;
   std::optional<std::int64_t> hit_ratio_recovery_us(double share_before) const;
 
-  const DrillRecord& record_;
+  const DrillMeasurements& record_;
   std::vector<std::vector<RequestSample>> by_client_;
   std::vector<std::vector<std::uint16_t>> homes_;  // per client, the regions that served it before the fault
 };

@@ -31,14 +31,14 @@ std::string name_in(JsonObjectReader& fields) {
 
 // Reads a JSON member that holds an IP address and port. Returns an invalid address if the member is absent.
 SocketAddress optional_address(JsonObjectReader& fields, std::string_view name) {
-  if (!fields.has(name)) return {};
+  if (!fields.has_member(name)) return {};
   const Result<SocketAddress> address = SocketAddress::parse(fields.read_string(name, 1, kMaxBytes));
   if (!address && fields.ok()) fields.report_invalid(name, "must be an IP address with a port");
   return address.value_or(SocketAddress());
 }
 
 std::optional<geo::Coordinates> location_in(JsonObjectReader& fields) {
-  const wire::Json* const pair = fields.has("location") ? fields.read_array("location", 2) : nullptr;
+  const wire::Json* const pair = fields.has_member("location") ? fields.read_array("location", 2) : nullptr;
   if (pair == nullptr) return std::nullopt;
   std::vector<float> degrees;
   for (const wire::Json& item : pair->items()) {
@@ -58,13 +58,13 @@ Result<void> each(const wire::Json* list, const std::string& path, Read read) {
     JsonObjectReader fields(list->items()[i], path + "[" + std::to_string(i) + "]");
     fields.allow_unknown();
     Result<void> done = read(fields);
-    if (done) done = fields.finish();
+    if (done) done = fields.finish_validation();
     if (!done) return done;
   }
   return {};
 }
 
-Result<void> read_edges(JsonObjectReader& fields, const std::string& path, Region& region) {
+Result<void> read_edges(JsonObjectReader& fields, const std::string& path, DrillRegion& region) {
   return each(
       fields.read_array("edges", kMaxMembers), path + ".edges", [&](JsonObjectReader& edge) -> Result<void> {
         const Result<SocketAddress> address = SocketAddress::parse(edge.read_string("address", 1, kMaxBytes));
@@ -111,11 +111,11 @@ void read_scheme(JsonObjectReader& fields, DrillTopology& world) {
 }
 
 Result<void> read_name_servers(JsonObjectReader& top, DrillTopology& world) {
-  if (!top.has("name_servers")) return {};
+  if (!top.has_member("name_servers")) return {};
   return each(top.read_array("name_servers", kMaxMembers), "name_servers",
               [&](JsonObjectReader& server) -> Result<void> {
                 for (const std::string_view name : {"address", "address_v6"}) {
-                  if (const SocketAddress address = optional_address(server, name); address.valid())
+                  if (const SocketAddress address = optional_address(server, name); address.is_valid())
                     world.name_servers.push_back(address);
                 }
                 return {};
@@ -129,7 +129,7 @@ Result<void> read(JsonObjectReader& top, DrillTopology& world) {
         "format", "must be 1: this meridian is older than the lab, or the file belongs to something else");
   world.login = top.read_string_or("login", "", kMaxBytes);
   read_scheme(top, world);
-  if (const wire::Json* const files = top.has("geo") ? top.read_array("geo", kMaxMembers) : nullptr) {
+  if (const wire::Json* const files = top.has_member("geo") ? top.read_array("geo", kMaxMembers) : nullptr) {
     for (const wire::Json& file : files->items()) world.geo_files.push_back(file.text());
   }
   Result<void> done =
@@ -142,13 +142,13 @@ Result<void> read(JsonObjectReader& top, DrillTopology& world) {
   if (done) done = read_name_servers(top, world);
   if (!done) return done;
   done = each(top.read_array("regions", kMaxRegions), "regions", [&](JsonObjectReader& fields) {
-    Region& region = world.regions.emplace_back();
+    DrillRegion& region = world.regions.emplace_back();
     region.name = name_in(fields);
     region.network = fields.read_string_or("network", "", kMaxBytes);
     return read_edges(fields, region.name, region);
   });
   if (!done) return done;
-  if (top.has("origins")) {
+  if (top.has_member("origins")) {
     done = each(top.read_array("origins", kMaxMembers), "origins",
                 [&](JsonObjectReader& origin) -> Result<void> {
                   world.origins.push_back({name_in(origin), origin.read_string_or("region", "", kMaxBytes),
@@ -165,15 +165,15 @@ Result<void> read(JsonObjectReader& top, DrillTopology& world) {
 }  // namespace
 
 std::optional<std::size_t> DrillTopology::find_region(std::string_view name) const {
-  const auto found =
-      std::find_if(regions.begin(), regions.end(), [&](const Region& region) { return region.name == name; });
+  const auto found = std::find_if(regions.begin(), regions.end(),
+                                  [&](const DrillRegion& region) { return region.name == name; });
   if (found == regions.end()) return std::nullopt;
   return static_cast<std::size_t>(found - regions.begin());
 }
 
-std::optional<std::size_t> DrillTopology::region_of_edge(std::string_view name) const {
+std::optional<std::size_t> DrillTopology::find_region_index_by_edge(std::string_view name) const {
   for (std::size_t i = 0; i < regions.size(); ++i) {
-    for (const Edge& edge : regions[i].edges) {
+    for (const DrillEdge& edge : regions[i].edges) {
       if (edge.name == name) return i;
     }
   }
@@ -183,8 +183,8 @@ std::optional<std::size_t> DrillTopology::region_of_edge(std::string_view name) 
 std::optional<DrillTopology::EdgeEndpoint> DrillTopology::find_edge_by_ip(std::string_view ip) const {
   std::optional<EdgeEndpoint> endpoint;
   for (std::size_t i = 0; i < regions.size(); ++i) {
-    for (const Edge& edge : regions[i].edges) {
-      if (edge.address.ip() != ip && (!edge.address_v6.valid() || edge.address_v6.ip() != ip)) continue;
+    for (const DrillEdge& edge : regions[i].edges) {
+      if (edge.address.ip() != ip && (!edge.address_v6.is_valid() || edge.address_v6.ip() != ip)) continue;
       if (endpoint && endpoint->region != i) return std::nullopt;
       if (!endpoint) endpoint = EdgeEndpoint{i, port != 0 ? port : edge.address.port()};
     }
@@ -207,7 +207,7 @@ Result<DrillTopology> parse_topology(std::string_view text, const std::string& f
   JsonObjectReader top(*json, "");
   top.allow_unknown();
   Result<void> done = read(top, world);
-  if (done) done = top.finish();
+  if (done) done = top.finish_validation();
   if (!done) return refused(done.error());
   const bool is_empty = world.sites.empty() || world.regions.empty() || world.places.empty();
   if (is_empty)

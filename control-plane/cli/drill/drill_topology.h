@@ -15,24 +15,24 @@
 // describes its topology in world.json.
 namespace meridian::drill {
 
-struct Edge {
+struct DrillEdge {
   std::string name;
   SocketAddress address;          // client-facing address; if it has no port, the site's port is used
   std::string admin;              // admin API address, such as "198.18.1.10:9180"; may be empty
   SocketAddress address_v6 = {};  // invalid if the edge has no IPv6 address
 };
 
-struct Region {
+struct DrillRegion {
   std::string name;
   std::string network;  // path of the network namespace file; empty means this process's namespace
-  std::vector<Edge> edges;
+  std::vector<DrillEdge> edges;
   // `capacity` is the region's capacity (0 if unknown). `expected` is its expected load while the drilled
   // region is drained. Both are in requests/s, and set only for production fleets.
   double capacity = 0;
   double expected = 0;
 };
 
-struct Origin {
+struct DrillOrigin {
   std::string name;
   std::string region;
   std::string admin;    // admin API address, such as "198.18.1.4:8001"
@@ -40,7 +40,7 @@ struct Origin {
 };
 
 // A DNS resolver used by the clients at one location.
-struct ClientResolver {
+struct ClientDnsResolver {
   // Resolver type: "subnet" (sends the client's subnet), "plain", or "late" (caches beyond the TTL).
   std::string kind;
   std::string address;  // resolver address, such as "198.18.20.2:53"; empty means the resolver in resolv.conf
@@ -50,7 +50,7 @@ struct ClientResolver {
 struct ClientLocation {
   std::string name;
   std::string network;  // path of the network namespace file; empty means this process's namespace
-  std::vector<ClientResolver> resolvers;
+  std::vector<ClientDnsResolver> resolvers;
   std::uint64_t share = 1;  // this location's share of all users, as a relative weight
   bool has_ipv6 = false;
   std::string country = {};  // country code, such as "DE"; empty if unknown
@@ -58,7 +58,7 @@ struct ClientLocation {
 };
 
 // A host name that clients request, and the site that it belongs to.
-struct Site {
+struct DrillSite {
   std::string host;
   std::string name;       // DNS name to resolve; often an alias in the fleet's zone
   std::string site = {};  // site name in the configuration, if known
@@ -66,9 +66,9 @@ struct Site {
 
 struct DrillTopology {
   std::string login;  // file with control plane credentials; empty if there is none
-  std::vector<Site> sites;
-  std::vector<Region> regions;
-  std::vector<Origin> origins;
+  std::vector<DrillSite> sites;
+  std::vector<DrillRegion> regions;
+  std::vector<DrillOrigin> origins;
   std::vector<ClientLocation> places;
   // Addresses of the authoritative name servers. If empty, clients query the resolvers of their location.
   std::vector<SocketAddress> name_servers;
@@ -79,7 +79,7 @@ struct DrillTopology {
 
   std::optional<std::size_t> find_region(std::string_view name) const;
   // Returns the index of the region that contains the named edge, or nullopt.
-  std::optional<std::size_t> region_of_edge(std::string_view name) const;
+  std::optional<std::size_t> find_region_index_by_edge(std::string_view name) const;
   // The region and port of an edge. find_edge_by_ip() looks them up by IP address, and returns nullopt if no
   // region or several regions have that address.
   struct EdgeEndpoint {

@@ -29,12 +29,12 @@ void drop_isolated_failures(FailedSamples& failed, std::int64_t fault_us) {
   }
 }
 
-std::int64_t time_to_last_us(const FailedSamples& failed, const DrillRecord& record) {
+std::int64_t time_to_last_us(const FailedSamples& failed, const DrillMeasurements& record) {
   if (failed.empty()) return 0;
   return std::max<std::int64_t>(failed.back()->planned_us - record.fault_us, 0) + record.interval_us;
 }
 
-void describe_last_failures(const FailedSamples& failed, const DrillRecord& record, FaultEvidence& to) {
+void describe_last_failures(const FailedSamples& failed, const DrillMeasurements& record, FaultEvidence& to) {
   std::array<std::size_t, kRequestOutcomes.size()> ends{};
   std::size_t here = 0, elsewhere = 0;
   for (const RequestSample* sample : failed) {
@@ -48,7 +48,7 @@ void describe_last_failures(const FailedSamples& failed, const DrillRecord& reco
 
 }  // namespace
 
-FaultEvidence collect_evidence(const DrillTopology& world, const DrillRecord& record,
+FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasurements& record,
                                const std::vector<TimelineEvent>& events) {
   FaultEvidence evidence;
   evidence.fault = record.fault;
@@ -57,7 +57,7 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillRecord& re
   evidence.had_clients = false;
   FailedSamples failed, stale;
   for (const RequestSample& sample : record.samples) {
-    const DrillPhase phase = record.sample_phase(sample);
+    const DrillPhase phase = record.drill_phase_for_sample(sample);
     if (phase == DrillPhase::kBefore && sample.served_by == record.region) evidence.had_clients = true;
     if (phase != DrillPhase::kDuring || sample.succeeded()) continue;
     (follows_dns(record.clients[sample.client], sample) ? failed : stale).push_back(&sample);

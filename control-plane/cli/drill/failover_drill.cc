@@ -102,7 +102,7 @@ Result<void> FailoverDrill::run() {
 }
 
 // Returns why the baseline before the fault is unfit for a drill, or "" if it is fine.
-std::string FailoverDrill::find_baseline_problem() const {
+std::string FailoverDrill::why_unready_for_fault() const {
   constexpr std::size_t kOneOf = 20;
   std::vector<std::size_t> good(options_.load.topology->places.size());
   std::size_t failed = 0;
@@ -122,19 +122,19 @@ std::string FailoverDrill::find_baseline_problem() const {
   }
   if (failed * kOneOf > record_.samples.size())
     return format_ratio_as_percent(failed, record_.samples.size()) + " of the requests fail" + why;
-  return options_.needs_clients && !region_serves_clients()
+  return options_.needs_clients && !has_target_region_served_clients()
              ? region_ + " serves none of the clients, so its loss would affect nobody"
              : "";
 }
 
-bool FailoverDrill::region_serves_clients() const {
+bool FailoverDrill::has_target_region_served_clients() const {
   return std::any_of(record_.samples.begin(), record_.samples.end(),
                      [&](const RequestSample& sample) { return sample.served_by == record_.region; });
 }
 
 void FailoverDrill::begin_fault() {
-  if (const std::string ill = find_baseline_problem(); !ill.empty()) return stop(ill);
-  if (!options_.is_lab && !region_serves_clients()) {
+  if (const std::string ill = why_unready_for_fault(); !ill.empty()) return stop(ill);
+  if (!options_.is_lab && !has_target_region_served_clients()) {
     notes_.push_back("DNS does not send this machine to " + region_ +
                      ", so only the reports of its edges show the effect on its users.");
   }
@@ -145,7 +145,7 @@ void FailoverDrill::begin_fault() {
   heal_timer_.arm(options_.for_ms);
   for (const auto& watch : metrics_threads_)
     watch->post([](NetnsThread::HostedObject& hosted) {
-      static_cast<RegionMetricsPoller&>(hosted).start_failure_reporting();
+      static_cast<RegionMetricsPoller&>(hosted).enable_failover_callbacks();
     });
   options_.fault_injector->begin(options_.for_ms, [this](const Result<void>& begun) {
     if (begun) return;
@@ -233,23 +233,23 @@ void FailoverDrill::stop_loop_if_done() {
 void FailoverDrill::on_progress_tick() {
   constexpr std::int64_t kSecondMs = 1000;
   if (is_finishing_) return;
-  progress_.update_status_line(last_second_summary(*options_.load.topology, record_, now_us()));
+  progress_.update_status_line(summarize_last_second_requests(*options_.load.topology, record_, now_us()));
   second_timer_.arm(kSecondMs);
   const bool has_fault = record_.fault_us != INT64_MAX && record_.heal_us == INT64_MAX;
-  if (has_fault && options_.guarded_budget && now_us() >= next_check_us_) enforce_budget();
+  if (has_fault && options_.guarded_budget && now_us() >= next_check_us_) stop_if_impact_exceeds_budget();
 }
 
 // Stops the drill if its impact on clients exceeds the limits in `guarded_budget`. The check gets slower as
 // samples accumulate, so it is rate-limited. Otherwise it could keep this event loop from renewing the
 // DrainLease that keeps the region drained.
-void FailoverDrill::enforce_budget() {
+void FailoverDrill::stop_if_impact_exceeds_budget() {
   // Pause between budget checks, as a multiple of the time that one check takes.
   constexpr std::int64_t kPause = 20;
   // Minimum window for the error rate, so that one early failure does not exceed the budget.
   constexpr std::int64_t kMinUs = 60 * kSecondUs;
   const std::int64_t began_us = record_.end_us = now_us();
-  for (BudgetCheck& finding : check_budget(*options_.guarded_budget, DrillAnalyzer(record_),
-                                           std::min(kMinUs, options_.for_ms * 1000))) {
+  for (DrillLimitResult& finding : check_budget(*options_.guarded_budget, DrillAnalyzer(record_),
+                                                std::min(kMinUs, options_.for_ms * 1000))) {
     if (!finding.is_exceeded) continue;
     stop("over budget: " + finding.limit_key + ": " + finding.result_text);
     exceeded_limit_ = std::move(finding);

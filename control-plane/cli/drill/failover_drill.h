@@ -45,34 +45,34 @@ class FailoverDrill {
   // Ends the fault early, or prevents it from starting. Later calls have no effect.
   void stop(const std::string& why);
   void record_region_loads(const std::vector<DrillRegionStatus>& statuses);
-  void record_fault_step(const std::string& text) { add_timeline_event("fault", text); }
-  const DrillRecord& record() const { return record_; }
+  void add_fault_timeline_event(const std::string& text) { add_timeline_event("fault", text); }
+  const DrillMeasurements& measurements() const { return record_; }
   std::vector<TimelineEvent> take_timeline_events() { return std::move(events_); }
   std::vector<std::string> take_report_notes() { return std::move(notes_); }
   // Returns the budget limit that stopped the drill, if any.
-  const std::optional<BudgetCheck>& exceeded_limit() const { return exceeded_limit_; }
+  const std::optional<DrillLimitResult>& exceeded_budget_limit() const { return exceeded_limit_; }
 
  private:
   Result<void> start_threads();
   std::int64_t now_us() const;
-  std::string find_baseline_problem() const;
-  bool region_serves_clients() const;
+  std::string why_unready_for_fault() const;
+  bool has_target_region_served_clients() const;
   void begin_fault();
   void end_fault();
   void stop_traffic();
   void stop_loop_if_done();
   void on_signal();
   void on_progress_tick();
-  void enforce_budget();
+  void stop_if_impact_exceeds_budget();
   void add_timeline_event(std::string_view what, std::string text, std::int64_t resolution_us = 0);
 
   EventLoop& loop_;
   const Options options_;
   const std::string region_;
-  DrillRecord record_;
+  DrillMeasurements record_;
   std::vector<TimelineEvent> events_;
   std::vector<std::string> notes_;
-  std::optional<BudgetCheck> exceeded_limit_;
+  std::optional<DrillLimitResult> exceeded_limit_;
   Result<void> result_;
   std::int64_t next_check_us_ = 0;  // time of the next budget check
   bool has_failed_probe_ = false;   // true once the first failed health probe has been added to the timeline

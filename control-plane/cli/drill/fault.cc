@@ -36,7 +36,7 @@ bool is_whole_region_outage(Fault fault) {
          fault == Fault::kDnsRestart;
 }
 
-bool affects_local_clients(Fault fault) {
+bool affects_region_edges(Fault fault) {
   return fault != Fault::kObserverIpv6Loss && fault != Fault::kOrigin503 && fault != Fault::kControlKill;
 }
 

@@ -54,6 +54,6 @@ std::optional<Fault> parse_fault(std::string_view name);
 bool is_whole_region_outage(Fault fault);
 // Returns true if the fault affects the region's edges or their network, so that the drill needs clients in
 // that region.
-bool affects_local_clients(Fault fault);
+bool affects_region_edges(Fault fault);
 
 }  // namespace meridian::drill

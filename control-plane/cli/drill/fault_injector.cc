@@ -10,7 +10,7 @@ FaultInjector::FaultInjector(EventLoop& loop, Fault fault, std::string region, L
       region_(std::move(region)),
       lab_(lab),
       handlers_(std::move(handlers)),
-      flap_(loop, [this] { toggle_partition(); }),
+      flap_(loop, [this] { toggle_network_partition(); }),
       restart_(loop, [this] { restart_name_servers(); }) {
   if (fault == Fault::kDrain) drain_lease_.emplace(loop, region_, *fleet, handlers_.on_refusal);
 }
@@ -36,7 +36,7 @@ void FaultInjector::restart_name_servers() {
   });
 }
 
-void FaultInjector::toggle_partition() {
+void FaultInjector::toggle_network_partition() {
   is_cut_ = !is_cut_;
   lab_->send_command((is_cut_ ? "fault partition " : "heal ") + region_, [](const Result<void>&) {});
   handlers_.on_step(region_ + (is_cut_ ? " is cut off again" : " can be reached"));

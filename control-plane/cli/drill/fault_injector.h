@@ -38,7 +38,7 @@ class FaultInjector {
   const std::optional<DrainLease>& drain_lease() const { return drain_lease_; }
 
  private:
-  void toggle_partition();
+  void toggle_network_partition();
   void restart_name_servers();
 
   const Fault fault_;

@@ -58,11 +58,12 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
   return value->items();
 }
 
-Result<wire::Verdict> fetch_region_verdict(const ApiRequestFn& call_api, const std::string& region) {
+Result<wire::RegionHealthVerdict> fetch_region_health_verdict(const ApiRequestFn& call_api,
+                                                              const std::string& region) {
   const Result<wire::Json> answer = call_api("GET", region_api_path(region), "");
   if (!answer) return Failure(answer.error());
   // "unknown" means that no observer probes the region.
-  if (json_field_text(&*answer, "state") == "unknown") return wire::Verdict();
+  if (json_field_text(&*answer, "state") == "unknown") return wire::RegionHealthVerdict();
   return wire::parse_verdict(*answer);
 }
 

@@ -26,8 +26,8 @@ std::string json_field_text(const wire::Json* json, std::string_view name);
 std::span<const wire::Json> json_array_items(const wire::Json* json, std::string_view name);
 
 // Fetches a region's health state and current votes.
-[[nodiscard]] Result<wire::Verdict> fetch_region_verdict(const ApiRequestFn& call_api,
-                                                         const std::string& region);
+[[nodiscard]] Result<wire::RegionHealthVerdict> fetch_region_health_verdict(const ApiRequestFn& call_api,
+                                                                            const std::string& region);
 
 // Fetches all edges of the fleet, with their latest reports.
 [[nodiscard]] Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api);

@@ -12,8 +12,8 @@ namespace {
 
 // Adds an edge's client-facing IP addresses to its region. Skips host names, which cannot identify the
 // responding edge.
-void add_edge(const wire::Json& edge, Region& to) {
-  Edge known{json_field_text(&edge, "name"), {}, ""};
+void add_edge(const wire::Json& edge, DrillRegion& to) {
+  DrillEdge known{json_field_text(&edge, "name"), {}, ""};
   const wire::Json* const urls = edge.find("addresses");
   for (std::size_t i = 0; urls != nullptr && i < urls->items().size(); ++i) {
     const std::string& url = urls->items()[i].text();
@@ -27,12 +27,13 @@ void add_edge(const wire::Json& edge, Region& to) {
       to.edges.push_back(known);
     }
   }
-  if (!known.address.valid()) to.edges.push_back(known);
+  if (!known.address.is_valid()) to.edges.push_back(known);
 }
 
 }  // namespace
 
-Result<DrillTopology> topology_from_fleet(std::vector<Region> regions, const std::vector<wire::Json>& edges,
+Result<DrillTopology> topology_from_fleet(std::vector<DrillRegion> regions,
+                                          const std::vector<wire::Json>& edges,
                                           const std::vector<std::string>& name_servers) {
   DrillTopology world;
   world.regions = std::move(regions);

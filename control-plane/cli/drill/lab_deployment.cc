@@ -168,7 +168,7 @@ Result<LabDeployment> read_lab_deployment(const std::string& folder) {
   return make_lab_deployment(*world, &*fleet);
 }
 
-std::int64_t recovery_limit_ms(const LabDeployment& setup, Fault fault, std::int64_t timeout_ms) {
+std::int64_t max_failover_time_ms(const LabDeployment& setup, Fault fault, std::int64_t timeout_ms) {
   // Site and origin failures are detected from real requests, which takes longer than a probe.
   constexpr std::int64_t kSiteDetectionMs = 10'000;
   // Time for a health verdict to reach every name server and edge.

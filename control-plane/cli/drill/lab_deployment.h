@@ -60,6 +60,6 @@ LabDeployment make_lab_deployment(const wire::Json& world, const config::FleetCo
 
 // Returns how long after a fault clients that honour the TTL may still see errors. `timeout_ms` is the
 // clients' request timeout.
-std::int64_t recovery_limit_ms(const LabDeployment& setup, Fault fault, std::int64_t timeout_ms);
+std::int64_t max_failover_time_ms(const LabDeployment& setup, Fault fault, std::int64_t timeout_ms);
 
 }  // namespace meridian::drill

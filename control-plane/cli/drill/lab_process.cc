@@ -44,7 +44,7 @@ std::vector<std::string> lab_command(const LabOptions& options, const std::strin
 
 Result<void> check_geo_files(const LabOptions& options) {
   for (const std::string& file : options.geo_files) {
-    if (const Result<geo::Database> read = geo::read_database(file, UINT64_MAX); !read)
+    if (const Result<geo::GeoDatabase> read = geo::read_database(file, UINT64_MAX); !read)
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "--geo: " + read.error().context);
   }
   return {};

@@ -36,7 +36,7 @@ class LabProcess {
   std::string folder_;
   int input_ = -1;   // pipe to the lab's standard input
   int output_ = -1;  // pipe from the lab's standard output, which is nearly silent after startup
-  const CapturedOutput errors_;
+  const ChildOutputCapture errors_;
   pid_t pid_ = -1;
 };
 

@@ -14,15 +14,15 @@ Failure unusable_log(std::string why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why));
 }
 
-Result<geo::Locator> load_geo_locator(const DrillTopology& world) {
+Result<geo::GeoLocator> load_geo_locator(const DrillTopology& world) {
   constexpr std::uint64_t kMaxDatabaseBytes = std::uint64_t{2} << 30;
   std::vector<std::shared_ptr<const geo::LocationTable>> layers;
   for (const std::string& file : world.geo_files) {
-    const Result<geo::Database> database = geo::read_database(file, kMaxDatabaseBytes);
+    const Result<geo::GeoDatabase> database = geo::read_database(file, kMaxDatabaseBytes);
     if (!database) return Failure(database.error());
     layers.push_back(database->table);
   }
-  return geo::Locator(std::move(layers));
+  return geo::GeoLocator(std::move(layers));
 }
 
 struct LogCounts {
@@ -37,7 +37,7 @@ struct LogCounts {
 Result<LogCounts> count_log(const std::string& file, const DrillTopology& world, TrafficReplayBuilder& mix) {
   std::ifstream input(file, std::ios::binary);
   if (!input) return unusable_log("cannot read " + file);
-  const Result<geo::Locator> locator = load_geo_locator(world);
+  const Result<geo::GeoLocator> locator = load_geo_locator(world);
   if (!locator) return Failure(locator.error());
   ClientLocationMatcher finder(world.places);
   LogCounts counts;
@@ -61,10 +61,10 @@ Result<LogCounts> count_log(const std::string& file, const DrillTopology& world,
       ++counts.skipped;
       continue;
     }
-    const std::vector<std::size_t>& places =
-        finder.find(request->client.valid() ? locator->find(request->client).place : geo::Place());
+    const std::vector<std::size_t>& places = finder.find_matching_locations(
+        request->client.is_valid() ? locator->find(request->client).place : geo::GeoLocation());
     if (places.empty()) ++counts.unlocated;
-    mix.add(*request, places);
+    mix.add_logged_request(*request, places);
   }
   if (input.bad()) return unusable_log("cannot read " + file);
   if (!input.eof())

@@ -68,7 +68,7 @@ std::string format_time_offset(std::int64_t us) {
   return text == "-0.0 s" ? text.substr(1) : text;
 }
 
-std::string format_measured_time(std::int64_t us, std::int64_t resolution_us) {
+std::string format_duration_at_resolution(std::int64_t us, std::int64_t resolution_us) {
   return us < resolution_us ? "< " + format_duration_us(resolution_us) : format_duration_us(us);
 }
 
@@ -76,7 +76,7 @@ std::string format_latency(const std::optional<std::int64_t>& us) {
   return us ? format_duration_us(*us) : "-";
 }
 
-std::string format_factor(const std::optional<double>& factor) {
+std::string format_multiplier(const std::optional<double>& factor) {
   return factor ? format_two_significant_digits(*factor) + "x" : "-";
 }
 

@@ -22,11 +22,11 @@ std::string format_duration_us(std::int64_t us);
 std::string format_time_offset(std::int64_t us);
 // Formats a duration that was measured in steps of `resolution_us`. Less than one step gives "< 100 ms", for
 // example, instead of 0.
-std::string format_measured_time(std::int64_t us, std::int64_t resolution_us);
+std::string format_duration_at_resolution(std::int64_t us, std::int64_t resolution_us);
 // Formats a latency, such as "21 ms". Returns "-" if it is unknown.
 std::string format_latency(const std::optional<std::int64_t>& us);
 // Formats a ratio, such as "1.5x". Returns "-" if it is unknown.
-std::string format_factor(const std::optional<double>& factor);
+std::string format_multiplier(const std::optional<double>& factor);
 // Formats a count with its noun: "3 clients", "1 client".
 std::string format_count_with_noun(std::uint64_t number, const std::string& one);
 

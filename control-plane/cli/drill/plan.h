@@ -25,7 +25,7 @@ struct LabOptions {
   bool is_https = false;
 
   // Returns the file that describes the lab, or "" if the drill starts no lab.
-  const std::string& description_file() const { return fleet.empty() ? world : fleet; }
+  const std::string& lab_config_file() const { return fleet.empty() ? world : fleet; }
 };
 
 // The command-line options of a drill.
@@ -53,7 +53,7 @@ struct DrillOptions {
   std::optional<unsigned> jobs;
 
   // Returns true for a lab drill, and false for a drill on the user's real fleet.
-  bool is_lab_drill() const { return !lab.empty() || !own_lab.description_file().empty(); }
+  bool is_lab_drill() const { return !lab.empty() || !own_lab.lab_config_file().empty(); }
   DrillSchedule schedule() const {
     const DrillSchedule& usual = is_lab_drill() ? kLabSchedule : kFleetSchedule;
     return {before_ms.value_or(usual.before_ms), for_ms.value_or(usual.for_ms),

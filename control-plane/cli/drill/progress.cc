@@ -9,7 +9,8 @@
 
 namespace meridian::drill {
 
-std::string last_second_summary(const DrillTopology& world, const DrillRecord& record, std::int64_t now_us) {
+std::string summarize_last_second_requests(const DrillTopology& world, const DrillMeasurements& record,
+                                           std::int64_t now_us) {
   std::size_t requests = 0;
   std::size_t failed = 0;
   std::vector<bool> fails_in(world.places.size());

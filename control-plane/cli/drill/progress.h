@@ -10,7 +10,8 @@
 namespace meridian::drill {
 
 // Summarizes the last complete second in one line, such as "18 s: 400 requests, 40 failed in berlin, paris".
-std::string last_second_summary(const DrillTopology& world, const DrillRecord& record, std::int64_t now_us);
+std::string summarize_last_second_requests(const DrillTopology& world, const DrillMeasurements& record,
+                                           std::int64_t now_us);
 
 // Prints a drill's progress to standard error. On a terminal, also shows a status line that is updated every
 // second.

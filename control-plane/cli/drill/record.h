@@ -89,7 +89,7 @@ struct OriginRequestCount {
 };
 
 // A region's load at one point in time, as reported by its edges and averaged over ten seconds.
-struct RegionLoad {
+struct RegionLoadSample {
   std::size_t region = 0;  // index into DrillTopology::regions
   std::int64_t at_us = 0;
   double requests_per_s = 0;
@@ -100,7 +100,7 @@ struct RegionLoad {
 enum class DrillPhase : std::uint8_t { kBefore, kDuring, kAfter };
 inline constexpr std::size_t kPhases = 3;
 
-struct DrillRecord {
+struct DrillMeasurements {
   Fault fault = Fault::kKill;
   std::vector<SimulatedClient> clients;
   std::int64_t interval_us = 1;  // time between two requests of one client
@@ -109,7 +109,7 @@ struct DrillRecord {
   std::vector<OriginRequestCount> origins;  // request counts of the origins, ordered by time for each origin
 
   // Load reports of the regions, ordered by time for each region; real fleets only.
-  std::vector<RegionLoad> loads;
+  std::vector<RegionLoadSample> loads;
   // End of the warm-up. Requests scheduled earlier only fill the caches and are not counted.
   std::int64_t warm_us = 0;
   // Start and end of the fault; INT64_MAX if the drill stopped before that point.
@@ -118,7 +118,7 @@ struct DrillRecord {
   std::int64_t end_us = 0;
 
   // Returns a sample's phase. A request in flight when the fault began counts as during the fault.
-  DrillPhase sample_phase(const RequestSample& sample) const {
+  DrillPhase drill_phase_for_sample(const RequestSample& sample) const {
     if (sample.ended_us() < fault_us) return DrillPhase::kBefore;
     return sample.planned_us < heal_us ? DrillPhase::kDuring : DrillPhase::kAfter;
   }

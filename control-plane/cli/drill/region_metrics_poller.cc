@@ -39,7 +39,7 @@ RegionMetricsPoller::RegionMetricsPoller(EventLoop& loop, const DrillTopology& w
     });
   }
   const std::string label = "region=\"" + world.regions[watched].name + "\"";
-  for (const Edge& edge : world.regions[region].edges) {
+  for (const DrillEdge& edge : world.regions[region].edges) {
     if (region == watched) break;
     add_scrape_target(edge.admin, [this, name = edge.name, label,
                                    before = std::optional<EdgeCounts>()](std::string_view metrics) mutable {
@@ -68,7 +68,7 @@ void RegionMetricsPoller::add_scrape_target(const std::string& admin,
   const Result<SocketAddress> address = SocketAddress::parse(admin);
   if (!address) return;
   auto program = std::make_unique<ScrapeTarget>();
-  program->client = std::make_unique<http::Client>(
+  program->client = std::make_unique<http::HttpClient>(
       loop_, *resolver_, http::ServerEndpoint{address->ip(), address->port(), nullptr});
   program->read = std::move(read);
   targets_.push_back(std::move(program));

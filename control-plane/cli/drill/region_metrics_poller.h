@@ -32,7 +32,7 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
 
     // `failure` receives the name of the first edge whose health probes of the region under test fail.
     // `announcement` receives the name of the first edge that announces additional addresses by BGP. Each is
-    // called at most once, and only after start_failure_reporting().
+    // called at most once, and only after enable_failover_callbacks().
     std::function<void(const std::string&edge)> failure, announcement;
   };
   // Polls the region with index `region`; `watched` is the index of the faulty region. `world` must outlive
@@ -40,7 +40,7 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
   RegionMetricsPoller(EventLoop& loop, const DrillTopology& world, std::size_t region, std::size_t watched,
                       Handlers handlers);
 
-  void start_failure_reporting() { expects_failure_ = true; }
+  void enable_failover_callbacks() { expects_failure_ = true; }
 
  private:
   // An edge's counters at the last poll.
@@ -49,8 +49,8 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
     std::uint64_t announced = 0;  // addresses announced by BGP
   };
   struct ScrapeTarget {
-    std::unique_ptr<http::Client> client;
-    std::unique_ptr<Operation> running;
+    std::unique_ptr<http::HttpClient> client;
+    std::unique_ptr<AsyncOperation> running;
     std::function<void(std::string_view metrics)> read;
   };
   void add_scrape_target(const std::string& admin, std::function<void(std::string_view)> read);

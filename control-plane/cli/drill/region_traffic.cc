@@ -5,7 +5,7 @@
 namespace meridian::drill {
 namespace {
 
-std::size_t phase_at(const DrillRecord& record, std::int64_t at_us) {
+std::size_t phase_at(const DrillMeasurements& record, std::int64_t at_us) {
   return at_us < record.fault_us ? 0 : at_us < record.heal_us ? 1 : 2;
 }
 
@@ -15,9 +15,9 @@ struct FleetTrafficSample {
   double requests_per_s = 0, hits_per_s = 0;
 };
 
-std::vector<FleetTrafficSample> fleet_traffic_samples(const DrillRecord& record) {
+std::vector<FleetTrafficSample> fleet_traffic_samples(const DrillMeasurements& record) {
   std::vector<FleetTrafficSample> moments;
-  for (const RegionLoad& load : record.loads) {
+  for (const RegionLoadSample& load : record.loads) {
     if (moments.empty() || moments.back().at_us != load.at_us) moments.push_back({load.at_us});
     moments.back().requests_per_s += load.requests_per_s;
     moments.back().hits_per_s += load.hits_per_s;
@@ -27,14 +27,14 @@ std::vector<FleetTrafficSample> fleet_traffic_samples(const DrillRecord& record)
 
 }  // namespace
 
-std::vector<RegionTraffic> traffic_by_region(const DrillRecord& record, std::size_t regions) {
+std::vector<RegionTrafficByPhase> traffic_by_region(const DrillMeasurements& record, std::size_t regions) {
   if (record.loads.empty()) return {};
-  std::vector<RegionTraffic> courses(regions);
+  std::vector<RegionTrafficByPhase> courses(regions);
   struct Sum {
     double requests = 0, errors = 0;
   };
   std::vector<std::array<Sum, kPhases>> sums(regions);
-  for (const RegionLoad& load : record.loads) {
+  for (const RegionLoadSample& load : record.loads) {
     const std::size_t phase = phase_at(record, load.at_us);
     courses[load.region].requests_per_s[phase] = load.requests_per_s;
     Sum& sum = sums[load.region][phase];
@@ -50,7 +50,7 @@ std::vector<RegionTraffic> traffic_by_region(const DrillRecord& record, std::siz
   return courses;
 }
 
-CacheEffectiveness fleet_cache_effectiveness(const DrillRecord& record) {
+CacheEffectiveness fleet_cache_effectiveness(const DrillMeasurements& record) {
   // The caches count as recovered once the hit ratio is within this margin of its previous level.
   constexpr double kAsGoodAs = 0.05;
   const std::vector<FleetTrafficSample> moments = fleet_traffic_samples(record);

@@ -11,15 +11,16 @@ namespace meridian::drill {
 namespace {
 
 std::string client_label(const DrillTopology& world, const SimulatedClient& client) {
-  return world.places[client.place].name + resolver_label_suffix(world, client);
+  return world.places[client.place].name + format_dns_resolver_suffix(world, client);
 }
 
 // Adds timeline events for the first failed request, and for the last failed request of each client kind.
-void add_failures(const DrillTopology& world, const DrillRecord& record, std::vector<TimelineEvent>& events) {
+void add_failures(const DrillTopology& world, const DrillMeasurements& record,
+                  std::vector<TimelineEvent>& events) {
   const RequestSample* first = nullptr;
   std::array<const RequestSample*, kClientKinds.size()> last{};
   for (const RequestSample& sample : record.samples) {
-    if (sample.succeeded() || record.sample_phase(sample) == DrillPhase::kBefore) continue;
+    if (sample.succeeded() || record.drill_phase_for_sample(sample) == DrillPhase::kBefore) continue;
     if (first == nullptr || sample.planned_us < first->planned_us) first = &sample;
     const RequestSample*& latest = last[static_cast<std::size_t>(record.clients[sample.client].kind)];
     if (latest == nullptr || sample.planned_us > latest->planned_us) latest = &sample;
@@ -41,7 +42,7 @@ void add_failures(const DrillTopology& world, const DrillRecord& record, std::ve
 // Adds timeline events for when DNS stopped sending clients to the faulty region.
 void add_answers(const DrillTopology& world, const DrillAnalyzer& analyzer,
                  std::vector<TimelineEvent>& events) {
-  const DrillRecord& record = analyzer.record();
+  const DrillMeasurements& record = analyzer.measurements();
   const std::string& region = world.regions[record.region].name;
   const RequestSample* first_without = nullptr;
   const RequestSample* last_with = nullptr;
@@ -50,7 +51,8 @@ void add_answers(const DrillTopology& world, const DrillAnalyzer& analyzer,
         !analyzer.was_served_by_faulty_region(client))
       continue;
     for (const RequestSample& sample : analyzer.client_samples(client)) {
-      if (sample.sent_to == kNoRegion || record.sample_phase(sample) != DrillPhase::kDuring) continue;
+      if (sample.sent_to == kNoRegion || record.drill_phase_for_sample(sample) != DrillPhase::kDuring)
+        continue;
       if (sample.sent_to != record.region) {
         if (first_without == nullptr || sample.planned_us < first_without->planned_us)
           first_without = &sample;
@@ -88,10 +90,10 @@ void join_maps(std::vector<TimelineEvent>& events, std::int64_t fault_us) {
   events = std::move(joined);
 }
 
-std::vector<ServingInterval> find_serving_intervals(const DrillAnalyzer& analyzer,
-                                                    const std::vector<std::size_t>& cohort) {
+std::vector<ServingRegionInterval> find_serving_intervals(const DrillAnalyzer& analyzer,
+                                                          const std::vector<std::size_t>& cohort) {
   constexpr std::int64_t kSteps = 120;
-  const DrillRecord& record = analyzer.record();
+  const DrillMeasurements& record = analyzer.measurements();
   // Make each chart step span several requests, so that round-robin over a dead and a live address shows as a
   // failure share rather than as stripes.
   const std::int64_t step_us = std::max(record.end_us / kSteps, 4 * record.interval_us);
@@ -107,7 +109,7 @@ std::vector<ServingInterval> find_serving_intervals(const DrillAnalyzer& analyze
   for (const std::size_t client : cohort) {
     for (const RequestSample& sample : analyzer.client_samples(client)) {
       const bool has_failed_by_fault =
-          !sample.succeeded() && record.sample_phase(sample) != DrillPhase::kBefore;
+          !sample.succeeded() && record.drill_phase_for_sample(sample) != DrillPhase::kBefore;
       const std::int64_t at_us = std::max(sample.planned_us, has_failed_by_fault ? record.fault_us : 0);
       const auto at = static_cast<std::size_t>((at_us - start_us) / step_us);
       if (at >= steps.size()) continue;
@@ -115,17 +117,17 @@ std::vector<ServingInterval> find_serving_intervals(const DrillAnalyzer& analyze
       sample.succeeded() ? ++steps[at].served[sample.served_by] : ++steps[at].failed;
     }
   }
-  std::vector<ServingInterval> stretches;
+  std::vector<ServingRegionInterval> stretches;
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const Step& step = steps[i];
     if (step.requests == 0) continue;
     const std::int64_t from_us = start_us + static_cast<std::int64_t>(i) * step_us;
-    ServingInterval next{from_us, from_us + step_us, kNoRegion,
-                         static_cast<double>(step.failed) / static_cast<double>(step.requests)};
+    ServingRegionInterval next{from_us, from_us + step_us, kNoRegion,
+                               static_cast<double>(step.failed) / static_cast<double>(step.requests)};
     const auto most = std::max_element(step.served.begin(), step.served.end(),
                                        [](const auto& a, const auto& b) { return a.second < b.second; });
     if (most != step.served.end()) next.region = most->first;
-    ServingInterval* const before = stretches.empty() ? nullptr : &stretches.back();
+    ServingRegionInterval* const before = stretches.empty() ? nullptr : &stretches.back();
     if (before != nullptr && before->region == next.region && before->failed == next.failed &&
         before->to_us == next.from_us) {
       before->to_us = next.to_us;
@@ -148,8 +150,8 @@ std::vector<std::vector<std::size_t>> group_into_cohorts(const std::vector<Simul
   return cohorts;
 }
 
-UserImpact harm_within_ttl(const DrillAnalyzer& analyzer) {
-  const std::vector<SimulatedClient>& clients = analyzer.record().clients;
+UserOutageStats harm_within_ttl(const DrillAnalyzer& analyzer) {
+  const std::vector<SimulatedClient>& clients = analyzer.measurements().clients;
   std::set<std::size_t> places;  // places that have clients that honour the TTL
   for (const SimulatedClient& client : clients) {
     if (client.honours_ttl()) places.insert(client.place);
@@ -162,13 +164,13 @@ UserImpact harm_within_ttl(const DrillAnalyzer& analyzer) {
 
 }  // namespace
 
-std::string resolver_label_suffix(const DrillTopology& world, const SimulatedClient& client) {
+std::string format_dns_resolver_suffix(const DrillTopology& world, const SimulatedClient& client) {
   const bool has_others =
       client.kind == ClientKind::kNewConnection && world.places[client.place].resolvers.size() > 1;
   return has_others ? ", DNS server '" + client.resolver + "'" : "";
 }
 
-bool ImpactRow::has_visible_impact() const {
+bool ClientImpactRow::has_visible_impact() const {
   // Latency counts as higher only above both thresholds, because even without a fault p99 sometimes rises by
   // about 30 ms.
   constexpr double kMuchSlower = 1.5;
@@ -183,14 +185,15 @@ bool ImpactRow::has_visible_impact() const {
          is_slower(&LatencyPercentiles::p99_us);
 }
 
-bool ReportData::exceeds_budget() const {
+bool DrillReportData::exceeds_budget() const {
   return std::any_of(budget_checks.begin(), budget_checks.end(),
-                     [](const BudgetCheck& each) { return each.is_exceeded; });
+                     [](const DrillLimitResult& each) { return each.is_exceeded; });
 }
 
-ReportData make_drill_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs) {
+DrillReportData make_drill_report(const DrillTopology& world, const DrillMeasurements& record,
+                                  DrillReportInputs inputs) {
   const DrillAnalyzer analyzer(record);
-  ReportData report;
+  DrillReportData report;
   report.topology = &world;
   report.record = &record;
   report.is_lab = inputs.is_lab;
@@ -206,7 +209,7 @@ ReportData make_drill_report(const DrillTopology& world, const DrillRecord& reco
   report.notes = std::move(inputs.notes);
   for (std::size_t place = 0; place < world.places.size(); ++place) {
     for (const ClientKind kind : kClientKinds) {
-      ImpactRow row;
+      ClientImpactRow row;
       row.place = place;
       row.kind = kind;
       const auto is_meant = [&](std::size_t client) {
@@ -238,7 +241,7 @@ ReportData make_drill_report(const DrillTopology& world, const DrillRecord& reco
   if (inputs.budget) report.budget_checks = check_budget(*inputs.budget, analyzer);
   // If an exceeded budget limit stopped the drill early, report that result, even if the final statistics are
   // within the limit.
-  for (BudgetCheck& finding : report.budget_checks) {
+  for (DrillLimitResult& finding : report.budget_checks) {
     if (inputs.exceeded_limit && inputs.exceeded_limit->limit_key == finding.limit_key)
       finding = *inputs.exceeded_limit;
   }

@@ -46,7 +46,7 @@ white-space:nowrap}
 // Maps the time from the end of the warm-up to the end of the drill onto the width of a chart.
 class TimeAxis {
  public:
-  explicit TimeAxis(const DrillRecord& record)
+  explicit TimeAxis(const DrillMeasurements& record)
       : record_(record), span_us_(std::max<std::int64_t>(record.end_us - record.warm_us, 1)) {}
 
   // Returns the x position in hundredths of a percent, which is finer than a pixel.
@@ -89,7 +89,7 @@ class TimeAxis {
     return html;
   }
 
-  const DrillRecord& record_;
+  const DrillMeasurements& record_;
   const std::int64_t span_us_;
 };
 
@@ -101,12 +101,12 @@ std::string legend_entry(const std::string& colour, std::string_view text) {
   return "<span><i style=\"background:" + colour + "\"></i>" + html::escape_html(text) + "</span>";
 }
 
-std::string strip(const ReportData& report, const TimeAxis& axis,
-                  const std::vector<ServingInterval>& stretches) {
+std::string strip(const DrillReportData& report, const TimeAxis& axis,
+                  const std::vector<ServingRegionInterval>& stretches) {
   constexpr std::int64_t kOverlap = 15;
   const std::int64_t fault_us = report.record->fault_us;
   std::string out = "<div class=\"strip\">";
-  for (const ServingInterval& stretch : stretches) {
+  for (const ServingRegionInterval& stretch : stretches) {
     const std::string extent = axis.extent(stretch.from_us, stretch.to_us, kOverlap);
     std::string tip = format_time_offset(stretch.from_us - fault_us);
     tip.append(" to ").append(format_time_offset(stretch.to_us - fault_us)).append(": served by ");
@@ -129,8 +129,8 @@ std::string strip(const ReportData& report, const TimeAxis& axis,
 using Medians = std::map<std::int64_t, std::int64_t>;
 
 // Returns the median latencies of new and of keep-alive connections for each place.
-std::vector<std::array<Medians, 2>> medians_by_place(const ReportData& report, std::int64_t step_us) {
-  const DrillRecord& record = *report.record;
+std::vector<std::array<Medians, 2>> medians_by_place(const DrillReportData& report, std::int64_t step_us) {
+  const DrillMeasurements& record = *report.record;
   using Steps = std::map<std::int64_t, std::vector<std::uint32_t>>;
   std::vector<std::array<Steps, 2>> latencies(report.topology->places.size());
   for (const RequestSample& sample : record.samples) {
@@ -169,7 +169,7 @@ std::int64_t scale_top_us(const std::array<Medians, 2>& lines) {
 
 std::string_view chart_css() { return kChartStyle; }
 
-std::string render_serving_region_chart(const ReportData& report) {
+std::string render_serving_region_chart(const DrillReportData& report) {
   const DrillTopology& world = *report.topology;
   const TimeAxis axis(*report.record);
   std::string legend = "<div class=\"legend\">";
@@ -182,17 +182,17 @@ std::string render_serving_region_chart(const ReportData& report) {
     const SimulatedClient& client = report.record->clients[report.cohorts[i].front()];
     if (client.place != place) rows += html::render_element("div", "place", world.places[client.place].name);
     place = client.place;
-    rows += html::render_element("div", "faint",
-                                 std::string(describe(client.kind)) + resolver_label_suffix(world, client));
+    rows += html::render_element(
+        "div", "faint", std::string(describe(client.kind)) + format_dns_resolver_suffix(world, client));
     rows += strip(report, axis, report.serving_intervals[i]);
   }
   return html::render_section("Serving region over time", legend + axis.around(rows));
 }
 
-std::string render_latency_chart(const ReportData& report) {
+std::string render_latency_chart(const DrillReportData& report) {
   constexpr std::int64_t kSteps = 60;
   constexpr std::int64_t kHeight = 1000;
-  const DrillRecord& record = *report.record;
+  const DrillMeasurements& record = *report.record;
   const TimeAxis axis(record);
   const std::int64_t step_us = std::max((record.end_us - record.warm_us) / kSteps, 5 * record.interval_us);
   const std::int64_t fault_x = axis.position(record.fault_us);

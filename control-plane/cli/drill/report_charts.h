@@ -11,7 +11,7 @@ namespace meridian::drill {
 
 // Returns the CSS rules that the charts need.
 std::string_view chart_css();
-std::string render_serving_region_chart(const ReportData& report);
-std::string render_latency_chart(const ReportData& report);
+std::string render_serving_region_chart(const DrillReportData& report);
+std::string render_latency_chart(const DrillReportData& report);
 
 }  // namespace meridian::drill

@@ -9,9 +9,9 @@ namespace {
 
 // Returns the key figure tiles at the top of the HTML report. Each repeats a figure of the text summary, with
 // the same rounding.
-std::vector<html::KeyFigureTile> key_figure_tiles(const ReportData& report) {
-  const ImpactStats& all = report.all;
-  const UserImpact& harm = report.harm;
+std::vector<html::KeyFigureTile> key_figure_tiles(const DrillReportData& report) {
+  const ClientImpactStats& all = report.all;
+  const UserOutageStats& harm = report.harm;
   const auto look = [](bool is_bad) { return is_bad ? TextStyle::kBad : TextStyle::kGood; };
   std::vector<html::KeyFigureTile> tiles = {
       {format_percent(harm.users), "of the users who honour the TTL were hurt", look(harm.worst_us > 0)}};
@@ -35,7 +35,7 @@ std::vector<html::KeyFigureTile> key_figure_tiles(const ReportData& report) {
                    look(all.moved_without_need > 0)});
   if (report.cache_effect.origin_factor.value_or(0) > 1)
     tiles.push_back(
-        {format_factor(report.cache_effect.origin_factor), "as many requests to the origins, at most"});
+        {format_multiplier(report.cache_effect.origin_factor), "as many requests to the origins, at most"});
   return tiles;
 }
 
@@ -49,7 +49,7 @@ std::string format_utc_time(std::int64_t ms) {
 
 }  // namespace
 
-std::string to_html(const ReportData& report) {
+std::string to_html(const DrillReportData& report) {
   const std::vector<std::string> summary = summary_sentences(report);
   std::string body =
       html::render_element("p", "faint", "Meridian drill, " + format_utc_time(report.began_ms)) + "\n";

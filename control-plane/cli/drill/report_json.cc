@@ -13,12 +13,12 @@ std::string decimal(double number) {
 
 constexpr std::array<std::string_view, kPhases> kPhaseNames = {"before", "during", "after"};
 
-void write_harm(const UserImpact& harm, JsonWriter& to) {
+void write_harm(const UserOutageStats& harm, JsonWriter& to) {
   to.key("hurt").begin_object().key("users_share").raw_json(decimal(harm.users));
   to.key("median_us").integer(harm.median_us).key("worst_us").integer(harm.worst_us).end_object();
 }
 
-void write_figures(const ImpactStats& figures, JsonWriter& to) {
+void write_figures(const ClientImpactStats& figures, JsonWriter& to) {
   write_harm(figures.harm, to);
   to.key("sent").number(figures.sent);
   to.key("clients").number(figures.clients).key("requests").number(figures.requests);
@@ -55,7 +55,7 @@ void write_lines(std::string_view name, const std::vector<std::string>& lines, J
   to.end_array();
 }
 
-void write_moves(const ReportData& report, JsonWriter& to) {
+void write_moves(const DrillReportData& report, JsonWriter& to) {
   to.key("moves").begin_array();
   for (const ClientRegionChange& move : report.moves) {
     const SimulatedClient& client = report.record->clients[move.client];
@@ -69,11 +69,11 @@ void write_moves(const ReportData& report, JsonWriter& to) {
   to.end_array();
 }
 
-void write_regions(const ReportData& report, JsonWriter& to) {
+void write_regions(const DrillReportData& report, JsonWriter& to) {
   if (report.regions.empty()) return;
   to.key("regions").begin_array();
   for (std::size_t i = 0; i < report.regions.size(); ++i) {
-    const Region& region = report.topology->regions[i];
+    const DrillRegion& region = report.topology->regions[i];
     to.begin_object().key("name").string(region.name).key("capacity").raw_json(decimal(region.capacity));
     to.key("expected_per_s").raw_json(decimal(region.expected));
     write_phases("requests_per_s", report.regions[i].requests_per_s, to);
@@ -85,8 +85,8 @@ void write_regions(const ReportData& report, JsonWriter& to) {
 
 }  // namespace
 
-std::string to_json(const ReportData& report) {
-  const DrillRecord& record = *report.record;
+std::string to_json(const DrillReportData& report) {
+  const DrillMeasurements& record = *report.record;
   std::string text;
   JsonWriter to(text);
   to.begin_object().key("format").number(1).key("region").string(report.region());
@@ -99,7 +99,7 @@ std::string to_json(const ReportData& report) {
   to.key("all").begin_object();
   write_figures(report.all, to);
   to.end_object().key("rows").begin_array();
-  for (const ImpactRow& row : report.rows) {
+  for (const ClientImpactRow& row : report.rows) {
     to.begin_object().key("place").string(report.topology->places[row.place].name);
     to.key("clients_with").string(name_of(row.kind)).key("affected").boolean(row.is_affected);
     write_figures(row.figures, to);
@@ -119,12 +119,12 @@ std::string to_json(const ReportData& report) {
   if (report.cache_effect.origin_factor)
     to.key("origin_factor").raw_json(decimal(*report.cache_effect.origin_factor));
   to.key("budget").begin_array();
-  for (const BudgetCheck& finding : report.budget_checks) {
+  for (const DrillLimitResult& finding : report.budget_checks) {
     to.begin_object().key("limit").string(finding.limit_key).key("found").string(finding.result_text);
     to.key("broken").boolean(finding.is_exceeded).key("unproven").boolean(finding.is_unproven).end_object();
   }
   to.end_array();
-  if (report.diagnosis) write(*report.diagnosis, to.key("diagnosis"));
+  if (report.diagnosis) write_json(*report.diagnosis, to.key("diagnosis"));
   write_lines("notes", report.notes, to);
   write_lines("cannot_tell", measurement_caveats(report), to);
   to.end_object();

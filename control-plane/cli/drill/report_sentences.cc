@@ -8,19 +8,19 @@ namespace {
 
 // Formats the longest blackouts, such as "2 s with new connections (berlin) and 60 s with old DNS answers
 // (paris)".
-std::string describe_blackouts(const ReportData& report) {
+std::string describe_blackouts(const DrillReportData& report) {
   std::vector<std::string> parts;
   for (const ClientKind kind : kClientKinds) {
-    const ImpactRow* worst = nullptr;
-    for (const ImpactRow& row : report.rows) {
+    const ClientImpactRow* worst = nullptr;
+    for (const ClientImpactRow& row : report.rows) {
       if (row.kind == kind && (worst == nullptr || row.figures.blackout_us > worst->figures.blackout_us))
         worst = &row;
     }
     if (worst == nullptr || worst->figures.blackout_us == 0) continue;
-    parts.push_back(format_duration_us(worst->figures.blackout_us) + " with " + std::string(describe(kind)) +
-                    " (" + report.topology->places[worst->place].name +
-                    resolver_label_suffix(*report.topology, report.record->clients[worst->figures.longest]) +
-                    ")");
+    parts.push_back(
+        format_duration_us(worst->figures.blackout_us) + " with " + std::string(describe(kind)) + " (" +
+        report.topology->places[worst->place].name +
+        format_dns_resolver_suffix(*report.topology, report.record->clients[worst->figures.longest]) + ")");
   }
   std::string text;
   for (std::size_t i = 0; i < parts.size(); ++i)
@@ -28,7 +28,7 @@ std::string describe_blackouts(const ReportData& report) {
   return text;
 }
 
-std::string harm_sentence(const UserImpact& harm) {
+std::string harm_sentence(const UserOutageStats& harm) {
   if (harm.worst_us == 0) return "Of the users who honour the DNS TTL, none was hurt.";
   return "Of the users who honour the DNS TTL, " + format_percent(harm.users) + " were hurt: for " +
          format_duration_us(harm.median_us) + " in the median, and " + format_duration_us(harm.worst_us) +
@@ -37,7 +37,7 @@ std::string harm_sentence(const UserImpact& harm) {
 
 // Describes how many clients changed region, such as "4 of 7 clients of eu-west moved to another region. No
 // other client moved."
-std::string describe_region_changes(const ReportData& report) {
+std::string describe_region_changes(const DrillReportData& report) {
   const std::size_t without_need = report.all.moved_without_need;
   const std::size_t needed = report.all.moved - without_need;
   std::string text;
@@ -52,7 +52,7 @@ std::string describe_region_changes(const ReportData& report) {
 }
 
 // Describes how long the fleet took to detect the fault and to change its DNS answers.
-std::string describe_failover_timing(const ReportData& report) {
+std::string describe_failover_timing(const DrillReportData& report) {
   const std::int64_t fault_us = report.record->fault_us;
   const auto first = [&](std::string_view what, const std::string& text) {
     return std::find_if(report.events.begin(), report.events.end(), [&](const TimelineEvent& event) {
@@ -76,13 +76,13 @@ std::string describe_failover_timing(const ReportData& report) {
 
 }  // namespace
 
-std::vector<std::string> summary_sentences(const ReportData& report) {
-  const DrillRecord& record = *report.record;
+std::vector<std::string> summary_sentences(const DrillReportData& report) {
+  const DrillMeasurements& record = *report.record;
   if (record.fault_us == INT64_MAX) return {"The drill was stopped before the fault began."};
   const std::int64_t until_us = std::min(record.heal_us, record.end_us);
   std::vector<std::string> sentences = {report.region() + " " + std::string(describe(record.fault)) +
                                         " for " + format_duration_us(until_us - record.fault_us) + "."};
-  const ImpactStats& all = report.all;
+  const ClientImpactStats& all = report.all;
   if (all.failed_requests() == 0) {
     sentences.push_back("None of " + format_count_with_noun(all.failure_rate_denominator(), "request") +
                         " failed from then on: " + all.failure_rate_text() + " with 95 % certainty.");
@@ -98,7 +98,7 @@ std::vector<std::string> summary_sentences(const ReportData& report) {
   return sentences;
 }
 
-std::vector<std::string> cache_effect_sentences(const ReportData& report) {
+std::vector<std::string> cache_effect_sentences(const DrillReportData& report) {
   const CacheEffectiveness& warmth = report.cache_effect;
   std::vector<std::string> sentences;
   const auto course = [](const auto& of, const auto& text) {
@@ -124,14 +124,14 @@ std::vector<std::string> cache_effect_sentences(const ReportData& report) {
                                [](double rate) { return format_two_significant_digits(rate); }) +
                         " a second" +
                         (warmth.origin_factor.value_or(0) > 1
-                             ? ", at most " + format_factor(warmth.origin_factor) + " as many"
+                             ? ", at most " + format_multiplier(warmth.origin_factor) + " as many"
                              : "") +
                         ".");
   }
   return sentences;
 }
 
-std::vector<std::string> measurement_caveats(const ReportData& report) {
+std::vector<std::string> measurement_caveats(const DrillReportData& report) {
   const std::string interval = format_duration_us(report.record->interval_us);
   std::vector<std::string> limits = {"Each client sends a request every " + interval +
                                      ", so no time here is more exact than that."};

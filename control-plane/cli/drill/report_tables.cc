@@ -22,7 +22,8 @@ std::string error_mark(std::int64_t resolution_us) {
 }
 
 // Formats the latency before, during and after the fault, such as "21 → 48 → 21 ms".
-std::string latency_course(const ImpactStats& figures, std::optional<std::int64_t> LatencyPercentiles::*of) {
+std::string latency_course(const ClientImpactStats& figures,
+                           std::optional<std::int64_t> LatencyPercentiles::*of) {
   std::string text;
   for (const LatencyPercentiles& latency : figures.latency) {
     text += text.empty() ? "" : " → ";
@@ -31,12 +32,12 @@ std::string latency_course(const ImpactStats& figures, std::optional<std::int64_
   return text + " ms";
 }
 
-std::vector<ReportCell> row_cells(const ReportData& report, const ImpactRow& row) {
-  const ImpactStats& figures = row.figures;
+std::vector<ReportCell> row_cells(const DrillReportData& report, const ClientImpactRow& row) {
+  const ClientImpactStats& figures = row.figures;
   const TextStyle look = figures.failed_requests() > 0 ? TextStyle::kBad : TextStyle::kFaint;
   return {{report.topology->places[row.place].name},
           {std::string(describe(row.kind))},
-          {format_measured_time(figures.blackout_us, report.record->interval_us), look},
+          {format_duration_at_resolution(figures.blackout_us, report.record->interval_us), look},
           {figures.failure_rate_text(), look},
           {latency_course(figures, &LatencyPercentiles::p50_us)},
           {latency_course(figures, &LatencyPercentiles::p99_us)},
@@ -46,16 +47,16 @@ std::vector<ReportCell> row_cells(const ReportData& report, const ImpactRow& row
 
 }  // namespace
 
-ReportTable make_user_impact_table(const ReportData& report) {
+ReportTable make_user_impact_table(const DrillReportData& report) {
   ReportTable table{"Impact on users, before → during → after the fault",
                     {"place", "clients with", "blackout", "failed", "median", "99th percentile", "moved"},
                     {false, false, true, true, true, true, true},
                     {}};
-  for (const ImpactRow& row : report.rows) table.rows.push_back(row_cells(report, row));
+  for (const ClientImpactRow& row : report.rows) table.rows.push_back(row_cells(report, row));
   return table;
 }
 
-ReportTable make_region_change_table(const ReportData& report) {
+ReportTable make_region_change_table(const DrillReportData& report) {
   ReportTable table{"Clients that moved to another region",
                     {"place", "clients with", "moved", "from", "to", "after", ""},
                     {false, false, true, false, false, true, false},
@@ -76,7 +77,7 @@ ReportTable make_region_change_table(const ReportData& report) {
         after += " to " + last;
       table.rows.push_back(
           {{report.topology->places[client.place].name},
-           {std::string(describe(client.kind)) + resolver_label_suffix(*report.topology, client)},
+           {std::string(describe(client.kind)) + format_dns_resolver_suffix(*report.topology, client)},
            {format_count(times_us.size()) + " of " + format_count(cohort.size())},
            {report.topology->regions[from].name},
            {report.topology->regions[to].name},
@@ -87,7 +88,7 @@ ReportTable make_region_change_table(const ReportData& report) {
   return table;
 }
 
-ReportTable make_failure_reason_table(const ReportData& report) {
+ReportTable make_failure_reason_table(const DrillReportData& report) {
   ReportTable table{"Why requests failed", {"place", "clients with"}, {false, false}, {}};
   std::vector<std::size_t> ends;
   for (const RequestOutcome end : kRequestOutcomes) {
@@ -97,14 +98,14 @@ ReportTable make_failure_reason_table(const ReportData& report) {
     table.columns.emplace_back(name_of(end));
     table.right_aligned.push_back(true);
   }
-  const auto add = [&](std::string place, std::string kind, const ImpactStats& figures) {
+  const auto add = [&](std::string place, std::string kind, const ClientImpactStats& figures) {
     std::vector<ReportCell> cells = {{std::move(place)}, {std::move(kind)}};
     for (const std::size_t end : ends)
       cells.push_back({format_count(figures.outcome_counts[end]),
                        figures.outcome_counts[end] > 0 ? TextStyle::kPlain : TextStyle::kFaint});
     table.rows.push_back(std::move(cells));
   };
-  for (const ImpactRow& row : report.rows) {
+  for (const ClientImpactRow& row : report.rows) {
     if (row.figures.failed_requests() > 0)
       add(report.topology->places[row.place].name, std::string(describe(row.kind)), row.figures);
   }
@@ -112,7 +113,7 @@ ReportTable make_failure_reason_table(const ReportData& report) {
   return table;
 }
 
-ReportTable make_timeline_table(const ReportData& report) {
+ReportTable make_timeline_table(const DrillReportData& report) {
   ReportTable table{"Timeline since the fault began", {}, {true, false, false, false}, {}};
   for (const TimelineEvent& event : report.events) {
     table.rows.push_back({{format_time_offset(event.at_us - report.record->fault_us), TextStyle::kStrong},
@@ -123,13 +124,13 @@ ReportTable make_timeline_table(const ReportData& report) {
   return table;
 }
 
-ReportTable make_region_load_table(const ReportData& report) {
+ReportTable make_region_load_table(const DrillReportData& report) {
   ReportTable table{"Load of each region, before → during → after the drain, as its edges report",
                     {"region", "requests/s", "expected", "capacity", "5xx"},
                     {false, true, true, true, true},
                     {}};
   for (std::size_t i = 0; i < report.regions.size(); ++i) {
-    const Region& region = report.topology->regions[i];
+    const DrillRegion& region = report.topology->regions[i];
     const auto& errors = report.regions[i].error_share;
     const bool has_errors = std::any_of(errors.begin(), errors.end(),
                                         [](const std::optional<double>& share) { return share > 0; });
@@ -143,9 +144,9 @@ ReportTable make_region_load_table(const ReportData& report) {
   return table;
 }
 
-ReportTable make_budget_table(const ReportData& report) {
+ReportTable make_budget_table(const DrillReportData& report) {
   ReportTable table{"Budget", {}, {false, false, false}, {}};
-  for (const BudgetCheck& finding : report.budget_checks) {
+  for (const DrillLimitResult& finding : report.budget_checks) {
     const ReportCell mark = finding.is_exceeded   ? ReportCell{"broken", TextStyle::kBad}
                             : finding.is_unproven ? ReportCell{"unproven", TextStyle::kStrong}
                                                   : ReportCell{"kept", TextStyle::kGood};

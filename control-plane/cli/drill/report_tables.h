@@ -23,14 +23,14 @@ struct ReportTable {
 };
 
 // Returns a table with one row per entry of `report.rows`.
-ReportTable make_user_impact_table(const ReportData& report);
+ReportTable make_user_impact_table(const DrillReportData& report);
 ReportTable make_region_change_table(
-    const ReportData& report);  // Lists the clients that moved to another region.
+    const DrillReportData& report);  // Lists the clients that moved to another region.
 ReportTable make_failure_reason_table(
-    const ReportData& report);  // Lists failure reasons by client location and kind.
-ReportTable make_timeline_table(const ReportData& report);  // Lists the timeline events.
+    const DrillReportData& report);  // Lists failure reasons by client location and kind.
+ReportTable make_timeline_table(const DrillReportData& report);  // Lists the timeline events.
 ReportTable make_region_load_table(
-    const ReportData& report);  // Lists each region's load, as reported by its edges.
-ReportTable make_budget_table(const ReportData& report);
+    const DrillReportData& report);  // Lists each region's load, as reported by its edges.
+ReportTable make_budget_table(const DrillReportData& report);
 
 }  // namespace meridian::drill

@@ -85,7 +85,7 @@ class Printer {
   std::string text_;
 };
 
-void print_rows(const ReportData& report, Printer& to) {
+void print_rows(const DrillReportData& report, Printer& to) {
   ReportTable table = make_user_impact_table(report);
   std::size_t row = 0;
   std::vector<std::vector<ReportCell>> felt;
@@ -112,7 +112,7 @@ void print_list(std::string_view heading, const std::vector<std::string>& lines,
 
 }  // namespace
 
-std::string to_text(const ReportData& report, bool has_colours) {
+std::string to_text(const DrillReportData& report, bool has_colours) {
   Printer to(has_colours);
   for (const std::string& sentence : summary_sentences(report))
     to.add(sentence, TextStyle::kStrong).add("\n");

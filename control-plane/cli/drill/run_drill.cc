@@ -57,7 +57,7 @@ bool can_affect_other_regions(const LabDeployment& setup, const LabDeployment::R
       std::any_of(setup.origins.begin(), setup.origins.end(),
                   [&](const LabDeployment::Origin& each) { return each.region == region.name; });
   const bool has_servers = has_origin || region.has_control || region.has_name_server;
-  return !affects_local_clients(fault) || setup.shield == region.name ||
+  return !affects_region_edges(fault) || setup.shield == region.name ||
          (is_whole_region_outage(fault) && has_servers);
 }
 
@@ -76,7 +76,7 @@ Result<DrillScenario> make_lab_scenario(const std::string& folder, const DrillOp
   const std::optional<std::size_t> region = world->find_region(plan.region);
   if (!region) {
     std::string names;
-    for (const Region& each : world->regions) names += (names.empty() ? "" : ", ") + each.name;
+    for (const DrillRegion& each : world->regions) names += (names.empty() ? "" : ", ") + each.name;
     return refused("the lab has no region '" + plan.region + "'; it has " + names);
   }
   if (*fault == Fault::kDrain && world->login.empty())
@@ -86,7 +86,7 @@ Result<DrillScenario> make_lab_scenario(const std::string& folder, const DrillOp
   const LabDeployment::Region& faulty = setup->regions[*region];
   if (auto possible = check_possible(faulty, *fault); !possible) return Failure(possible.error());
   DrillScenario scene{folder, *std::move(world), *region, *fault, {}, {}, {}};
-  const Site& site = scene.world.sites.front();
+  const DrillSite& site = scene.world.sites.front();
   scene.server.host = site.name;
   scene.server.host_header = site.host;
   std::vector<std::string> paths = plan.paths;
@@ -113,17 +113,17 @@ Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOption
                                    const ApiClientFactory& open_fleet, bool has_colours) {
   Result<DrillObservations> seen = run_drill_scenario(scene, plan, open_fleet);
   if (!seen) return Failure(seen.error());
-  ReportData report = make_drill_report(scene.world, seen->record, std::move(seen->report_inputs));
+  DrillReportData report = make_drill_report(scene.world, seen->record, std::move(seen->report_inputs));
   if (scene.setup && seen->record.fault_us != INT64_MAX) {
     FaultEvidence evidence = collect_evidence(scene.world, seen->record, report.events);
-    evidence.limit_us = recovery_limit_ms(*scene.setup, scene.fault, plan.timeout_ms) * 1000;
+    evidence.limit_us = max_failover_time_ms(*scene.setup, scene.fault, plan.timeout_ms) * 1000;
     evidence.affected_share = evidence.last_failure_us > 0 ? report.harm.users : 0;
     evidence.verdict = std::move(seen->verdict);
     report.diagnosis = diagnose_failures(*scene.setup, std::move(evidence));
     report.notes.insert(report.notes.end(), scene.setup->notes.begin(), scene.setup->notes.end());
   }
   DrillResult outcome{to_text(report, has_colours), to_json(report), to_html(report), {}};
-  for (const BudgetCheck& finding : report.budget_checks) {
+  for (const DrillLimitResult& finding : report.budget_checks) {
     if (finding.is_exceeded)
       outcome.exceeded_limits.push_back(finding.limit_key + ": " + finding.result_text);
   }
@@ -137,8 +137,8 @@ Result<DrillResult> run_lab_drill(const DrillOptions& plan, const ApiClientFacto
   const Result<std::optional<config::FailureDrillBudget>> budget = read_budget(plan);
   if (!budget) return Failure(budget.error());
   std::unique_ptr<LabProcess> own_lab;
-  if (!plan.own_lab.description_file().empty()) {
-    ProgressPrinter().print_message("Starting a lab for " + plan.own_lab.description_file() + ".");
+  if (!plan.own_lab.lab_config_file().empty()) {
+    ProgressPrinter().print_message("Starting a lab for " + plan.own_lab.lab_config_file() + ".");
     if (Result<void> checked = check_geo_files(plan.own_lab); !checked) return Failure(checked.error());
     Result<std::unique_ptr<LabProcess>> started = LabProcess::start(plan.own_lab);
     if (!started) return Failure(started.error());

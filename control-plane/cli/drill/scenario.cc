@@ -22,7 +22,7 @@ Result<void> check_size(const DrillSchedule& pace, std::size_t clients) {
 }
 
 // Returns a region whose network the fault does not affect, if there is one.
-const Region& quiet_region(const DrillTopology& world, std::size_t faulty) {
+const DrillRegion& quiet_region(const DrillTopology& world, std::size_t faulty) {
   return world.regions[faulty == 0 && world.regions.size() > 1 ? 1 : 0];
 }
 
@@ -40,22 +40,22 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
   const Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   std::unique_ptr<LabConnection> lab;
-  if (scenario.is_lab()) {
+  if (scenario.runs_in_lab()) {
     Result<std::unique_ptr<LabConnection>> opened = LabConnection::open(**loop, scenario.lab);
     if (!opened) return Failure(opened.error());
     lab = *std::move(opened);
   }
   DrillObservations observations;
-  observations.report_inputs.is_lab = scenario.is_lab();
+  observations.report_inputs.is_lab = scenario.runs_in_lab();
   observations.report_inputs.began_ms = (*loop)->clock().wall_ms();
   std::optional<ControlPlaneClient> fleet;
-  if (!scenario.is_lab() || !scenario.world.login.empty()) {
+  if (!scenario.runs_in_lab() || !scenario.world.login.empty()) {
     fleet.emplace(**loop, quiet_region(scenario.world, scenario.region).network, scenario.world.login,
                   open_fleet, observations.report_inputs.began_ms);
   }
   std::optional<FailoverDrill> drill;
   const auto stop = [&drill](const std::string& why) { drill->stop(why); };
-  const auto step = [&drill](const std::string& text) { drill->record_fault_step(text); };
+  const auto step = [&drill](const std::string& text) { drill->add_fault_timeline_event(text); };
   FaultInjector fault_switch(**loop, scenario.fault, plan.region, lab.get(), fleet ? &*fleet : nullptr,
                              {stop, step});
   parts.fault = scenario.fault;
@@ -65,13 +65,13 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
   parts.needs_clients = scenario.needs_clients;
   parts.fault_injector = &fault_switch;
   parts.fleet = fleet ? &*fleet : nullptr;
-  parts.is_lab = scenario.is_lab();
-  if (!scenario.is_lab()) parts.guarded_budget = scenario.budget;
+  parts.is_lab = scenario.runs_in_lab();
+  if (!scenario.runs_in_lab()) parts.guarded_budget = scenario.budget;
   parts.load = std::move(load->load);
   parts.load.began_ns = (*loop)->clock().mono_ns();
   drill.emplace(**loop, std::move(parts));
   std::optional<DrainSafetyMonitor> guard;
-  if (!scenario.is_lab()) {
+  if (!scenario.runs_in_lab()) {
     const auto record_loads = [&drill](const std::vector<DrillRegionStatus>& statuses) {
       drill->record_region_loads(statuses);
     };
@@ -81,21 +81,23 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
   // Fetch the observers' health votes while the fault lasts. The log records votes only together with a
   // verdict, but the diagnosis needs them most when no verdict was reached.
   Timer read_votes(**loop, [&] {
-    fleet->run_async([region = plan.region](
-                         const ApiRequestFn& call_api) { return fetch_region_verdict(call_api, region); },
-                     [&observations](const Result<wire::Verdict>& verdict) {
-                       if (verdict) observations.verdict = *verdict;
-                     });
+    fleet->run_async(
+        [region = plan.region](const ApiRequestFn& call_api) {
+          return fetch_region_health_verdict(call_api, region);
+        },
+        [&observations](const Result<wire::RegionHealthVerdict>& verdict) {
+          if (verdict) observations.verdict = *verdict;
+        });
   });
-  if (scenario.is_lab() && fleet) read_votes.arm(pace.before_ms + pace.for_ms * 4 / 5);
+  if (scenario.runs_in_lab() && fleet) read_votes.arm(pace.before_ms + pace.for_ms * 4 / 5);
   if (const Result<void> done = drill->run(); !done) return Failure(done.error());
   observations.report_inputs.events = drill->take_timeline_events();
   observations.report_inputs.notes = drill->take_report_notes();
   observations.report_inputs.notes.insert(observations.report_inputs.notes.end(), load->notes.begin(),
                                           load->notes.end());
-  observations.report_inputs.exceeded_limit = drill->exceeded_limit();
+  observations.report_inputs.exceeded_limit = drill->exceeded_budget_limit();
   observations.report_inputs.budget = scenario.budget;
-  observations.record = drill->record();
+  observations.record = drill->measurements();
   return observations;
 }
 

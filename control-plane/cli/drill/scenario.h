@@ -30,14 +30,14 @@ struct DrillScenario {
   std::optional<LabDeployment> setup = {};  // what runs in each region of the lab; nullopt for a real fleet
   bool needs_clients = false;  // if true, skip the fault when `region` serves none of the simulated clients
 
-  bool is_lab() const { return !lab.empty(); }
+  bool runs_in_lab() const { return !lab.empty(); }
 };
 
 struct DrillObservations {
-  DrillRecord record;
-  ReportInputs report_inputs;
+  DrillMeasurements record;
+  DrillReportInputs report_inputs;
   // The region's health near the end of the fault; see FaultEvidence::verdict.
-  std::optional<wire::Verdict> verdict;
+  std::optional<wire::RegionHealthVerdict> verdict;
 };
 
 // Runs the drill and returns its measurements. The fault has ended by the time this returns.

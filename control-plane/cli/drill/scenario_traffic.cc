@@ -22,7 +22,7 @@ Result<void> enable_https(const DrillTopology& world, std::vector<http::ServerEn
 
 void apply_replay(TrafficReplay replay, ScenarioTraffic& to) {
   to.load.servers.clear();
-  for (const Site& site : replay.sites) {
+  for (const DrillSite& site : replay.sites) {
     http::ServerEndpoint& server = to.load.servers.emplace_back();
     server.host = site.name;
     server.host_header = site.host;

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/cli/drill/client_group.h"
 #include "control-plane/cli/drill/scenario.h"
+#include "control-plane/cli/drill/simulated_client_group.h"
 
 namespace meridian::drill {
 

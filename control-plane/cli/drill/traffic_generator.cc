@@ -17,7 +17,7 @@ constexpr std::int64_t kSecondNs = 1'000'000'000;
 
 timespec to_timespec(std::int64_t ns) { return {ns / kSecondNs, ns % kSecondNs}; }
 
-std::vector<SocketAddress> resolver_addresses(const ClientResolver& resolver) {
+std::vector<SocketAddress> resolver_addresses(const ClientDnsResolver& resolver) {
   if (!resolver.address.empty()) return {SocketAddress::parse(resolver.address).value()};
   constexpr std::size_t kMaxBytes = std::size_t{1024} * 1024;
   const Result<std::string> text = read_bounded_file("/etc/resolv.conf", kMaxBytes);
@@ -36,21 +36,22 @@ TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
       watch_(loop, timer_fd_.get(), *this) {
   CHECK(timer_fd_.get() >= 0);
   const ClientLocation& home = load.topology->places[place];
-  std::map<std::tuple<const ClientResolver*, bool, ClientKind>, ClientGroup*> groups;
+  std::map<std::tuple<const ClientDnsResolver*, bool, ClientKind>, SimulatedClientGroup*> groups;
   for (std::size_t number = 0; number < clients.size(); ++number) {
     const SimulatedClient& client = clients[number];
     if (client.place != place) continue;
-    const auto named = std::find_if(home.resolvers.begin(), home.resolvers.end(),
-                                    [&](const ClientResolver& each) { return each.kind == client.resolver; });
-    const ClientResolver* const resolver = load.topology->name_servers.empty() ? &*named : nullptr;
-    ClientGroup*& caller = groups[{resolver, client.is_ipv6, client.kind}];
+    const auto named =
+        std::find_if(home.resolvers.begin(), home.resolvers.end(),
+                     [&](const ClientDnsResolver& each) { return each.kind == client.resolver; });
+    const ClientDnsResolver* const resolver = load.topology->name_servers.empty() ? &*named : nullptr;
+    SimulatedClientGroup*& caller = groups[{resolver, client.is_ipv6, client.kind}];
     if (caller == nullptr) {
       std::vector<const DnsAnswerHistory*> histories(load.servers.size());
       for (std::size_t site = 0; site < histories.size(); ++site)
         histories[site] = &dns_history_for(loop, resolver, client.is_ipv6, site);
-      client_groups_.push_back(
-          std::make_unique<ClientGroup>(loop, load, std::move(histories),
-                                        [this](const RequestSample& sample) { samples_.push_back(sample); }));
+      client_groups_.push_back(std::make_unique<SimulatedClientGroup>(
+          loop, load, std::move(histories),
+          [this](const RequestSample& sample) { samples_.push_back(sample); }));
       caller = client_groups_.back().get();
     }
     caller->add_client(static_cast<std::uint32_t>(number), client);
@@ -67,7 +68,7 @@ TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
   flush_timer_.arm(kFlushIntervalMs);
 }
 
-const DnsAnswerHistory& TrafficGenerator::dns_history_for(EventLoop& loop, const ClientResolver* resolver,
+const DnsAnswerHistory& TrafficGenerator::dns_history_for(EventLoop& loop, const ClientDnsResolver* resolver,
                                                           bool is_ipv6, std::size_t site) {
   DnsAnswerPoller::Channels& channels = channels_[resolver];
   const auto open = [&](std::vector<SocketAddress> servers) {

@@ -8,10 +8,10 @@
 #include <tuple>
 #include <vector>
 
-#include "control-plane/cli/drill/client_group.h"
 #include "control-plane/cli/drill/dns_answer_poller.h"
 #include "control-plane/cli/drill/netns_thread.h"
 #include "control-plane/cli/drill/owned_descriptor.h"
+#include "control-plane/cli/drill/simulated_client_group.h"
 
 namespace meridian::drill {
 
@@ -38,17 +38,17 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
 
   void on_fd_ready(bool readable, bool writable) override;
   void flush_samples();
-  const DnsAnswerHistory& dns_history_for(EventLoop& loop, const ClientResolver* resolver, bool is_ipv6,
+  const DnsAnswerHistory& dns_history_for(EventLoop& loop, const ClientDnsResolver* resolver, bool is_ipv6,
                                           std::size_t site);
 
   const TrafficSettings& load_;
   const Handlers handlers_;
   // DNS client connections for each resolver. Those under the key nullptr query the name servers of the lab
   // (the simulated fleet) directly.
-  std::map<const ClientResolver*, DnsAnswerPoller::Channels> channels_;
-  std::map<std::tuple<const ClientResolver*, bool, std::string>, DnsAnswerPoller>
+  std::map<const ClientDnsResolver*, DnsAnswerPoller::Channels> channels_;
+  std::map<std::tuple<const ClientDnsResolver*, bool, std::string>, DnsAnswerPoller>
       pollers_;  // DNS pollers, keyed by resolver, IPv6 flag and host name
-  std::vector<std::unique_ptr<ClientGroup>> client_groups_;
+  std::vector<std::unique_ptr<SimulatedClientGroup>> client_groups_;
   std::vector<RequestSample> samples_;
   Timer flush_timer_;
   std::int64_t first_us_ = 0;  // scheduled time of the first request

@@ -22,16 +22,17 @@ double sum_of(const std::vector<double>& values) {
 TrafficReplayBuilder::TrafficReplayBuilder(const DrillTopology& world)
     : world_(world),
       has_app_(world.origins.empty() ||
-               std::any_of(world.origins.begin(), world.origins.end(), std::mem_fn(&Origin::is_app))) {}
+               std::any_of(world.origins.begin(), world.origins.end(), std::mem_fn(&DrillOrigin::is_app))) {}
 
 std::size_t TrafficReplayBuilder::find_site_index(const LoggedRequest& request) const {
-  const auto found = std::find_if(world_.sites.begin(), world_.sites.end(), [&](const Site& site) {
+  const auto found = std::find_if(world_.sites.begin(), world_.sites.end(), [&](const DrillSite& site) {
     return site.host == request.host || (!request.site.empty() && site.site == request.site);
   });
   return found == world_.sites.end() ? kUnknownSite : static_cast<std::size_t>(found - world_.sites.begin());
 }
 
-void TrafficReplayBuilder::add(const LoggedRequest& request, const std::vector<std::size_t>& places) {
+void TrafficReplayBuilder::add_logged_request(const LoggedRequest& request,
+                                              const std::vector<std::size_t>& places) {
   requests_ += request.weight;
   Key key{find_site_index(request), request.host, request.path, request.method};
   if (objects_.size() >= kMaxObjects && !objects_.contains(key)) return;
@@ -111,7 +112,8 @@ Result<TrafficReplay> TrafficReplayBuilder::build_replay() const {
                 "no GET or HEAD request with a status below 500");
   TrafficReplay replay;
   for (const auto& [site, host] : hosts)
-    replay.sites.push_back(site == kUnknownSite ? world_.sites.front() : Site{host, world_.sites[site].name});
+    replay.sites.push_back(site == kUnknownSite ? world_.sites.front()
+                                                : DrillSite{host, world_.sites[site].name});
   std::vector<Choice> choices;
   std::vector<double> totals;  // total requests for each entry of `choices`
   for (const auto& [key, object] : objects_) {

@@ -14,7 +14,7 @@ namespace meridian::drill {
 
 // Requests derived from an access log, which the drill's clients send instead of the default requests.
 struct TrafficReplay {
-  std::vector<Site> sites;                          // indexed by RequestTarget::site
+  std::vector<DrillSite> sites;                     // indexed by RequestTarget::site
   std::vector<std::vector<RequestTarget>> targets;  // requests to send, per client location
   std::vector<std::uint64_t> shares;  // traffic weight per client location; see ClientLocation::share
   std::vector<std::string> notes;     // remarks to print in the drill report
@@ -35,7 +35,7 @@ class TrafficReplayBuilder {
 
   // Counts a request, divided among the client locations `places` by their traffic weights. An empty `places`
   // means all locations.
-  void add(const LoggedRequest& request, const std::vector<std::size_t>& places);
+  void add_logged_request(const LoggedRequest& request, const std::vector<std::size_t>& places);
   // Builds the replay from the counted requests. Fails if no request can be replayed.
   [[nodiscard]] Result<TrafficReplay> build_replay() const;
 

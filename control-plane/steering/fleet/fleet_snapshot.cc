@@ -13,7 +13,7 @@ static_assert(config::kMaxRegionConstraints <= meridian::steering::kMaxClasses);
 
 std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {
   std::vector<geo::AreaId> ids;
-  const std::span<const geo::Area> areas = geo::all_areas();
+  const std::span<const geo::GeoArea> areas = geo::all_areas();
   for (const std::string& name : names) {
     const geo::Country country = geo::Country::parse(name);
     for (std::size_t i = 0; i < areas.size(); ++i) {
@@ -64,12 +64,12 @@ SteeringSnapshot make_steering_snapshot(const config::FleetConfig& fleet) {
   std::map<RegionConstraint, double> sites;
   for (const config::SiteConfig& site : fleet.sites) sites[site_region_constraint(site)] += 1;
   double people = 0;
-  for (const geo::Area& area : geo::all_areas()) people += area.users_thousands;
+  for (const geo::GeoArea& area : geo::all_areas()) people += area.users_thousands;
   for (const auto& [constraint, count] : sites) {
     SiteClass& each = snapshot.classes.emplace_back();
     each.region_constraint = constraint;
     const double share = total_client_load(fleet) * count / static_cast<double>(fleet.sites.size());
-    for (const geo::Area& area : geo::all_areas())
+    for (const geo::GeoArea& area : geo::all_areas())
       each.demand.push_back(share * area.users_thousands / people);
   }
   return snapshot;

@@ -36,7 +36,7 @@ bool protects_variant(const config::RuleConfig* rule) {
 
 // Keeps the JWT in the forwarded request, even if another access requirement has marked it for removal.
 void keep_token_in_request(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
-                           AdmittedRequest& admission) {
+                           AuthenticationResult& admission) {
   if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())
     admission.has_authorization = false;
   std::erase(admission.parameters, jwt.query);
@@ -46,8 +46,9 @@ void keep_token_in_request(const config::RequireJwtConfig& jwt, const http::Fiel
 // Hashes an IPv6 client by its /64, because one machine has many addresses in that network.
 std::uint64_t client_network_hash(const SocketAddress& client) {
   const SocketAddress address = extract_embedded_ipv4(client);
-  return address.valid()
-             ? hash_bytes(Cidr::containing(address, address.family() == AF_INET ? 32 : 64).to_string())
+  return address.is_valid()
+             ? hash_bytes(
+                   Cidr::from_address_and_prefix(address, address.family() == AF_INET ? 32 : 64).to_string())
              : 0;
 }
 
@@ -56,12 +57,12 @@ std::uint64_t client_network_hash(const SocketAddress& client) {
 std::string_view bearer_challenge(AccessDenialReason refusal) {
   if (refusal == AccessDenialReason::kTokenMissing) return "Bearer";
   if (refusal == AccessDenialReason::kTokenClaim) return "Bearer error=\"insufficient_scope\"";
-  return describe(refusal).token.starts_with("token-") ? "Bearer error=\"invalid_token\"" : "";
+  return access_denial_text(refusal).token.starts_with("token-") ? "Bearer error=\"invalid_token\"" : "";
 }
 
 }  // namespace
 
-Step AccessCheck::begin() {
+Step AccessCheck::check_access_requirements() {
   const SiteAccessPolicy& access = *request_state_.site->access;
   const bool is_clear = access.find_requirements(request_state_.head().path, readings_, entries_);
   // For a peer request, the client's edge has already checked and removed the credentials.
@@ -78,26 +79,26 @@ Step AccessCheck::begin() {
           [&](const http::Field& field) { return !is_forged(field); });
   }
   std::erase_if(entries_, [&](std::uint32_t entry) {
-    const config::RuleConfig* const rule = access.at(entry).rule;
+    const config::RuleConfig* const rule = access.requirement_at(entry).rule;
     if (rule == nullptr || rules_.matches_rule_conditions(*rule)) return false;
     request_state_.is_private = request_state_.is_private || exempts_some_clients(*rule);
     return true;
   });
   if (entries_.empty()) return Step::kAdmit;
   for (const std::uint32_t entry : entries_) {
-    if (const CredentialChecker::Refusal refusal = check_network_and_country(requirement(entry).config))
+    if (const CredentialChecker::Refusal refusal = check_network_and_country(requirement_at(entry).config))
       return deny_access(*refusal);
   }
   if (is_preflight(request_state_))
     std::erase_if(entries_,
-                  [this](std::uint32_t entry) { return requirement(entry).config.passes_preflights; });
-  credentials_.admitted_request().clear();
+                  [this](std::uint32_t entry) { return requirement_at(entry).config.passes_preflights; });
+  credentials_.authentication_result().clear();
   for (const std::uint32_t entry : entries_) {
-    if (const CredentialChecker::Refusal refusal = check_signature_and_token(requirement(entry)))
+    if (const CredentialChecker::Refusal refusal = check_signature_and_token(requirement_at(entry)))
       return deny_access(*refusal);
   }
   next_login_ = 0;
-  return check_password_logins();
+  return check_basic_auth_requirements();
 }
 
 AccessCheckInput AccessCheck::make_access_check_input() {
@@ -133,9 +134,9 @@ CredentialChecker::Refusal AccessCheck::check_signature_and_token(const AccessRe
                                 : std::nullopt;
 }
 
-Step AccessCheck::check_password_logins() {
+Step AccessCheck::check_basic_auth_requirements() {
   for (; next_login_ < entries_.size(); ++next_login_) {
-    const AccessRequirement& required = requirement(entries_[next_login_]);
+    const AccessRequirement& required = requirement_at(entries_[next_login_]);
     if (!required.users) continue;
     std::optional<PasswordChecker::CheckRequest> check_request;
     if (const CredentialChecker::Refusal refusal =
@@ -154,19 +155,19 @@ Step AccessCheck::check_password_logins() {
       context_.counters().add(stats::kLimits, stats::Limit::kAccessHashQueue);
       return deny_access(AccessDenialReason::kLoginBusy);
     }
-    credentials_.accept_login(required, make_access_check_input());
+    credentials_.on_password_verified(required, make_access_check_input());
   }
   return grant_access();
 }
 
 Step AccessCheck::on_password_checked(bool is_right) {
   if (!is_right) return deny_access(AccessDenialReason::kLoginWrong);
-  credentials_.accept_login(requirement(entries_[next_login_++]), make_access_check_input());
-  return check_password_logins();
+  credentials_.on_password_verified(requirement_at(entries_[next_login_++]), make_access_check_input());
+  return check_basic_auth_requirements();
 }
 
 Step AccessCheck::grant_access() {
-  AdmittedRequest& admission = credentials_.admitted_request();
+  AuthenticationResult& admission = credentials_.authentication_result();
   // Reject a Connection header that lists an identity header, which would make the edge strip the header that
   // it adds itself.
   for (const http::Field& field : request_state_.head().fields) {
@@ -176,10 +177,10 @@ Step AccessCheck::grant_access() {
       return deny_access(AccessDenialReason::kIdentityHeader);
   }
   for (const std::uint32_t entry : entries_) {
-    const std::optional<config::RequireJwtConfig>& jwt = requirement(entry).config.jwt;
+    const std::optional<config::RequireJwtConfig>& jwt = requirement_at(entry).config.jwt;
     if (jwt && jwt->passes_token) keep_token_in_request(*jwt, request_state_.head().fields, admission);
     admission.is_personal =
-        admission.is_personal || protects_variant(request_state_.site->access->at(entry).rule);
+        admission.is_personal || protects_variant(request_state_.site->access->requirement_at(entry).rule);
   }
   if (!admission.parameters.empty()) {
     copy_without_query_parameters(request_state_.head().path, admission.parameters, target_);
@@ -198,7 +199,7 @@ Step AccessCheck::grant_access() {
 }
 
 void AccessCheck::remove_credential_cookies() {
-  const AdmittedRequest& admission = credentials_.admitted_request();
+  const AuthenticationResult& admission = credentials_.authentication_result();
   cookies_.clear();
   for_each_cookie(
       request_state_.head().fields, [&](std::string_view name, std::string_view, std::string_view whole) {
@@ -213,20 +214,20 @@ void AccessCheck::remove_credential_cookies() {
 }
 
 void AccessCheck::record_denial(AccessDenialReason refusal) {
-  context_.counters().add(stats::kAccessRefused, stats::label<stats::AccessRefusal>(refusal));
-  rejection_.set_reason(describe(refusal).token);
+  context_.counters().add(stats::kAccessRefused, stats::to_label_value<stats::AccessRefusal>(refusal));
+  rejection_.set_reason(access_denial_text(refusal).token);
 }
 
 Step AccessCheck::deny_access(AccessDenialReason refusal) {
   record_denial(refusal);
   if (refusal == AccessDenialReason::kLoginMissing || refusal == AccessDenialReason::kLoginWrong) {
-    const std::string& realm = requirement(entries_[next_login_]).config.login->realm;
+    const std::string& realm = requirement_at(entries_[next_login_]).config.login->realm;
     http::append_field(rejection_.header_lines(), "WWW-Authenticate",
                        "Basic realm=\"" + realm + "\", charset=\"UTF-8\"");
   } else if (const std::string_view challenge = bearer_challenge(refusal); !challenge.empty()) {
     http::append_field(rejection_.header_lines(), "WWW-Authenticate", challenge);
   }
-  const AccessDenialText& text = describe(refusal);
+  const AccessDenialText& text = access_denial_text(refusal);
   const bool is_ours = text.status == 503;
   // Drop the final period, because error pages add their own.
   return rejection_.reject(text.status,

@@ -11,7 +11,7 @@
 #include "edge/access/path_interpretations.h"
 #include "edge/fill/loop_context.h"
 #include "edge/request/admission/rule_selector.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/peer/peer_request_service.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
@@ -24,7 +24,7 @@ namespace meridian::edge {
 // passwords last. This way a client that fails an earlier check gets no password prompt and costs no hashing.
 class AccessCheck {
  public:
-  AccessCheck(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller,
+  AccessCheck(LoopContext& context, RequestState& request_state, Rejection& refusal, RequesterInfo& caller,
               RuleSelector& rules, PeerRequestService& peer_service, CredentialCache& memory,
               StepRunner& runner)
       : context_(context),
@@ -37,17 +37,17 @@ class AccessCheck {
         credentials_(memory, context.counters()) {}
 
   // Starts the check. Requires a site with access requirements.
-  Step begin();
+  Step check_access_requirements();
   void reset() { cancellation_.reset(); }
 
  private:
-  const AccessRequirement& requirement(std::uint32_t entry) const {
-    return request_state_.site->access->at(entry).requirement;
+  const AccessRequirement& requirement_at(std::uint32_t entry) const {
+    return request_state_.site->access->requirement_at(entry).requirement;
   }
   AccessCheckInput make_access_check_input();
   CredentialChecker::Refusal check_network_and_country(const config::RequireConfig& require) const;
   CredentialChecker::Refusal check_signature_and_token(const AccessRequirement& requirement);
-  Step check_password_logins();
+  Step check_basic_auth_requirements();
   Step on_password_checked(bool is_right);
   Step grant_access();
   void remove_credential_cookies();
@@ -57,7 +57,7 @@ class AccessCheck {
   LoopContext& context_;
   RequestState& request_state_;
   Rejection& rejection_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   RuleSelector& rules_;
   PeerRequestService& peer_service_;
   StepRunner& runner_;

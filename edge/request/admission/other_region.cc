@@ -11,7 +11,7 @@ namespace {
 bool serves_area(const steering::SteeringMap& map, steering::SteeringMap::ClassId of, geo::AreaId area,
                  std::string_view region) {
   const auto shares = map.region_shares(of, area);
-  return std::any_of(shares.begin(), shares.end(), [&](const steering::SteeringShare& share) {
+  return std::any_of(shares.begin(), shares.end(), [&](const steering::RegionTrafficShare& share) {
     return map.regions()[share.region].name == region;
   });
 }
@@ -19,9 +19,9 @@ bool serves_area(const steering::SteeringMap& map, steering::SteeringMap::ClassI
 // Returns true if the region serves the client's area or, if only the country is known, any area in that
 // country.
 bool serves_client_location(const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
-                            const SteeredClient& client, std::string_view region) {
+                            const ClientSteeringInfo& client, std::string_view region) {
   if (client.place.coordinates) return serves_area(map, of, client.area, region);
-  const std::span<const geo::Area> areas = geo::all_areas();
+  const std::span<const geo::GeoArea> areas = geo::all_areas();
   for (std::size_t i = 0; i < areas.size(); ++i) {
     if (areas[i].country == client.place.country && serves_area(map, of, static_cast<geo::AreaId>(i), region))
       return true;
@@ -32,7 +32,7 @@ bool serves_client_location(const steering::SteeringMap& map, steering::Steering
 }  // namespace
 
 std::string_view redirect_target_region(const RegionSteeringState& now, const config::EdgeConfig& edge,
-                                        const config::SiteConfig& site, const SteeredClient& client) {
+                                        const config::SiteConfig& site, const ClientSteeringInfo& client) {
   if (edge.region.empty()) return {};
   steering::RegionConstraint constraint;
   if (site.serve_from) constraint = {site.serve_from->regions, site.serve_from->countries};

@@ -10,9 +10,9 @@
 namespace meridian::edge {
 
 // The client attributes that steering uses.
-struct SteeredClient {
+struct ClientSteeringInfo {
   const SocketAddress& address;
-  const geo::Place& place;
+  const geo::GeoLocation& place;
   geo::AreaId area = 0;  // the geographic area that contains `place`
 };
 
@@ -24,6 +24,6 @@ struct SteeredClient {
 // - the other region accepts no clients, or
 // - the client's location is unknown.
 std::string_view redirect_target_region(const RegionSteeringState& now, const config::EdgeConfig& edge,
-                                        const config::SiteConfig& site, const SteeredClient& client);
+                                        const config::SiteConfig& site, const ClientSteeringInfo& client);
 
 }  // namespace meridian::edge

@@ -24,7 +24,7 @@ bool RegionRedirect::resolve_regional_host() {
   if (request_state_.site_index != SiteTable::kRegionHost) return false;
   request_state_.set_authority(
       request_state_.view->table->region_hosts().to_site_authority(caller_.authority()));
-  request_state_.site_index = context_.sites().find(caller_.authority(), *request_state_.view);
+  request_state_.site_index = context_.sites().find_site_index(caller_.authority(), *request_state_.view);
   request_state_.is_in_region = true;
   context_.counters().add(stats::kRegionRedirects, stats::RegionRedirect::kArrived);
   return request_state_.site_index < SiteTable::kRegionHost;
@@ -47,12 +47,12 @@ bool RegionRedirect::is_redirectable() const {
 bool RegionRedirect::should_redirect() {
   // Do not redirect without a control plane connection: this edge would not learn that a region has died.
   const RegionSteeringState* const regions = context_.steering_state();
-  if (regions == nullptr || context_.control() == nullptr || !context_.control()->is_caught_up() ||
-      !is_redirectable())
+  if (regions == nullptr || context_.control_thread() == nullptr ||
+      !context_.control_thread()->is_caught_up() || !is_redirectable())
     return false;
   const SocketAddress client = caller_.client_socket_address();
   const SiteTable& table = *request_state_.view->table;
-  const geo::AreaId area = context_.client_locations().area(client);
+  const geo::AreaId area = context_.client_locations().find_steering_area(client);
   const std::string_view region = redirect_target_region(
       *regions, table.config(), request_state_.site->config, {client, caller_.client_location(), area});
   if (region.empty()) return false;

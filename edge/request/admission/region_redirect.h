@@ -1,7 +1,7 @@
 #pragma once
 
 #include "edge/fill/loop_context.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/request_state.h"
 
 namespace meridian::edge {
@@ -11,7 +11,7 @@ namespace meridian::edge {
 // redirected twice, even if edges disagree on its region.
 class RegionRedirect final {
  public:
-  RegionRedirect(LoopContext& context, RequestState& request_state, RequestSender& caller)
+  RegionRedirect(LoopContext& context, RequestState& request_state, RequesterInfo& caller)
       : context_(context), request_state_(request_state), caller_(caller) {}
 
   // Handles a request whose host matches no site directly. If it is a site's regional host name, rewrites the
@@ -26,7 +26,7 @@ class RegionRedirect final {
 
   LoopContext& context_;
   RequestState& request_state_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
 };
 
 }  // namespace meridian::edge

@@ -20,8 +20,8 @@ Step RuleSelector::apply_matching_rules() {
     // bypass them.
     const http::UriError error =
         http::make_cache_key(caller_.scheme(), caller_.authority(), target,
-                             request_state_.site_state().uri_policy, request_state_.key);
-    if (error != http::UriError::kNone) return reject_invalid_target(http::bad_message_name(error));
+                             request_state_.worker_site_state().uri_policy, request_state_.key);
+    if (error != http::UriError::kNone) return reject_invalid_target(http::reason_token(error));
     path = request_state_.key.path();
     if (request_state_.key.has_query) path = path.substr(0, path.find('?'));
   }
@@ -38,7 +38,7 @@ Step RuleSelector::apply_matching_rules() {
     return Step::kAccess;
   }
   std::size_t outcome =
-      CurrentSites::cached_effective_site(*request_state_.view, request_state_.site_index, match_);
+      WorkerSiteRegistry::cached_effective_site(*request_state_.view, request_state_.site_index, match_);
   if (outcome == 0) {
     const Result<std::size_t> made =
         context_.sites().find_effective_site(*request_state_.view, request_state_.site_index, match_);
@@ -48,7 +48,7 @@ Step RuleSelector::apply_matching_rules() {
   // The cache key must be rebuilt later if a matching rule changes which query parameters go into the key.
   request_state_.is_key_made = makes_key && !match_.changes_query;
   request_state_.site_index = outcome;
-  request_state_.site = request_state_.site_state().site.get();
+  request_state_.site = request_state_.worker_site_state().site.get();
   return Step::kAccess;
 }
 
@@ -66,12 +66,13 @@ std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) 
     request_state_.clear_cache_key();
     return refuse_ambiguous_path();
   }
-  bool differs = rules.find_rate_limits(readings_.all(), *this, match_, limiting_, found_);
+  bool differs = rules.find_rate_limits(readings_.interpreted_paths(), *this, match_, limiting_, found_);
   if (!is_clear) {
     // Also apply the rate limits for the path as sent, with its ".." segments. Some origins route
     // "/login/../x" to "/login" and pass the rest as CGI path info.
     readings_.compute_for_path(path);
-    differs = rules.add_rate_limits(readings_.all(), *this, limiting_, found_) || differs;
+    differs =
+        rules.append_matching_rate_limits(readings_.interpreted_paths(), *this, limiting_, found_) || differs;
   }
   if (!differs) return std::nullopt;
   const Result<std::size_t> outcome =
@@ -83,8 +84,8 @@ std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) 
 
 Step RuleSelector::refuse_ambiguous_path() {
   context_.counters().add(stats::kAccessRefused,
-                          stats::label<stats::AccessRefusal>(AccessDenialReason::kAmbiguousPath));
-  rejection_.set_reason(describe(AccessDenialReason::kAmbiguousPath).token);
+                          stats::to_label_value<stats::AccessRefusal>(AccessDenialReason::kAmbiguousPath));
+  rejection_.set_reason(access_denial_text(AccessDenialReason::kAmbiguousPath).token);
   return rejection_.reject(
       400, {ErrorCode::kRefused, ErrorSource::kClient, false,
             "the path has a segment of one or two dots, and apps read such paths in different ways"});
@@ -96,7 +97,7 @@ std::optional<RuleSet::ClientCertRequirement> RuleSelector::certificate_requirem
   if (rules == nullptr || !rules->has_client_cert_rules()) return RuleSet::ClientCertRequirement();
   const std::string_view target = request_state_.head().path;
   if (!readings_.compute_for_path(target.substr(0, target.find('?')))) return std::nullopt;
-  return rules->client_cert_requirement(readings_.all(), *this, match_, found_);
+  return rules->client_cert_requirement(readings_.interpreted_paths(), *this, match_, found_);
 }
 
 Step RuleSelector::reject_invalid_target(std::string_view why) {
@@ -111,7 +112,7 @@ std::string_view RuleSelector::host() const {
 }
 
 const SocketAddress& RuleSelector::client() const {
-  if (!client_.valid()) client_ = caller_.client_socket_address();
+  if (!client_.is_valid()) client_ = caller_.client_socket_address();
   return client_;
 }
 

@@ -7,7 +7,7 @@
 
 #include "edge/access/path_interpretations.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
 #include "edge/sites/rule_set.h"
@@ -18,7 +18,7 @@ namespace meridian::edge {
 // rules applied.
 class RuleSelector final : private RuleMatchInput {
  public:
-  RuleSelector(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller)
+  RuleSelector(LoopContext& context, RequestState& request_state, Rejection& refusal, RequesterInfo& caller)
       : context_(context), request_state_(request_state), rejection_(refusal), caller_(caller) {}
 
   Step apply_matching_rules();
@@ -34,7 +34,7 @@ class RuleSelector final : private RuleMatchInput {
   // path.
   Step refuse_ambiguous_path();
   void reset() {
-    if (host_.empty() && !client_.valid()) return;
+    if (host_.empty() && !client_.is_valid()) return;
     host_.clear();
     client_ = {};
   }
@@ -45,7 +45,9 @@ class RuleSelector final : private RuleMatchInput {
   std::string_view scheme() const override { return caller_.scheme(); }
   std::string_view host() const override;
   const SocketAddress& client() const override;
-  const geo::Place& client_location() const override { return context_.client_locations().find(client()); }
+  const geo::GeoLocation& client_location() const override {
+    return context_.client_locations().find(client());
+  }
 
   // Selects the rate limits for the path. Returns the step that rejects the request, or nullopt if it may
   // proceed.
@@ -55,7 +57,7 @@ class RuleSelector final : private RuleMatchInput {
   LoopContext& context_;
   RequestState& request_state_;
   Rejection& rejection_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   RuleSet::Match match_;
   UrlPathInterpretations readings_;
   RuleSet::Match limiting_;

@@ -59,9 +59,10 @@ bool CacheLookup::is_valid_for_cors(const Object& object) const {
 CacheLookupResult CacheLookup::find() {
   variant_key_.clear();
   if (!request_state_.key.key_with_raw_target.empty()) variant_key_ = request_state_.key.key_with_raw_target;
-  CacheLookupResult found = lookup_response(
-      context_.store(), cold_objects_, request_state_.key.text, request_state_.hash,
-      request_state_.head().fields, request_state_.site_state().vary_policy, context_.now_s(), variant_key_);
+  CacheLookupResult found =
+      lookup_cached_response(context_.store(), cold_objects_, request_state_.key.text, request_state_.hash,
+                             request_state_.head().fields, request_state_.worker_site_state().vary_policy,
+                             context_.now_s(), variant_key_);
   // Ignore a response that is invalidated, or that was cached for another site to which the host belonged
   // before.
   if (found.object && (found.object->meta().site != request_state_.site->id || is_invalidated(*found.object)))
@@ -89,7 +90,7 @@ CacheLookupResult CacheLookup::find_partial_response() const {
     return found.purge_result.status == PurgeStatus::kHardPurged;
   };
   const auto is_foreign = [&](const Object& object) { return object.meta().site != request_state_.site->id; };
-  found.object = context_.store().find(hash_of_key(key), key);
+  found.object = context_.store().find(hash_cache_key(key), key);
   if (found.object) {
     if (is_foreign(*found.object) || is_invalidated(*found.object)) return {};
     if (!is_dead(*found.object)) return found;
@@ -105,15 +106,15 @@ CacheLookupResult CacheLookup::find_partial_response() const {
 
 stats::Tier CacheLookup::tier_holding_body(const Object& object) const {
   if (object.detached_body() != nullptr)
-    return Store::get_detached_body(object).on_ssd() ? stats::Tier::kSsd : stats::Tier::kRam;
+    return TieredStore::get_detached_body(object).is_on_ssd() ? stats::Tier::kSsd : stats::Tier::kRam;
   for (const Ref<const Object>& cold_object : cold_objects_) {
     if (cold_object.get() == &object)
-      return object.has_cold_copy() ? stats::Tier::kSsd : stats::Tier::kMemcached;
+      return object.is_stored_in_cold_tier() ? stats::Tier::kSsd : stats::Tier::kMemcached;
   }
   return stats::Tier::kRam;
 }
 
-bool CacheLookup::try_claim_cold_lookup(unsigned kind, std::uint64_t hash) {
+bool CacheLookup::should_try_cold_lookup_once(unsigned kind, std::uint64_t hash) {
   if ((tried_ & kind) != 0) return false;
   tried_ |= kind;
   return context_.store().may_be_in_cold_tier(hash);
@@ -124,13 +125,13 @@ bool CacheLookup::should_query_cold_tiers(const CacheLookupResult& miss) {
   if (miss.absent) {
     const bool is_primary = variant_key_ == request_state_.key.key_with_raw_target;
     cold_key_.assign(key());
-    cold_hash_ = variant_key_.empty() ? request_state_.hash : hash_of_key(cold_key_);
-    if (try_claim_cold_lookup(is_primary ? kPrimary : kVariant, cold_hash_)) return true;
+    cold_hash_ = variant_key_.empty() ? request_state_.hash : hash_cache_key(cold_key_);
+    if (should_try_cold_lookup_once(is_primary ? kPrimary : kVariant, cold_hash_)) return true;
   }
   if (!miss.may_use_partial || !request_state_.is_range_request()) return false;
   partial_response_key(key(), cold_key_);
-  cold_hash_ = hash_of_key(cold_key_);
-  return !context_.store().find(cold_hash_, cold_key_) && try_claim_cold_lookup(kPart, cold_hash_);
+  cold_hash_ = hash_cache_key(cold_key_);
+  return !context_.store().find(cold_hash_, cold_key_) && should_try_cold_lookup_once(kPart, cold_hash_);
 }
 
 bool CacheLookup::start_cold_lookup(Step next) {
@@ -143,11 +144,11 @@ bool CacheLookup::start_cold_lookup(Step next) {
     context_.release_cold_lookup(own);
     // Another request is already reading this key from SSD or memcached, so wait for its result. Join as a
     // leader, because followers are counted in the gauge of collapsed origin fetches.
-    if (shared_lookup_.join_as_leader(std::move(shared))) try_consume_shared_lookup();
+    if (shared_lookup_.join_as_leader(std::move(shared))) try_take_shared_lookup_result();
   } else {
     own_lookup_ = &own;
-    own.start(*this, request_state_.site_state().store_policy, cold_hash_, cold_key_, request_state_.hash,
-              generation);
+    own.start(*this, request_state_.worker_site_state().store_policy, cold_hash_, cold_key_,
+              request_state_.hash, generation);
   }
   resume_step_ = next;
   return is_waiting();
@@ -160,14 +161,14 @@ void CacheLookup::on_cold_lookup_done(Ref<const Object> object) {
 }
 
 void CacheLookup::on_fill_progress() {
-  if (try_consume_shared_lookup()) runner_.resume(resume_step_);
+  if (try_take_shared_lookup_result()) runner_.resume(resume_step_);
 }
 
 // Takes over the result of another request's cold-tier lookup. Returns false if that lookup is still running.
-bool CacheLookup::try_consume_shared_lookup() {
+bool CacheLookup::try_take_shared_lookup_result() {
   const Fill::Result result = shared_lookup_.fill_status().result;
   if (result == Fill::Result::kPending) return false;
-  if (result == Fill::Result::kRevalidated) cold_objects_.push_back(shared_lookup_.fill().object());
+  if (result == Fill::Result::kRevalidated) cold_objects_.push_back(shared_lookup_.fill().published_object());
   shared_lookup_.leave();
   return true;
 }

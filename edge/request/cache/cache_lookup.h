@@ -58,8 +58,8 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
 
   bool is_valid_for_cors(const Object& object) const;
   bool is_invalidated(const Object& object) const;
-  bool try_claim_cold_lookup(unsigned kind, std::uint64_t hash);
-  bool try_consume_shared_lookup();
+  bool should_try_cold_lookup_once(unsigned kind, std::uint64_t hash);
+  bool try_take_shared_lookup_result();
   // Implementation of FillReader.
   void on_fill_progress() override;
   // Implementation of ColdLookupRequester.

@@ -18,7 +18,7 @@ void record_freshness(const StoredResponse& stored, CacheOutcome& outcome) {
     return outcome.record_miss(reason == MissReason::kNoCache ? MissReason::kUnconfirmed : reason);
   const bool is_served = stored.reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate;
   outcome.record_miss(reason == MissReason::kStale ? MissReason::kSoftPurged : reason,
-                      is_served ? http::bad_message_name(MissReason::kSoftPurged) : "");
+                      is_served ? http::reason_token(MissReason::kSoftPurged) : "");
 }
 
 void count_purged(stats::ThreadCounters& counters, PurgeStatus verdict) {
@@ -43,7 +43,7 @@ ResponseSender::Head response_head_from_fill(const FillHead& fill, bool is_leade
 }  // namespace
 
 CacheTransaction::CacheTransaction(LoopContext& context, const RequestState& request_state,
-                                   RequestSender& caller, LimitCheck& limits,
+                                   RequesterInfo& caller, RateAndOverloadLimiter& limits,
                                    PeerRequestService& peer_service, ResponseSender& response,
                                    RequestOutcome& outcome, Rejection& refusal, StepRunner& runner)
     : context_(context),
@@ -88,7 +88,7 @@ Step CacheTransaction::look_up_in_cache() {
 // Returns false, making the lookup a miss, if the body is on a hung SSD or has missing parts that cannot be
 // fetched as slices.
 bool CacheTransaction::is_body_available() {
-  Store& store = context_.store();
+  TieredStore& store = context_.store();
   const bool is_complete = store.has_whole_body_on_ssd(*stored_.object);
   stored_.is_partial = !is_complete && slices_.can_fetch_missing_slices(*stored_.object);
   if (is_complete ? !store.is_disk_stalled() : stored_.is_partial) return true;
@@ -102,7 +102,8 @@ Step CacheTransaction::look_up_in_cold_tiers() {
 }
 
 Step CacheTransaction::on_miss() {
-  if (!http::is_only_if_cached(request_state_.head().fields, caller_.reuse_policy())) return Step::kFetch;
+  if (!http::is_only_if_cached(request_state_.head().fields, caller_.cache_reuse_policy()))
+    return Step::kFetch;
   return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
                                  "no response is stored, and the request said only-if-cached"});
 }
@@ -114,9 +115,9 @@ Step CacheTransaction::look_up_partial_response() {
   const std::int64_t now_s = context_.now_s();
   const http::CacheReuseDecision reuse =
       http::decide_cache_reuse(stored_freshness(part.object->meta(), part.purge_result, now_s),
-                               request_state_.head().fields, now_s, caller_.reuse_policy());
+                               request_state_.head().fields, now_s, caller_.cache_reuse_policy());
   const std::optional<CachedRangeMatch> match =
-      reuse.can_serve() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
+      reuse.can_serve_from_cache() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
   outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
   // The cached 206 is stale but may be served. Refresh it in the background by refetching the range that this
@@ -135,11 +136,11 @@ Step CacheTransaction::check_freshness() {
   const std::int64_t now_s = context_.now_s();
   stored_.reuse =
       http::decide_cache_reuse(stored_freshness(stored_.object->meta(), stored_.purge_check, now_s),
-                               request_state_.head().fields, now_s, caller_.reuse_policy());
+                               request_state_.head().fields, now_s, caller_.cache_reuse_policy());
   record_freshness(stored_, outcome_);
   if (stored_.reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
     collapser_.refresh_in_background();
-  if (stored_.reuse.can_serve()) return stored_.delivery_step();
+  if (stored_.reuse.can_serve_from_cache()) return stored_.delivery_step();
   if (stored_.reuse.action == http::CacheReuseDecision::Action::kValidate) return Step::kFetch;
   return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
                                  "the stored response is stale, and the request said only-if-cached"});
@@ -182,7 +183,7 @@ void CacheTransaction::record_hit() {
   outcome_.record_hit(stored_.tier, stored_.reuse.action == http::CacheReuseDecision::Action::kFresh,
                       stored_.reuse.ttl_s);
   if (stored_.object->detached_body() != nullptr) {
-    if (!stored_.is_partial) context_.store().record_detached_hit(stored_.object);
+    if (!stored_.is_partial) context_.store().record_hit_on_ssd_body(stored_.object);
   } else if (stored_.tier == stats::Tier::kRam) {
     context_.store().record_hit(stored_.object);
   }
@@ -195,14 +196,14 @@ Step CacheTransaction::deliver_from_cache() {
       stored_.is_partial ? ResumingBodySource::Kind::kPartial : ResumingBodySource::Kind::kComplete;
   const Step next =
       request_state_.site->is_compression_enabled || is_stored_compressed(stored_.object->meta())
-          ? encoding_.set_cached_source(head, std::move(stored_.object), kind)
+          ? encoding_.set_cached_response_to_encode(head, std::move(stored_.object), kind)
           : delivery_.send_cached_object(head, std::move(stored_.object), kind);
   release_cached_response();
   return next;
 }
 
 Step CacheTransaction::stream_from_fill() {
-  if (const std::optional<Step> instead = forwarder_.accept_response_head()) return *instead;
+  if (const std::optional<Step> instead = forwarder_.check_response_head_usable()) return *instead;
   release_cached_response();
   const Fill& fill = fill_.fill();
   const FillHead& fetched = fill.head();
@@ -211,7 +212,7 @@ Step CacheTransaction::stream_from_fill() {
                                          {fetched.edge_fields.lines, fetched.edge_fields.tag_hashes(), 0},
                                          fetched.is_cacheable);
   const ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
-  if (request_state_.site->is_compression_enabled) return encoding_.set_fill_source(head);
+  if (request_state_.site->is_compression_enabled) return encoding_.set_fetched_response_to_encode(head);
   // The request that started the fetch (the leader) skips Step::kBody while no body byte has arrived, because
   // there is nothing to write yet; the first byte wakes it. Other requests always run that step.
   const bool has_no_bytes =
@@ -223,7 +224,7 @@ Step CacheTransaction::stream_from_fill() {
 
 Step CacheTransaction::select_content_encoding() {
   fill_step_ = Step::kEncode;
-  const Step next = encoding_.run();
+  const Step next = encoding_.run_encode_step();
   // Send heartbeats while waiting for an encoded variant; otherwise a requesting edge would time out and try
   // elsewhere.
   if (next == Step::kWait && !fill_.is_subscribed()) peer_service_.start_heartbeats();

@@ -4,7 +4,7 @@
 
 #include "edge/fill/fill_subscription.h"
 #include "edge/request/cache/cache_lookup.h"
-#include "edge/request/cache/first_slice_check.h"
+#include "edge/request/cache/first_slice_loader.h"
 #include "edge/request/cache/stored_response.h"
 #include "edge/request/forward/remainder_fetcher.h"
 #include "edge/request/forward/request_collapser.h"
@@ -19,8 +19,8 @@ namespace meridian::edge {
 // request's candidate cached response; its components have const access to that response and to RequestState.
 class CacheTransaction final : private FillReader {
  public:
-  CacheTransaction(LoopContext& context, const RequestState& request_state, RequestSender& caller,
-                   LimitCheck& limits, PeerRequestService& peer_service, ResponseSender& response,
+  CacheTransaction(LoopContext& context, const RequestState& request_state, RequesterInfo& caller,
+                   RateAndOverloadLimiter& limits, PeerRequestService& peer_service, ResponseSender& response,
                    RequestOutcome& outcome, Rejection& refusal, StepRunner& runner);
 
   // Each of the following functions implements one request step from steps.def, and returns the next step.
@@ -34,7 +34,7 @@ class CacheTransaction final : private FillReader {
     return forwarder_.await_response_head();
   }
   Step adopt_revalidated_response();
-  Step check_slices() { return slice_check_.start(stored_.object); }
+  Step ensure_first_slice_available() { return slice_check_.fetch_first_slice_if_missing(stored_.object); }
   Step await_first_slice() {
     fill_step_ = Step::kAwaitSlice;
     return slice_check_.await_first_slice();
@@ -51,7 +51,7 @@ class CacheTransaction final : private FillReader {
   Step finish();
 
   RequestForwarder& forwarder() { return forwarder_; }
-  ResponseDelivery& delivery() { return delivery_; }
+  ResponseDelivery& response_delivery() { return delivery_; }
   void reset();
 
  private:
@@ -63,7 +63,7 @@ class CacheTransaction final : private FillReader {
 
   LoopContext& context_;
   const RequestState& request_state_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   PeerRequestService& peer_service_;
   ResponseSender& response_;
   CacheOutcome& outcome_;
@@ -82,7 +82,7 @@ class CacheTransaction final : private FillReader {
   RequestCollapser collapser_;
   RequestForwarder forwarder_;
   SliceFetcher slices_;
-  FirstSliceCheck slice_check_;
+  FirstSliceLoader slice_check_;
   RemainderFetcher remainder_;
   ResponseDelivery delivery_;
   EncodingSelector encoding_;

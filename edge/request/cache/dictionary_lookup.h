@@ -36,11 +36,11 @@ class DictionaryLookup final : private ColdLookupRequester {
 
  private:
   void search_ram();
-  void accept_if_usable(Ref<const Object> object);
+  void set_dictionary_if_usable(Ref<const Object> object);
   // Implementation of ColdLookupRequester.
   void on_cold_lookup_done(Ref<const Object> object) override;
   bool try_fetch_from_owner_edge();
-  void schedule_done();
+  void schedule_done_callback();
 
   LoopContext& context_;
   const RequestState& request_state_;

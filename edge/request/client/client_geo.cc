@@ -23,9 +23,9 @@ std::string degrees_text(float degrees) {
 
 }  // namespace
 
-std::string client_geo_header_value(const geo::Place& place, bool is_for_others) {
+std::string client_geo_header_value(const geo::GeoLocation& place, bool is_for_others) {
   std::string value;
-  append_member("country", place.country.text(), value);
+  append_member("country", place.country.iso_code(), value);
   append_member("continent", place.continent, value);
   if (is_for_others) return value;
   if (place.asn != 0) append_member("asn", std::to_string(place.asn), value);

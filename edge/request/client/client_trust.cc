@@ -74,7 +74,7 @@ std::string_view client_address_header_name(const TrustedNetworks& trusted) {
 
 }  // namespace
 
-bool TrustedNetworks::is_listed(const SocketAddress& address) const {
+bool TrustedNetworks::is_in_any_trusted_network(const SocketAddress& address) const {
   const auto contains = [&](const Cidr& network) { return network.contains(address); };
   return std::any_of(lists.begin(), lists.end(), [&](const std::vector<Cidr>* list) {
     return list != nullptr && std::any_of(list->begin(), list->end(), contains);

@@ -17,11 +17,11 @@ struct TrustedNetworks {
   std::string_view address_header = {};
 
   bool contains_address(const SocketAddress& address) const {
-    return (lists[0] != nullptr || lists[1] != nullptr) && is_listed(address);
+    return (lists[0] != nullptr || lists[1] != nullptr) && is_in_any_trusted_network(address);
   }
 
  private:
-  bool is_listed(const SocketAddress& address) const;
+  bool is_in_any_trusted_network(const SocketAddress& address) const;
 };
 
 struct ProxiedClient {

@@ -17,8 +17,9 @@ constexpr int kEarlyHintsStatus = 103;
 
 // Hashes an IPv6 client by its /64, because one machine has many addresses in that network.
 std::uint64_t visitor_hash(const SocketAddress& client) {
-  if (!client.valid()) return 0;
-  return hash_bytes(Cidr::containing(client, client.family() == AF_INET ? 32 : 64).base_address().ip());
+  if (!client.is_valid()) return 0;
+  return hash_bytes(
+      Cidr::from_address_and_prefix(client, client.family() == AF_INET ? 32 : 64).base_address().ip());
 }
 
 }  // namespace
@@ -50,7 +51,7 @@ bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
   http::UrlCacheKey key;
   if (!target.starts_with('/') ||
       http::make_cache_key(caller_.scheme(), caller_.authority(), target,
-                           request_state_.site_state().uri_policy, key) != http::UriError::kNone)
+                           request_state_.worker_site_state().uri_policy, key) != http::UriError::kNone)
     return false;
   const Site& site = *request_state_.site;
   to.name.assign(key.text, 0, key.path_begin).append(target).append("\n").append(std::to_string(site.id));
@@ -59,7 +60,7 @@ bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
   return true;
 }
 
-std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_page_visit() {
+std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_hint_learning_input() {
   const config::EarlyHintsAudience clients = request_state_.site->config.early_hints.make;
   if (clients == config::EarlyHintsAudience::kNone ||
       (clients == config::EarlyHintsAudience::kBrowsers && !is_browser_navigation()) || !is_page_request())
@@ -118,7 +119,7 @@ void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interi
     // stream if it does.
     const auto is_hidden = [this](const http::Field& field) {
       return field.id == http::FieldId::kContentLength ||
-             request_state_.site_state().hidden_fields.has(field);
+             request_state_.worker_site_state().hidden_fields.has(field);
     };
     http::write_end_to_end_fields(interim.fields, is_hidden, to);
   }

@@ -5,7 +5,7 @@
 
 #include "edge/fill/early_hints_learner.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/request_state.h"
 #include "edge/telemetry/request_record.h"
 #include "lib/http/message.h"
@@ -16,7 +16,7 @@ namespace meridian::edge {
 // Early Hints (RFC 8297) that the edge builds from the links of earlier responses.
 class EarlyHintsSender {
  public:
-  EarlyHintsSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+  EarlyHintsSender(LoopContext& context, const RequestState& request_state, RequesterInfo& caller,
                    const RequestOutcome& outcome)
       : context_(context), request_state_(request_state), caller_(caller), outcome_(outcome) {}
 
@@ -25,7 +25,7 @@ class EarlyHintsSender {
   void forward_interim_response(const http::ResponseHead& interim);
   // Returns the page and visitor for learning Early Hints, or nullopt if none can be learned from this
   // request's response.
-  std::optional<EarlyHintsLearner::PageVisit> make_page_visit();
+  std::optional<EarlyHintsLearner::PageVisit> make_hint_learning_input();
   void reset() { has_checked_hints_ = false; }
 
  private:
@@ -37,7 +37,7 @@ class EarlyHintsSender {
 
   LoopContext& context_;
   const RequestState& request_state_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   const RequestOutcome& outcome_;
   // True once hints were looked up; a request may go to the origin more than once.
   bool has_checked_hints_ = false;

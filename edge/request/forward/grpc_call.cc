@@ -11,13 +11,13 @@ constexpr std::int64_t kLongestDeadlineMs = std::int64_t{365} * 86'400'000;
 
 }  // namespace
 
-std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& request_state) {
+std::optional<upstream::GrpcCallOptions> begin_grpc_call(const RequestState& request_state) {
   if (!request_state.site->config.grpc || !http::is_grpc_call(request_state.head())) return std::nullopt;
   // Set the client's body timeout to twice the origin stream's idle timeout, so that the latter expires
   // first. Only the origin stream sees traffic in both directions, so only it can tell that the call is idle.
   const std::int64_t idle_ms = request_state.site->config.upstream.grpc_idle_timeout_ms;
   request_state.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
-  upstream::GrpcCall call;
+  upstream::GrpcCallOptions call;
   const http::Field* const timeout = request_state.head().fields.find(http::kGrpcTimeoutField);
   const auto timeout_ms = timeout == nullptr ? std::nullopt : http::parse_grpc_timeout(timeout->value);
   if (timeout_ms && *timeout_ms <= kLongestDeadlineMs)

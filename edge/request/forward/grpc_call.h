@@ -20,7 +20,7 @@ namespace meridian::edge {
 //
 // Returns nullopt if the request is not a gRPC call or the site does not serve gRPC. The request then goes to
 // the origin like any other.
-std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& request_state);
+std::optional<upstream::GrpcCallOptions> begin_grpc_call(const RequestState& request_state);
 
 void record_grpc_status(http::GrpcCode code, RequestOutcome& outcome, stats::ThreadCounters& counters);
 // Records the gRPC status that the origin sent in the trailers or the response head.

@@ -5,16 +5,16 @@
 
 #include "edge/body/replacement_source_finder.h"
 #include "edge/request/cache/cache_lookup.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/forward/request_collapser.h"
 #include "edge/request/request_state.h"
 
 namespace meridian::edge {
 
 // Repeats a request's lookup and fetch to get the remainder of a body whose source is no longer available.
-class RemainderFetcher final : public RemainingBodySupplier {
+class RemainderFetcher final : public BodyRefetchDelegate {
  public:
-  RemainderFetcher(const RequestState& request_state, const RequestSender& caller, CacheLookup& lookup,
+  RemainderFetcher(const RequestState& request_state, const RequesterInfo& caller, CacheLookup& lookup,
                    RequestCollapser& collapser, FillSubscription& fill)
       : request_state_(request_state), caller_(caller), lookup_(lookup), collapser_(collapser), fill_(fill) {}
 
@@ -27,7 +27,7 @@ class RemainderFetcher final : public RemainingBodySupplier {
 
  private:
   const RequestState& request_state_;
-  const RequestSender& caller_;
+  const RequesterInfo& caller_;
   CacheLookup& lookup_;
   RequestCollapser& collapser_;
   FillSubscription& fill_;

@@ -68,15 +68,16 @@ void RequestCollapser::record_wait_timeout() {
 std::shared_ptr<Fill> RequestCollapser::join_or_create_fill(const std::string& key, bool expects_shared,
                                                             bool& joined) {
   return context_.fills().join_or_create_fill(
-      hash_of_key(key), key, request_state_.hash, joined,
+      hash_cache_key(key), key, request_state_.hash, joined,
       [&] {
         std::shared_ptr<Fill> fill = create_fill(key);
-        if (!expects_shared) fill->hints().set_likely_private();
+        if (!expects_shared) fill->collapsing_hints().set_likely_private();
         return fill;
       },
       [&](const Fill& running) {
         return !was_purged_meanwhile(running) &&
-               !(expects_shared && running.hints().is_likely_private() && is_pending(running));
+               !(expects_shared && running.collapsing_hints().is_likely_private() &&
+                 is_awaiting_response_head(running));
       });
 }
 
@@ -85,7 +86,7 @@ std::shared_ptr<Fill> RequestCollapser::join_or_create_remainder_fill(std::strin
   std::string key = full_body_collapse_key();
   key.append("\n\nrest ").append(name);
   return context_.fills().join_or_create_fill(
-      hash_of_key(key), key, request_state_.hash, joined, [&] { return create_fill(key); },
+      hash_cache_key(key), key, request_state_.hash, joined, [&] { return create_fill(key); },
       [&](const Fill& running) {
         return !was_purged_meanwhile(running) && running.body().can_start_at(from);
       });
@@ -105,25 +106,26 @@ bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   if (purges.is_newer_than_all_purges(began)) return false;
   // During an upgrade, assume a purge: the other process may have acknowledged a purge that this process has
   // not seen.
-  const ControlThread* const control = context_.control();
+  const ControlThread* const control = context_.control_thread();
   if (control != nullptr ? control->is_journal_locked_elsewhere() : purges.has_missing_purges()) return true;
   const bool is_known = fill.current_status().result == Fill::Result::kShared;
-  const TagHashes tags = is_known ? fill.head().edge_fields.tag_hashes() : TagHashes::unknown();
+  const TagHashes tags = is_known ? fill.head().edge_fields.tag_hashes() : TagHashes::matching_any_tag();
   return purges.newest_matching_purge_seq(
              {request_state_.key.text, request_state_.hash, request_state_.site->id, tags}, began) != 0;
 }
 
 std::shared_ptr<Fill> RequestCollapser::find_shared_fill() {
   const std::string key = make_collapse_key();
-  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, request_state_.hash);
-  if (!fill || was_purged_meanwhile(*fill) || (fill->hints().is_likely_private() && is_pending(*fill)))
+  std::shared_ptr<Fill> fill = context_.fills().find(hash_cache_key(key), key, request_state_.hash);
+  if (!fill || was_purged_meanwhile(*fill) ||
+      (fill->collapsing_hints().is_likely_private() && is_awaiting_response_head(*fill)))
     return nullptr;
   return fill;
 }
 
 std::shared_ptr<Fill> RequestCollapser::find_full_body_fill() {
   const std::string key = full_body_collapse_key();
-  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, request_state_.hash);
+  std::shared_ptr<Fill> fill = context_.fills().find(hash_cache_key(key), key, request_state_.hash);
   if (!fill || was_purged_meanwhile(*fill)) return nullptr;
   const Fill::Result result = fill->current_status().result;
   const bool may =

@@ -9,7 +9,7 @@
 #include "edge/fill/origin_fetch.h"
 #include "edge/request/cache/cache_lookup.h"
 #include "edge/request/cache/stored_response.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/request_state.h"
 
 namespace meridian::edge {
@@ -17,7 +17,7 @@ namespace meridian::edge {
 // Finds the running fill that a request may share, and starts fetches where there is none.
 class RequestCollapser {
  public:
-  RequestCollapser(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+  RequestCollapser(LoopContext& context, const RequestState& request_state, RequesterInfo& caller,
                    const CacheLookup& lookup, const StoredResponse& stored)
       : context_(context), request_state_(request_state), caller_(caller), lookup_(lookup), stored_(stored) {}
 
@@ -47,7 +47,9 @@ class RequestCollapser {
   std::shared_ptr<Fill> find_full_body_fill();
   // Returns true if this request may wait for `fill`, another request's fetch. That requires that its
   // response head has arrived, or is expected to be shareable.
-  bool may_wait_for_fill(const Fill& fill) const { return !is_pending(fill) || expects_shareable_response(); }
+  bool may_wait_for_fill(const Fill& fill) const {
+    return !is_awaiting_response_head(fill) || expects_shareable_response();
+  }
   // Records that waiting for another request's fetch timed out. Later requests for similar URLs (same
   // directory and file extension) then do not wait.
   void record_wait_timeout();
@@ -75,11 +77,13 @@ class RequestCollapser {
   std::string full_body_collapse_key() const;
   std::shared_ptr<Fill> create_fill(std::string key);
   bool was_purged_meanwhile(const Fill& fill) const;
-  static bool is_pending(const Fill& fill) { return fill.current_status().result == Fill::Result::kPending; }
+  static bool is_awaiting_response_head(const Fill& fill) {
+    return fill.current_status().result == Fill::Result::kPending;
+  }
 
   LoopContext& context_;
   const RequestState& request_state_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   const CacheLookup& lookup_;
   const StoredResponse& stored_;
   bool skips_peers_ = false;

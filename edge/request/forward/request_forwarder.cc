@@ -16,7 +16,7 @@ namespace {
 
 // Returns true if the fill has a response that no shared cache may store.
 bool has_private_head(const Fill& fill) {
-  return fill.current_status().result == Fill::Result::kPrivate && !fill.object() &&
+  return fill.current_status().result == Fill::Result::kPrivate && !fill.published_object() &&
          fill.head().status != 0 && !fill.head().is_cacheable;
 }
 
@@ -31,15 +31,15 @@ bool uses_reserved_descriptor(const Stream& origin, double reserve_share) {
 // That applies to a response without cache directives, which the site's policy merely assumes to be public.
 bool is_for_anonymous_only(const RequestState& request_state, const Fill& fill, Fill::Result result) {
   if (result == Fill::Result::kRevalidated)
-    return !request_state.may_use_cached_response(fill.object()->meta());
+    return !request_state.may_use_cached_response(fill.published_object()->meta());
   return result == Fill::Result::kShared && !request_state.may_use_cached_response(fill.head().meta);
 }
 
 bool selects_variant(const RequestState& request_state, const FillHead& head) {
   if (head.vary.empty()) return true;
   std::string variant = request_state.key.storage_key();
-  http::append_variant_key(head.vary, request_state.head().fields, request_state.site_state().vary_policy,
-                           variant);
+  http::append_variant_key(head.vary, request_state.head().fields,
+                           request_state.worker_site_state().vary_policy, variant);
   return variant == head.variant;
 }
 
@@ -112,7 +112,7 @@ Step RequestForwarder::start_collapsed_fetch() {
     if (whole && try_follow_fill(std::move(whole))) return Step::kAwaitHead;
   }
   const auto is_too_slow = [this](const Fill& fill) {
-    return fill.hints().is_slow() && may_use_stale_when_slow(request_state_, stored_);
+    return fill.collapsing_hints().is_slow() && may_use_stale_when_slow(request_state_, stored_);
   };
   if (limits_.has_fetch_limits()) {
     // Try to join a running fetch before checking the rate limits, because joining adds no load on the
@@ -182,7 +182,7 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
   if (may_store && may_use_stale_when_slow(request_state_, stored_))
     head_timer_.arm(request_state_.cache_config().stale_wait_ms);
   fetch_ = &collapser_.create_origin_fetch(std::move(plan), std::move(fill));
-  if (std::optional<EarlyHintsLearner::PageVisit> visit = hints_.make_page_visit())
+  if (std::optional<EarlyHintsLearner::PageVisit> visit = hints_.make_hint_learning_input())
     fetch_->enable_early_hints_learning(*std::move(visit));
   fetch_->start(std::move(request), this);
   if (has_body) request_state_.exchange->read_body();
@@ -196,7 +196,7 @@ Step RequestForwarder::await_response_head() {
   // The response, the site or the request may allow stale-if-error (RFC 5861 section 4), so each reader of a
   // fill decides for itself.
   if (view.result == Fill::Result::kFailed) {
-    if (caller_.is_relayed() && fill.hints().is_origin_unreachable())
+    if (caller_.is_relayed() && fill.collapsing_hints().is_origin_unreachable())
       return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnreachable);
     if (caller_.is_relayed() && !http::is_idempotent(request_state_.head().method))
       peer_service_.forbid_retry();
@@ -208,13 +208,13 @@ Step RequestForwarder::await_response_head() {
     const int status = http_status_for_error(error);
     return rejection_.reject(status, std::move(error));
   }
-  if (stored_.allows_stale_if_error() && !fill.object() &&
+  if (stored_.allows_stale_if_error() && !fill.published_object() &&
       http::may_serve_stale_for_status(fill.head().status, stored_freshness(stored_.object->meta())))
     return serve_stale("origin-error", fill.head().status);
   if (!fill_.is_leader() && (view.result == Fill::Result::kPrivate || view.body == BodyState::kBroken ||
                              is_for_anonymous_only(request_state_, fill, view.result)))
     return refetch_unshared();
-  return fill.object() ? Step::kRevalidated : Step::kStream;
+  return fill.published_object() ? Step::kRevalidated : Step::kStream;
 }
 
 // Called when this request waited for another request's fetch but cannot use its response. All such requests
@@ -223,8 +223,8 @@ Step RequestForwarder::await_response_head() {
 Step RequestForwarder::refetch_unshared() {
   const Fill& fill = fill_.fill();
   if (has_private_head(fill)) collapser_.bypass_peer_edges();
-  const bool has_begun_slices =
-      fill.current_status().result == Fill::Result::kPrivate && !fill.object() && fill.head().sliced;
+  const bool has_begun_slices = fill.current_status().result == Fill::Result::kPrivate &&
+                                !fill.published_object() && fill.head().sliced;
   leave_fill();
   if (lookup_.may_restart() && (stored_.is_partial || has_begun_slices)) return Step::kRestart;
   is_hit_for_miss_ = true;
@@ -248,15 +248,15 @@ Step RequestForwarder::on_response_head_timeout() {
     return refetch_unshared();
   }
   context_.counters().add(stats::kLimits, stats::Limit::kStaleWait);
-  fill_.fill().hints().set_slow();
+  fill_.fill().collapsing_hints().mark_fetch_slow();
   if (fetch_ != nullptr) std::exchange(fetch_, nullptr)->continue_in_background();
   return serve_stale("origin-slow");
 }
 
 Ref<const Object> RequestForwarder::take_revalidated_object() {
   const Fill& fill = fill_.fill();
-  if (!fill_.is_leader() || fill.is_from_cache()) limits_.refund_origin_fetch_quota();
-  Ref<const Object> object = fill.object();
+  if (!fill_.is_leader() || fill.is_peer_cache_hit()) limits_.refund_origin_fetch_quota();
+  Ref<const Object> object = fill.published_object();
   // A 304 renews only the head. The body still comes from the tier that had the stale response.
   const bool has_own_tier = !stored_ || object->detached_body() != nullptr;
   outcome_.cache.record_revalidated({fill.upstream_status(), !fill_.is_leader()},
@@ -265,7 +265,7 @@ Ref<const Object> RequestForwarder::take_revalidated_object() {
   return object;
 }
 
-std::optional<Step> RequestForwarder::accept_response_head() {
+std::optional<Step> RequestForwarder::check_response_head_usable() {
   const Fill& fill = fill_.fill();
   const FillHead& head = fill.head();
   // Fail an HTTP/2 WebSocket request that the origin answered with 2xx instead of 101. The client would take
@@ -287,10 +287,10 @@ std::optional<Step> RequestForwarder::accept_response_head() {
     context_.counters().add(stats::kCollapsed);
   }
   head_timer_.cancel();
-  if (is_follower || fill.is_from_cache()) limits_.refund_origin_fetch_quota();
+  if (is_follower || fill.is_peer_cache_hit()) limits_.refund_origin_fetch_quota();
   const bool is_personal = request_state_.bypass == http::MissReason::kPersonalCookie ||
                            request_state_.bypass == http::MissReason::kIdentity;
-  const std::string_view detail = is_personal   ? http::bad_message_name(request_state_.bypass)
+  const std::string_view detail = is_personal   ? http::reason_token(request_state_.bypass)
                                   : head.stored ? ""
                                                 : head.reason;
   outcome_.cache.record_fetched({head.status, is_follower}, head.tier, head.stored, detail);

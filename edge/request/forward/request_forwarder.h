@@ -9,10 +9,10 @@
 #include "edge/fill/fetch_requester.h"
 #include "edge/fill/fill_subscription.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/admission/limit_check.h"
+#include "edge/request/admission/rate_and_overload_limiter.h"
 #include "edge/request/cache/cache_lookup.h"
 #include "edge/request/cache/stored_response.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/forward/early_hints_sender.h"
 #include "edge/request/forward/request_collapser.h"
 #include "edge/request/peer/peer_request_service.h"
@@ -30,8 +30,8 @@ class RequestForwarder final : private FetchRequester {
     const RequestState& request_state;
     const StoredResponse& stored;  // the cached response to revalidate, if any
     const CacheLookup& lookup;
-    RequestSender& caller;
-    LimitCheck& limits;
+    RequesterInfo& caller;
+    RateAndOverloadLimiter& limits;
     PeerRequestService& peer_service;
     RequestCollapser& collapser;
     FillSubscription& fill;
@@ -50,7 +50,7 @@ class RequestForwarder final : private FetchRequester {
   Step await_response_head();
   // Part of Step::kStream. Returns nullopt if the fill's response can be sent to the client, and otherwise
   // the next step.
-  std::optional<Step> accept_response_head();
+  std::optional<Step> check_response_head_usable();
   // Returns the cached object that the fetch has revalidated, and unsubscribes from that fetch. Called in
   // Step::kRevalidated.
   Ref<const Object> take_revalidated_object();
@@ -98,8 +98,8 @@ class RequestForwarder final : private FetchRequester {
   const RequestState& request_state_;
   const StoredResponse& stored_;
   const CacheLookup& lookup_;
-  RequestSender& caller_;
-  LimitCheck& limits_;
+  RequesterInfo& caller_;
+  RateAndOverloadLimiter& limits_;
   PeerRequestService& peer_service_;
   RequestCollapser& collapser_;
   FillSubscription& fill_;

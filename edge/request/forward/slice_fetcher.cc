@@ -16,18 +16,19 @@ bool SliceFetcher::can_fetch_missing_slices(const Object& object) const {
   // Do not add slices to an object that was cached before the SSD tier opened. Returning false refetches it
   // as a new object, which can be written to disk.
   if (context_.store().should_move_to_ssd(object)) return false;
-  return !strong_validator(StoredFields(object, context_.name()).get(), context_.now_s()).empty();
+  return !strong_validator(StoredFields(object, context_.edge_name()).field_list(), context_.now_s()).empty();
 }
 
 SliceGrid SliceFetcher::slice_grid(const Object& object) const {
   return {object.body_size(), request_state_.cache_config().slice_bytes,
-          Store::get_ssd_object(object).chunk_bytes};
+          TieredStore::get_ssd_object(object).chunk_bytes};
 }
 
 // Without SSD, slices are stored only for range requests. A request for the whole body would store every
 // slice, and RAM could not hold them all.
 bool SliceFetcher::can_store_slices(const Object& object) const {
-  return Store::get_detached_body(object).on_ssd() || request_state_.head().fields.has(http::FieldId::kRange);
+  return TieredStore::get_detached_body(object).is_on_ssd() ||
+         request_state_.head().fields.has(http::FieldId::kRange);
 }
 
 // Applies the storage restrictions for requests with Authorization or no-store (RFC 9111 sections 3.5 and
@@ -35,8 +36,8 @@ bool SliceFetcher::can_store_slices(const Object& object) const {
 bool SliceFetcher::will_cache_fetched_slices(const Object& object) const {
   if (!can_store_slices(object) || request_state_.has_no_store()) return false;
   if (!request_state_.head().fields.has(http::FieldId::kAuthorization)) return true;
-  const StoredFields stored(object, context_.name());
-  const http::CacheControl directives = http::parse_response_directives(stored.get()).cache_control;
+  const StoredFields stored(object, context_.edge_name());
+  const http::CacheControl directives = http::parse_response_directives(stored.field_list()).cache_control;
   return directives.is_public || directives.must_revalidate || directives.s_maxage_s.has_value();
 }
 
@@ -79,7 +80,7 @@ std::shared_ptr<Fill> SliceFetcher::join_or_start_slice_fetch(const Ref<const Ob
   std::shared_ptr<Fill> fill;
   joined = false;
   if (may_share_slice_fetch(*object, slice)) {
-    make_slice_key(object->key(), Store::get_ssd_object(*object).fill_id, slice.begin, key);
+    make_slice_key(object->key(), TieredStore::get_ssd_object(*object).fill_id, slice.begin, key);
     key.append(" ").append(std::to_string(slice.size()));
     fill = collapser_.join_or_create_fill(key, /*expects_shared=*/true, joined);
   } else {

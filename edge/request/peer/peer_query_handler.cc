@@ -27,9 +27,9 @@ Step PeerQueryHandler::handle_query() {
   const auto seq = is_whole ? wire::parse_number(query.substr(kAfter.size(), chain_at - kAfter.size()))
                             : std::optional<std::uint64_t>();
   const auto chain = wire::parse_chain_checksum(is_whole ? query.substr(chain_at + kChain.size()) : "");
-  if (!seq || !chain || context_.control() == nullptr)
+  if (!seq || !chain || context_.control_thread() == nullptr)
     return response_.send_text(404, "text/plain", "this edge does not serve this path to other edges\n");
-  context_.control()->fetch_events_after(
+  context_.control_thread()->fetch_events_after(
       {*seq, *chain}, context_.loop(),
       [this, wait = cancellation_.emplace().token()](const std::optional<std::string>& events) {
         if (wait.is_cancelled()) return;

@@ -16,16 +16,16 @@ constexpr std::int64_t kHeartbeatsPerTimeout = 2;
 
 // Returns true if the client proves that it issued a recent purge. Such a client may see whether the response
 // is newer than the purge, and gets no other privileges.
-bool PeerRequestService::has_valid_purge_verifier() const {
+bool PeerRequestService::has_secret_of_recent_purge() const {
   const auto verifier =
       wire::parse_purge_verifier(request_state_.head().fields.value(http::FieldId::kMeridianHop));
-  return verifier && context_.purges().challenges().is_valid_verifier(*verifier);
+  return verifier && context_.purges().challenge_store().is_valid_verifier(*verifier);
 }
 
 bool PeerRequestService::admit_peer_request() {
-  shows_fill_seq_ = has_valid_purge_verifier();
+  shows_fill_seq_ = has_secret_of_recent_purge();
   if (shows_fill_seq_ || !request_state_.view->peers) return true;
-  const PeerTable& peers = request_state_.view->peers->table();
+  const PeerTable& peers = request_state_.view->peers->peer_table();
   stats::ThreadCounters& counters = context_.counters();
   if (!peers.is_authenticated_peer(*request_state_.exchange, context_.loop().wall_ms())) {
     counters.add(stats::kHopsRefused, stats::HopRefusal::kStranger);
@@ -46,7 +46,7 @@ bool PeerRequestService::admit_peer_request() {
     return false;
   }
   caller_.set_peer_request_header(*std::move(edge));
-  const std::uint32_t serving = peers.counts().serving.fetch_add(1, std::memory_order_relaxed);
+  const std::uint32_t serving = peers.peer_request_counts().serving.fetch_add(1, std::memory_order_relaxed);
   counters.adjust_gauge(stats::kHopsRunning, +1);
   counters.add(stats::kHopsServed, static_cast<stats::HopRole>(caller_.peer_request_header()->role));
   if (serving >= peers.config().served_at_once) {
@@ -63,10 +63,10 @@ Step PeerRequestService::refuse_peer_request(wire::PeerRefusalReason refusal) {
                                  "this edge cannot answer this request now; ask another edge"});
 }
 
-bool PeerRequestService::may_reach_origin() const {
-  upstream::GroupReachability& reachability = request_state_.site->origins->reachability();
-  if (reachability.fault() == upstream::NetworkPathFault::kNoConnection)
-    request_state_.site_state().group->probe_connectivity();
+bool PeerRequestService::is_origin_believed_reachable() const {
+  upstream::UpstreamGroupReachability& reachability = request_state_.site->origins->reachability();
+  if (reachability.current_path_fault() == upstream::NetworkPathFault::kNoConnection)
+    request_state_.worker_site_state().group->probe_connectivity();
   return reachability.should_bypass_relays(http::is_safe_method(request_state_.head().method),
                                            context_.loop().now_ms());
 }
@@ -74,11 +74,11 @@ bool PeerRequestService::may_reach_origin() const {
 // Sends a 102 while this edge waits for its upstream; otherwise the requesting edge would consider this edge
 // dead.
 void PeerRequestService::send_heartbeat() {
-  if (outcome_.has_response() || (heartbeat_timer_ && heartbeat_timer_->armed())) return;
+  if (outcome_.has_response() || (heartbeat_timer_ && heartbeat_timer_->is_armed())) return;
   request_state_.exchange->send_1xx_response(wire::kPeerProgressStatus, {});
   if (!heartbeat_timer_)
     heartbeat_timer_ = std::make_unique<Timer>(context_.loop(), [this] { start_heartbeats(); });
-  const std::int64_t max_ms = request_state_.view->peers->table().config().first_byte_timeout_ms;
+  const std::int64_t max_ms = request_state_.view->peers->peer_table().config().first_byte_timeout_ms;
   heartbeat_timer_->arm(std::max<std::int64_t>(max_ms / kHeartbeatsPerTimeout, 1));
 }
 
@@ -90,8 +90,8 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   fill.fill_seq = meta.fill_seq;
   // Internal purge sequence numbers are offset by the era, a base number of the control plane's log. Remove
   // that offset, because the client knows its purge's number without it.
-  if (shows_fill_seq_ && context_.control() != nullptr)
-    fill.fill_seq -= std::min(fill.fill_seq, context_.control()->status().era);
+  if (shows_fill_seq_ && context_.control_thread() != nullptr)
+    fill.fill_seq -= std::min(fill.fill_seq, context_.control_thread()->status().era);
   // stored_freshness() ends the lifetime at the time of a soft purge, so the requesting edge also sees such a
   // response as stale.
   const http::StoredFreshness times = stored_freshness(meta, purge_check, now_s);
@@ -137,11 +137,12 @@ void PeerRequestService::append_refusal_header(std::string& block) {
   http::append_field(block, wire::PeerResponseHeader::kField, value);
 }
 
-// Reads RequestState and RequestSender, so it must be called before they are reset.
+// Reads RequestState and RequesterInfo, so it must be called before they are reset.
 void PeerRequestService::reset() {
   may_be_retried_ = true;
   if (caller_.peer_request_header() != nullptr) {
-    request_state_.view->peers->table().counts().serving.fetch_sub(1, std::memory_order_relaxed);
+    request_state_.view->peers->peer_table().peer_request_counts().serving.fetch_sub(
+        1, std::memory_order_relaxed);
     context_.counters().adjust_gauge(stats::kHopsRunning, -1);
     if (heartbeat_timer_) heartbeat_timer_->cancel();
     peer_refusal_.reset();

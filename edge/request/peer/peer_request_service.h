@@ -6,7 +6,7 @@
 
 #include "edge/fill/fill.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
 #include "edge/store/stored_head.h"
@@ -21,7 +21,7 @@ namespace meridian::edge {
 class PeerRequestService {
  public:
   PeerRequestService(LoopContext& context, const RequestState& request_state, const RequestOutcome& outcome,
-                     Rejection& refusal, RequestSender& caller)
+                     Rejection& refusal, RequesterInfo& caller)
       : context_(context),
         request_state_(request_state),
         outcome_(outcome),
@@ -41,13 +41,14 @@ class PeerRequestService {
   Step refuse_peer_request(wire::PeerRefusalReason refusal);
   // Returns true unless the request is relayed and this edge knows that it cannot reach the origin. A request
   // is relayed when the edge that sent it cannot reach the origin itself.
-  bool may_fetch_from_origin() const { return !caller_.is_relayed() || may_reach_origin(); }
+  bool may_fetch_from_origin() const { return !caller_.is_relayed() || is_origin_believed_reachable(); }
   // Returns true if this request may wait for `fill`, another request's fetch. For a peer request that can
   // deadlock: the fetch may have gone to an edge that is waiting for the requesting edge. See
   // RequestCollapsingHints.
   bool can_wait_without_deadlock(const Fill& fill) const {
     return caller_.peer_request_header() == nullptr ||
-           static_cast<std::uint8_t>(caller_.peer_request_header()->role) < fill.hints().upstream_role();
+           static_cast<std::uint8_t>(caller_.peer_request_header()->role) <
+               fill.collapsing_hints().peer_request_role();
   }
 
   // For a peer request, starts sending periodic 102 heartbeats until the response begins.
@@ -70,15 +71,15 @@ class PeerRequestService {
   void forbid_retry() { may_be_retried_ = false; }
 
  private:
-  bool has_valid_purge_verifier() const;
-  bool may_reach_origin() const;
+  bool has_secret_of_recent_purge() const;
+  bool is_origin_believed_reachable() const;
   void send_heartbeat();
 
   LoopContext& context_;
   const RequestState& request_state_;
   const RequestOutcome& outcome_;
   Rejection& rejection_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   std::optional<wire::PeerRefusalReason> peer_refusal_;
   bool shows_fill_seq_ =
       // True if the client proved that it issued a recent purge, and so may see whether the response is newer

@@ -23,7 +23,7 @@ void PurgeWaitQueue::wait_for_purge(Request& request, std::uint64_t seq, std::in
   has_waiters_.store(true, std::memory_order_seq_cst);
   if (purges_.applied_seq() >= seq) {
     timer_.arm(0);
-  } else if (!timer_.armed()) {
+  } else if (!timer_.is_armed()) {
     timer_.arm(max_ms);
   }
 }

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "edge/control/control_thread.h"
-#include "edge/purge/local_purges.h"
+#include "edge/purge/local_purge_applier.h"
 #include "edge/request/purge/purge_request_parser.h"
 #include "lib/base/aead.h"
 #include "lib/base/digest.h"
@@ -76,7 +76,7 @@ Step PurgeRequestHandler::refuse(stats::ClientPurge result, int status, std::str
 
 Result<wire::Purge> PurgeRequestHandler::parse_purge() {
   const auto is_of_site = [this](std::string_view authority) {
-    const std::size_t site = context_.sites().find(authority, *request_state_.view);
+    const std::size_t site = context_.sites().find_site_index(authority, *request_state_.view);
     return site < SiteTable::kRegionHost &&
            request_state_.view->sites[site]->site->id == request_state_.site->id;
   };
@@ -84,7 +84,7 @@ Result<wire::Purge> PurgeRequestHandler::parse_purge() {
       {request_state_.head(), caller_.authority(), request_state_.site->config, is_of_site});
 }
 
-Step PurgeRequestHandler::begin() {
+Step PurgeRequestHandler::handle_purge_request() {
   if (!request_state_.site->config.purge || caller_.peer_request_header() != nullptr) {
     return refuse(stats::ClientPurge::kForbidden, 405,
                   "the site does not accept " + std::string(request_state_.head().method_name) + " requests");
@@ -100,12 +100,12 @@ Step PurgeRequestHandler::begin() {
   if (!key) return refuse(stats::ClientPurge::kMalformed, 400, key.error().context);
   Result<wire::Purge> purge = parse_purge();
   if (!purge) return refuse(stats::ClientPurge::kMalformed, 400, purge.error().context);
-  if (context_.control() != nullptr) return forward_to_control_plane(*std::move(purge), *key, token);
+  if (context_.control_thread() != nullptr) return forward_to_control_plane(*std::move(purge), *key, token);
   if (request_state_.edge_config().control) {
     return send_purge_result({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0,
                               "restart this edge: the new setting `control` takes effect only at a start"});
   }
-  const std::uint64_t seq = context_.local_purges().apply(*purge, context_.now_s());
+  const std::uint64_t seq = context_.local_purges().try_apply_purge(*purge, context_.now_s());
   if (seq != 0) return send_purge_result({PurgeForwarder::PurgeResult::Kind::kApplied, seq, 0, {}});
   return send_purge_result(
       {PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, "this edge is being upgraded: try again"});
@@ -119,7 +119,7 @@ Step PurgeRequestHandler::forward_to_control_plane(wire::Purge purge, const std:
       std::move(purge),
       scoped_idempotency_key(key, token.empty() ? client : token, request_state_.site->config.name), client};
   if (!token.empty()) forwarded.client += " token " + token.substr(0, kDigestShown);
-  context_.control()->submit_purge(
+  context_.control_thread()->submit_purge(
       std::move(forwarded), context_.loop(),
       [this, wait = cancellation_.emplace().token()](const PurgeForwarder::PurgeResult& answer) {
         if (!wait.is_cancelled()) runner_.resume(send_purge_result(answer));

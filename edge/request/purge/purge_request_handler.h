@@ -6,7 +6,7 @@
 
 #include "edge/control/purge_forwarder.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
 #include "edge/request/response/response_sender.h"
@@ -22,7 +22,7 @@ namespace meridian::edge {
 class PurgeRequestHandler {
  public:
   PurgeRequestHandler(LoopContext& context, const RequestState& request_state, Rejection& refusal,
-                      RequestSender& caller, ResponseSender& response, StepRunner& runner)
+                      RequesterInfo& caller, ResponseSender& response, StepRunner& runner)
       : context_(context),
         request_state_(request_state),
         rejection_(refusal),
@@ -30,7 +30,7 @@ class PurgeRequestHandler {
         response_(response),
         runner_(runner) {}
 
-  Step begin();
+  Step handle_purge_request();
   // Cancels the wait for a pending result.
   void reset() { cancellation_.reset(); }
 
@@ -44,7 +44,7 @@ class PurgeRequestHandler {
   LoopContext& context_;
   const RequestState& request_state_;
   Rejection& rejection_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   ResponseSender& response_;
   StepRunner& runner_;
   // Set while the control thread forwards the purge.

@@ -99,7 +99,7 @@ class PurgeRequestParser {
         return set_error(field.name, " is a selector that the edge does not support", kSendTags);
     }
     const std::optional<std::string> type = expression_of(kTypeExpressions);
-    const std::optional<PurgeNameSelection> types = parse_host_expression(type.value_or(".*"));
+    const std::optional<PurgeTagOrHostSet> types = parse_host_expression(type.value_or(".*"));
     return (types && types->all) || set_error("a purge cannot select by content type; send .* as the type");
   }
 
@@ -159,8 +159,7 @@ class PurgeRequestParser {
 
   bool add_tag_expression(std::string_view name) {
     std::string scratch;
-    const std::optional<PurgeNameSelection> tags =
-        parse_tag_expression(fields_.combined_value(name, scratch));
+    const std::optional<PurgeTagOrHostSet> tags = parse_tag_expression(fields_.combined_value(name, scratch));
     if (!tags) return set_error(name, " selects something other than whole tags", kSendTags);
     whole_site_ = whole_site_ || tags->all;
     return std::all_of(tags->names.begin(), tags->names.end(),
@@ -183,8 +182,8 @@ class PurgeRequestParser {
            set_error("a purge selects by tags or by paths, not by both; send two purges");
   }
 
-  static bool is_everything(const std::vector<PurgePathSelection>& paths) {
-    return std::find(paths.begin(), paths.end(), PurgePathSelection{"/", true}) != paths.end();
+  static bool is_everything(const std::vector<PurgePathOrPrefix>& paths) {
+    return std::find(paths.begin(), paths.end(), PurgePathOrPrefix{"/", true}) != paths.end();
   }
 
   bool method_is(std::string_view method) const {
@@ -196,7 +195,7 @@ class PurgeRequestParser {
   }
 
   // Returns the paths that the request selects. An empty list means the request's own URL.
-  std::optional<std::vector<PurgePathSelection>> selected_paths() {
+  std::optional<std::vector<PurgePathOrPrefix>> selected_paths() {
     std::string_view path = request_.head.path;
     if (const std::optional<std::string> expression = expression_of(kPathExpressions))
       return parse_path_expression(*expression);
@@ -204,9 +203,9 @@ class PurgeRequestParser {
     // one.
     const bool is_expression = method_is("regex") || method_is("ban-regex") || path.find('\\') != path.npos;
     if (is_ban_ || is_expression) return parse_path_expression(path);
-    if (!method_is("") || !path.ends_with('*')) return std::vector<PurgePathSelection>();
+    if (!method_is("") || !path.ends_with('*')) return std::vector<PurgePathOrPrefix>();
     path.remove_suffix(path.ends_with(".*") ? 2 : 1);
-    return std::vector<PurgePathSelection>{{std::string(path), true}};
+    return std::vector<PurgePathOrPrefix>{{std::string(path), true}};
   }
 
   bool read_paths() {
@@ -214,12 +213,12 @@ class PurgeRequestParser {
                                  method_is("regex") || method_is("ban-regex");
     if (!is_known_method && !expression_of(kPathExpressions))
       return set_error("X-Purge-Method must be default, exact or regex");
-    std::optional<std::vector<PurgePathSelection>> paths = selected_paths();
+    std::optional<std::vector<PurgePathOrPrefix>> paths = selected_paths();
     if (!paths)
       return set_error("the expression selects something other than URLs and their beginnings", "",
                        kSendPaths);
     const std::optional<std::string> hosts = expression_of(kHostExpressions);
-    const std::optional<PurgeNameSelection> names = parse_host_expression(hosts.value_or(".*"));
+    const std::optional<PurgeTagOrHostSet> names = parse_host_expression(hosts.value_or(".*"));
     if (!names)
       return set_error("the expression for hosts selects something other than whole names; send host names");
     // A BAN without a host expression purges all of the site's hosts. Its Host header often names the edge
@@ -231,7 +230,7 @@ class PurgeRequestParser {
     return names->all ? add_all_hosts(*paths) : add_hosts(names->names, *paths);
   }
 
-  bool add_all_hosts(const std::vector<PurgePathSelection>& paths) {
+  bool add_all_hosts(const std::vector<PurgePathOrPrefix>& paths) {
     std::vector<std::string> names;
     for (const config::HostPattern& host : request_.site.hosts) {
       if (host.kind != config::HostPattern::Kind::kExact)
@@ -243,7 +242,7 @@ class PurgeRequestParser {
 
   // If the purge request's Host has a port, purges each name both with and without that port. Cached URLs may
   // include the port although `names` omits it.
-  bool add_hosts(const std::vector<std::string>& names, const std::vector<PurgePathSelection>& paths) {
+  bool add_hosts(const std::vector<std::string>& names, const std::vector<PurgePathOrPrefix>& paths) {
     const std::size_t colon = request_.authority.rfind(':');
     const bool has_port =
         colon != std::string_view::npos && request_.authority.find(']', colon) == std::string_view::npos;
@@ -258,9 +257,9 @@ class PurgeRequestParser {
     return true;
   }
 
-  bool add_paths(std::string_view authority, const std::vector<PurgePathSelection>& paths) {
+  bool add_paths(std::string_view authority, const std::vector<PurgePathOrPrefix>& paths) {
     if (paths.empty()) return add(PurgeScope::kUrl, authority, request_.head.path);
-    return std::all_of(paths.begin(), paths.end(), [&](const PurgePathSelection& path) {
+    return std::all_of(paths.begin(), paths.end(), [&](const PurgePathOrPrefix& path) {
       return add(path.is_prefix ? PurgeScope::kPrefix : PurgeScope::kUrl, authority, path.text);
     });
   }

@@ -72,7 +72,7 @@ bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
 std::shared_ptr<StreamingCompressor> get_streaming_variant(LoopContext& context,
                                                            const config::EdgeConfig& config, const Fill& fill,
                                                            Coding coding) {
-  SharedCompressorMap& shared = context.shared_variants();
+  SharedCompressorMap& shared = context.shared_compressors();
   if (const auto found = shared.find({&fill, coding}); found != shared.end())
     return found->second->shared_from_this();
   EncoderPool::Encoder encoder = context.encoders().acquire(coding, config.compression.streams);
@@ -96,12 +96,12 @@ void prepare_for_compression(RequestState& request_state) {
       needs_uncompressed_body(request_state))
     request_state.remove_field(http::field_name(http::FieldId::kAcceptEncoding));
   if (!request_state.site->config.deltas.empty() &&
-      !coding::is_delta_response_safe(request_state.head().fields, "*"))
+      !coding::is_dictionary_compression_safe(request_state.head().fields, "*"))
     request_state.remove_field(coding::kAvailableDictionary);
 }
 
 EncodingSelector::EncodingSelector(LoopContext& context, const RequestState& request_state,
-                                   RequestSender& caller, ResponseSender& response,
+                                   RequesterInfo& caller, ResponseSender& response,
                                    ResponseDelivery& delivery, FillSubscription& fill,
                                    RequestOutcome& outcome, StepRunner& runner)
     : context_(context),
@@ -112,10 +112,12 @@ EncodingSelector::EncodingSelector(LoopContext& context, const RequestState& req
       subscription_(fill),
       outcome_(outcome),
       runner_(runner),
-      timer_(context.loop(), [this] { runner_.resume(clear_unless_waiting(on_wait_timeout())); }) {}
+      timer_(context.loop(), [this] { runner_.resume(release_response_unless_waiting(on_wait_timeout())); }) {
+}
 
-Step EncodingSelector::set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
-                                         ResumingBodySource::Kind kind) {
+Step EncodingSelector::set_cached_response_to_encode(const ResponseSender::Head& head,
+                                                     Ref<const Object> object,
+                                                     ResumingBodySource::Kind kind) {
   source_ = head;
   source_.length = original_body_size(*object);
   object_ = std::move(object);
@@ -124,7 +126,7 @@ Step EncodingSelector::set_cached_source(const ResponseSender::Head& head, Ref<c
   return Step::kEncode;
 }
 
-Step EncodingSelector::set_fill_source(const ResponseSender::Head& head) {
+Step EncodingSelector::set_fetched_response_to_encode(const ResponseSender::Head& head) {
   source_ = head;
   fill_ = subscription_.fill().shared_from_this();
   kind_ = ResumingBodySource::Kind::kComplete;
@@ -132,19 +134,19 @@ Step EncodingSelector::set_fill_source(const ResponseSender::Head& head) {
   return Step::kEncode;
 }
 
-Step EncodingSelector::run() {
-  return clear_unless_waiting(phase_ == Phase::kStart  ? begin()
-                              : phase_ == Phase::kBody ? await_body()
-                                                       : Step::kWait);
+Step EncodingSelector::run_encode_step() {
+  return release_response_unless_waiting(phase_ == Phase::kStart  ? negotiate_coding_and_send()
+                                         : phase_ == Phase::kBody ? await_body()
+                                                                  : Step::kWait);
 }
 
 // Releases the response after the head is sent, so that a stalled client pins no memory here.
-Step EncodingSelector::clear_unless_waiting(Step next) {
-  if (next != Step::kWait) clear();
+Step EncodingSelector::release_response_unless_waiting(Step next) {
+  if (next != Step::kWait) release_response();
   return next;
 }
 
-Step EncodingSelector::begin() {
+Step EncodingSelector::negotiate_coding_and_send() {
   phase_ = Phase::kSelected;
   changes_ = {};
   variant_id_ = {};
@@ -155,7 +157,7 @@ Step EncodingSelector::begin() {
                           (caller_.peer_request_header() == nullptr ||
                            caller_.peer_request_header()->role == wire::PeerRequestRole::kPeer);
   if (!takes_part) return object_ ? select_stored_variant() : send_uncompressed();
-  inspect_headers();
+  plan_variant_header_changes();
 
   if (matches_if_none_match()) return response_.send_not_modified(head_.serialize(changes_), source_.age_s);
   variant_id_.coding = choose_coding();
@@ -172,7 +174,7 @@ Step EncodingSelector::begin() {
   return await_body();
 }
 
-void EncodingSelector::inspect_headers() {
+void EncodingSelector::plan_variant_header_changes() {
   const http::FieldList& request = request_state_.head().fields;
   const http::FieldList& fields = head_.fields();
   const int status = source_.status;
@@ -239,7 +241,7 @@ Coding EncodingSelector::choose_coding() {
   const bool takes_delta =
       !changes_.dictionary_pattern.empty() && !is_personal && accepted_.accepts(Coding::kDelta) &&
       request.find(coding::kAvailableDictionary) != nullptr &&
-      coding::is_delta_response_safe(request, allowed_origin(request_state_, head_.fields()));
+      coding::is_dictionary_compression_safe(request, allowed_origin(request_state_, head_.fields()));
   return takes_delta ? Coding::kDelta : accepted_.preferred_by_size();
 }
 
@@ -299,13 +301,13 @@ Step EncodingSelector::select_stored_variant() {
   if (variant_id_.coding != Coding::kDelta) return find_or_request_variant();
   const std::optional<coding::OfferedDictionary> offered =
       coding::parse_offered_dictionary(request_state_.head().fields);
-  if (!offered) return fall_back_from_delta();
+  if (!offered) return fall_back_to_non_delta_coding();
   variant_id_.dictionary = offered->digest;
   dictionary_ = std::make_unique<DictionaryLookup>(context_, request_state_);
   const auto on_found = [this] {
     if (phase_ != Phase::kDictionary) return;
     cancel_wait();
-    runner_.resume(clear_unless_waiting(find_or_request_variant()));
+    runner_.resume(release_response_unless_waiting(find_or_request_variant()));
   };
   if (dictionary_->search(offered->target, on_found)) return find_or_request_variant();
   phase_ = Phase::kDictionary;
@@ -314,18 +316,19 @@ Step EncodingSelector::select_stored_variant() {
 }
 
 Step EncodingSelector::find_or_request_variant() {
-  EncodingJob job{object_, variant_id_};
+  VariantEncodingJob job{object_, variant_id_};
   if (variant_id_.coding == Coding::kDelta) {
     job.dictionary_source = dictionary_->dictionary_response();
     const std::optional<BodyEncodingInfo> info =
         job.dictionary_source ? body_encoding_info(*job.dictionary_source) : std::nullopt;
     if (!job.dictionary_source || (info && info->digest != variant_id_.dictionary))
-      return fall_back_from_delta();
+      return fall_back_to_non_delta_coding();
   }
   if (Ref<const Object> variant = find_variant(variant_id_)) return send_variant(std::move(variant));
   if (context_.variant_encoder() == nullptr) return on_variant_created({});
   const auto on_made = [this, token = cancellation_.emplace().token()](Ref<const Object> variant) {
-    if (!token.is_cancelled()) runner_.resume(clear_unless_waiting(on_variant_created(std::move(variant))));
+    if (!token.is_cancelled())
+      runner_.resume(release_response_unless_waiting(on_variant_created(std::move(variant))));
   };
   if (!context_.variant_encoder()->submit(std::move(job), request_state_.edge_config(), context_.loop(),
                                           on_made)) {
@@ -342,14 +345,14 @@ Ref<const Object> EncodingSelector::find_variant(const EncodedVariantId& name) {
   const std::optional<BodyEncodingInfo> info = body_encoding_info(*object_);
   if (!info) return {};
   if (info->coding == name.coding) return object_;
-  encoded_variant_key(*object_, info->digest, name, text_);
-  return context_.store().find(hash_of_key(text_), text_);
+  write_variant_cache_key(*object_, info->digest, name, text_);
+  return context_.store().find(hash_cache_key(text_), text_);
 }
 
 Step EncodingSelector::on_variant_created(Ref<const Object> variant) {
   cancel_wait();
   if (variant) return send_variant(std::move(variant));
-  if (variant_id_.coding == Coding::kDelta) return fall_back_from_delta();
+  if (variant_id_.coding == Coding::kDelta) return fall_back_to_non_delta_coding();
   if (variant_id_.coding != Coding::kPlain) return send_available_variant();
   // The cached body cannot be decompressed, so treat it as a miss.
   context_.store().remove_if_current(*object_);
@@ -357,7 +360,7 @@ Step EncodingSelector::on_variant_created(Ref<const Object> variant) {
   return Step::kDiscard;
 }
 
-Step EncodingSelector::fall_back_from_delta() {
+Step EncodingSelector::fall_back_to_non_delta_coding() {
   record_skip_reason(stats::Uncompressed::kNoDictionary);
   variant_id_ = {accepted_.preferred_by_size()};
   return find_or_request_variant();
@@ -415,9 +418,9 @@ void EncodingSelector::count_variant_hit(const BodyEncodingInfo& info) {
       meta.lifetime_s >= kMinTtlForBestEffortS || (meta.flags & http::kStoredHasValidator) != 0;
   if (info.effort == coding::CompressionEffort::kBest || compression_config().hot_after == 0 || !lasts ||
       !is_stored_compressed(meta) ||
-      !context_.hot_variants().count_hit(info.stored_hash, compression_config().hot_after))
+      !context_.hot_variant_counter().count_hit(info.stored_hash, compression_config().hot_after))
     return;
-  EncodingJob job{object_, variant_id_, coding::CompressionEffort::kBest};
+  VariantEncodingJob job{object_, variant_id_, coding::CompressionEffort::kBest};
   if (variant_id_.coding == Coding::kDelta) job.dictionary_source = dictionary_->dictionary_response();
   // If the queue is full, drop the job; `hot_after` more cache hits will resubmit it.
   if (VariantEncoder* const maker = context_.variant_encoder())
@@ -439,7 +442,7 @@ Step EncodingSelector::on_wait_timeout() {
   cancel_wait();
   if (phase != Phase::kBody) {
     record_skip_reason(stats::Limit::kCompressionWait);
-    return phase == Phase::kDictionary ? fall_back_from_delta() : send_available_variant();
+    return phase == Phase::kDictionary ? fall_back_to_non_delta_coding() : send_available_variant();
   }
   // Count this in the limit metrics, unless the body is our own fetch of unknown length.
   if (source_.length || !subscription_.is_leader())
@@ -453,7 +456,7 @@ void EncodingSelector::cancel_wait() {
   cancellation_.reset();
 }
 
-void EncodingSelector::clear() {
+void EncodingSelector::release_response() {
   cancel_wait();
   phase_ = Phase::kIdle;
   object_.reset();

@@ -9,7 +9,7 @@
 #include "edge/encodings/variant_headers.h"
 #include "edge/fill/loop_context.h"
 #include "edge/request/cache/dictionary_lookup.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/request_state.h"
 #include "edge/request/response/response_delivery.h"
 #include "edge/request/response/response_sender.h"
@@ -27,18 +27,18 @@ void prepare_for_compression(RequestState& request_state);
 // compressed.
 class EncodingSelector {
  public:
-  EncodingSelector(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+  EncodingSelector(LoopContext& context, const RequestState& request_state, RequesterInfo& caller,
                    ResponseSender& response, ResponseDelivery& delivery, FillSubscription& fill,
                    RequestOutcome& outcome, StepRunner& runner);
 
   // Set the response to encode, from the cache or from a fill. Both functions return Step::kEncode.
-  Step set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
-                         ResumingBodySource::Kind kind);
-  Step set_fill_source(const ResponseSender::Head& head);
+  Step set_cached_response_to_encode(const ResponseSender::Head& head, Ref<const Object> object,
+                                     ResumingBodySource::Kind kind);
+  Step set_fetched_response_to_encode(const ResponseSender::Head& head);
   // Selects the coding and sends the response, or waits for the body or the variant (Step::kEncode).
-  Step run();
+  Step run_encode_step();
   void reset() {
-    if (phase_ != Phase::kIdle) clear();
+    if (phase_ != Phase::kIdle) release_response();
   }
 
  private:
@@ -53,8 +53,8 @@ class EncodingSelector {
   const config::CompressionConfig& compression_config() const {
     return request_state_.edge_config().compression;
   }
-  Step begin();
-  void inspect_headers();
+  Step negotiate_coding_and_send();
+  void plan_variant_header_changes();
   bool matches_if_none_match();
   coding::Coding choose_coding();
   Step await_body();
@@ -63,7 +63,7 @@ class EncodingSelector {
   Step find_or_request_variant();
   Ref<const Object> find_variant(const EncodedVariantId& name);
   Step on_variant_created(Ref<const Object> variant);
-  Step fall_back_from_delta();
+  Step fall_back_to_non_delta_coding();
   Step send_available_variant();
   Step send_variant(Ref<const Object> variant);
   Step send_uncompressed();
@@ -73,12 +73,12 @@ class EncodingSelector {
   void record_skip_reason(stats::Limit limit);
   Step on_wait_timeout();
   void cancel_wait();
-  void clear();
-  Step clear_unless_waiting(Step next);
+  void release_response();
+  Step release_response_unless_waiting(Step next);
 
   LoopContext& context_;
   const RequestState& request_state_;
-  RequestSender& caller_;
+  RequesterInfo& caller_;
   ResponseSender& response_;
   ResponseDelivery& delivery_;
   FillSubscription& subscription_;

@@ -117,7 +117,7 @@ std::string allow_header_value(const Site* site) {
   return list;
 }
 
-stats::Side side_for_error_source(ErrorSource source) {
+stats::Side fault_label_for_error_source(ErrorSource source) {
   switch (source) {
     case ErrorSource::kClient:
       return stats::Side::kClient;

@@ -27,7 +27,7 @@ std::string client_error_message(const Error& error);
 // Returns the value of the Allow header for a 405.
 std::string allow_header_value(const Site* site);
 
-stats::Side side_for_error_source(ErrorSource source);
+stats::Side fault_label_for_error_source(ErrorSource source);
 
 // Returns the HTTP status code that reports this error to a client.
 int http_status_for_error(const Error& error);

@@ -6,7 +6,7 @@ namespace meridian::edge {
 
 ResponseDelivery::ResponseDelivery(LoopContext& context, const RequestState& request_state,
                                    ResponseSender& response, FillSubscription& fill, SliceSupplier& slices,
-                                   RemainingBodySupplier& rest, RequestOutcome& outcome, StepRunner& runner)
+                                   BodyRefetchDelegate& rest, RequestOutcome& outcome, StepRunner& runner)
     : context_(context),
       request_state_(request_state),
       response_(response),
@@ -31,14 +31,14 @@ Step ResponseDelivery::start_cached_body(Step next, Ref<const Object>&& object,
                                          ResumingBodySource::Kind kind) {
   if (next != Step::kBody) return next;
   writer_.start(*request_state_.exchange, source_, object->body_size());
-  source_.open(std::move(object), kind);
+  source_.open_cached_object(std::move(object), kind);
   return next;
 }
 
 Step ResponseDelivery::send_from_fill(const ResponseSender::Head& head) {
   const Step next = response_.send_response_head(head, writer_.range_cursor());
   if (next != Step::kBody) return next;
-  source_.open_fill();
+  source_.open_subscribed_fill();
   writer_.start(*request_state_.exchange, source_, head.length);
   return next;
 }
@@ -47,7 +47,7 @@ Step ResponseDelivery::send_encoded_fill(const ResponseSender::Head& head,
                                          std::shared_ptr<StreamingCompressor> variant) {
   const Step next = response_.send_response_head(head, writer_.range_cursor());
   if (next != Step::kBody) return next;
-  source_.open_fill();
+  source_.open_subscribed_fill();
   BodyListener& listener = *this;
   encoder_ = std::make_unique<CompressingBodySource>(context_, listener, source_, std::move(variant));
   writer_.start(*request_state_.exchange, *encoder_, std::nullopt);
@@ -55,7 +55,7 @@ Step ResponseDelivery::send_encoded_fill(const ResponseSender::Head& head,
 }
 
 Step ResponseDelivery::write_body() {
-  const BodyWriter::Progress progress = writer_.write();
+  const BodyWriter::Progress progress = writer_.write_until_blocked();
   if (progress == BodyWriter::Progress::kAborted) on_aborted();
   if (progress != BodyWriter::Progress::kComplete) return Step::kWait;
   // Send trailers only with a whole body. Copy them, because they belong to the fetch, which the request
@@ -68,7 +68,7 @@ Step ResponseDelivery::write_body() {
 
 void ResponseDelivery::finish() {
   is_finished_ = true;
-  source_.finish();
+  source_.on_whole_body_queued();
   request_state_.exchange->finish(trailers_);
 }
 

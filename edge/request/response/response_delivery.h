@@ -18,7 +18,7 @@ namespace meridian::edge {
 class ResponseDelivery final : private BodyListener {
  public:
   ResponseDelivery(LoopContext& context, const RequestState& request_state, ResponseSender& response,
-                   FillSubscription& fill, SliceSupplier& slices, RemainingBodySupplier& rest,
+                   FillSubscription& fill, SliceSupplier& slices, BodyRefetchDelegate& rest,
                    RequestOutcome& outcome, StepRunner& runner);
 
   // Send the response head for a cached object or a cached range. Both return kBody, or kFinish if no body

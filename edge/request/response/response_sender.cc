@@ -67,7 +67,7 @@ ResponseSender::Head ResponseSender::head_from_cached_object(const Object& objec
   const ObjectMeta& meta = object.meta();
   Head head;
   head.status = meta.status;
-  head.block = restore_full_head(object, context_.name(), head_text_);
+  head.block = restore_full_head(object, context_.edge_name(), head_text_);
   head.response_time_s = meta.response_time_s;
   head.age_s = stored_freshness(meta).current_age_s(context_.now_s());
   head.length = object.body_size();
@@ -150,7 +150,7 @@ std::optional<Step> ResponseSender::send_range_head(const Head& head, const http
   const http::MultipartRanges parts(std::move(answer.ranges), length,
                                     fields.value(http::FieldId::kContentType), boundary);
   std::vector<BodyRangeCursor::Part> selected;
-  for (std::size_t i = 0; i < parts.count(); ++i) {
+  for (std::size_t i = 0; i < parts.part_count(); ++i) {
     selected.push_back({parts.part_header(i), parts.range(i).first, parts.range(i).last + 1});
   }
   plan.select_parts(std::move(selected), parts.closing_boundary());
@@ -236,7 +236,7 @@ void ResponseSender::append_cache_status() {
 Step ResponseSender::send_error() {
   const int status = rejection_.status();
   const Error& error = rejection_.error();
-  const stats::Side fault = side_for_error_source(error.source);
+  const stats::Side fault = fault_label_for_error_source(error.source);
   context_.counters().add(stats::kErrorAnswers, fault);
   outcome_.fault = fault;
   outcome_.error = error.context;
@@ -280,9 +280,9 @@ Step ResponseSender::send_redirect() {
   const http::UriError error =
       http::make_cache_key(caller_.scheme(), caller_.authority(), request_state_.head().path, {}, key);
   if (error != http::UriError::kNone) {
-    return rejection_.reject(
-        400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
-              "the request target is invalid: " + std::string(http::bad_message_name(error))});
+    return rejection_.reject(400,
+                             {ErrorCode::kInvalid, ErrorSource::kClient, false,
+                              "the request target is invalid: " + std::string(http::reason_token(error))});
   }
   const config::RedirectStatus status = request_state_.site->config.redirect->status;
   return send_redirect(std::stoi(show(config::Choice<config::RedirectStatus>{}, status)),
@@ -312,7 +312,7 @@ Step ResponseSender::send_region_redirect() {
   http::append_field(lines_, "Cache-Control", "no-store");
   if (request_state_.cache_config().cache_status != config::CacheStatusMode::kOff) {
     http::CacheStatus status;
-    status.detail = outcome_.cache.detail();
+    status.detail = outcome_.cache.cache_status_detail();
     append_status_field(status, context_.cache_status_name(), lines_);
   }
   if (should_edit_headers()) {
@@ -362,7 +362,7 @@ void ResponseSender::begin_response_head(int status) {
   outcome_.status = status;
   outcome_.first_byte_ms = context_.loop().now_ms() - request_state_.exchange->started_ms();
   lines_.clear();
-  if (!limits_.header_lines().empty()) lines_ = limits_.header_lines();
+  if (!limits_.rate_limit_header_lines().empty()) lines_ = limits_.rate_limit_header_lines();
 }
 
 void ResponseSender::send_generated_head(std::optional<std::uint64_t> length) {

@@ -8,9 +8,9 @@
 
 #include "edge/body/body_range_cursor.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/admission/limit_check.h"
+#include "edge/request/admission/rate_and_overload_limiter.h"
 #include "edge/request/cache/cached_range_match.h"
-#include "edge/request/client/request_sender.h"
+#include "edge/request/client/requester_info.h"
 #include "edge/request/peer/peer_request_service.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
@@ -25,9 +25,9 @@ namespace meridian::edge {
 // redirect cannot be built.
 class ResponseSender {
  public:
-  ResponseSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
-                 const LimitCheck& limits, PeerRequestService& peer_service, RequestOutcome& outcome,
-                 Rejection& refusal)
+  ResponseSender(LoopContext& context, const RequestState& request_state, RequesterInfo& caller,
+                 const RateAndOverloadLimiter& limits, PeerRequestService& peer_service,
+                 RequestOutcome& outcome, Rejection& refusal)
       : context_(context),
         request_state_(request_state),
         caller_(caller),
@@ -87,8 +87,8 @@ class ResponseSender {
 
   LoopContext& context_;
   const RequestState& request_state_;
-  RequestSender& caller_;
-  const LimitCheck& limits_;
+  RequesterInfo& caller_;
+  const RateAndOverloadLimiter& limits_;
   PeerRequestService& peer_service_;
   RequestOutcome& outcome_;
   Rejection& rejection_;

@@ -49,7 +49,7 @@ void Tunnel::abort() {
   if (has_ended_) return;
   client_->reset_on_close();
   origin_->reset_on_close();
-  end();
+  stop_and_notify_owner();
 }
 
 void Tunnel::forward_both_directions() {
@@ -61,7 +61,7 @@ void Tunnel::forward_both_directions() {
   if (client_failed && origin_failed) return abort();
   if (client_failed) return drain_after_failure(up_, down_);
   if (origin_failed) return drain_after_failure(down_, up_);
-  if (up_.shut && down_.shut) return end();
+  if (up_.shut && down_.shut) return stop_and_notify_owner();
   update_poll_events(*client_, down_, up_);
   update_poll_events(*origin_, up_, down_);
   idle_.arm(options_.idle_timeout_ms);
@@ -99,7 +99,8 @@ void Tunnel::drain_after_failure(Direction& last, Direction& dead) {
   dead.waiting = SharedBytes();
   const bool has_read_all = last.eof || last.read_failed;
   const std::size_t unconfirmed = last.to->unacked_bytes();
-  if (has_read_all && last.waiting.size == 0 && unconfirmed == 0) return last.eof ? end() : abort();
+  if (has_read_all && last.waiting.size == 0 && unconfirmed == 0)
+    return last.eof ? stop_and_notify_owner() : abort();
   last.from->set_interest(!has_read_all && last.waiting.size == 0, false);
   update_poll_events(*last.to, last, dead);
   // Restart the idle timer whenever more bytes have been acknowledged. With TLS, `unconfirmed` includes
@@ -132,13 +133,13 @@ void Tunnel::update_poll_events(Stream& stream, const Direction& out, const Dire
   stream.set_interest(!in.eof && in.waiting.size == 0, out.waiting.size > 0);
 }
 
-void Tunnel::end() {
+void Tunnel::stop_and_notify_owner() {
   has_ended_ = true;
   idle_.cancel();
   drain_poll_.cancel();
   client_->set_interest(false, false);
   origin_->set_interest(false, false);
-  loop_.at_end_of_iteration([this, token = cancellation_.token()] {
+  loop_.defer_to_end_of_iteration([this, token = cancellation_.token()] {
     if (token.is_cancelled()) return;
     // Move the callback out first: it destroys the tunnel, and would otherwise destroy itself while running.
     const auto ended = std::move(ended_);

@@ -51,7 +51,7 @@ class Tunnel {
   void drain_after_failure(Direction& last, Direction& dead);
   WriteResult send(Direction& direction, std::string_view bytes);
   void update_poll_events(Stream& stream, const Direction& out, const Direction& in);
-  void end();
+  void stop_and_notify_owner();
 
   EventLoop& loop_;
   Options options_;

@@ -13,7 +13,7 @@ GetOperation::~GetOperation() {
   if (request_ != nullptr) connection_.abandon_get(*request_, GetResult::kCancelled);
 }
 
-void GetOperation::begin(PendingRequest& request, std::int64_t budget_ms) {
+void GetOperation::attach_to_request(PendingRequest& request, std::int64_t budget_ms) {
   request_ = &request;
   budget_.arm(budget_ms);
 }

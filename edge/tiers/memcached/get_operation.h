@@ -14,7 +14,7 @@ struct PendingRequest;
 
 // One memcached get with a waiting caller. Calls back once, on its event loop, within the time budget; a
 // later reply is dropped. Owned by the caller; destroying it cancels the get.
-class GetOperation final : public Operation {
+class GetOperation final : public AsyncOperation {
  public:
   using Done = std::function<void(Ref<const Object>)>;
   GetOperation(EventLoop& loop, MemcachedConnection& connection, std::string_view key, Done done);
@@ -23,7 +23,7 @@ class GetOperation final : public Operation {
   const std::string& key() const { return key_; }
   // Attaches this lookup to its queued request and starts the timeout. The connection calls this function and
   // the two below.
-  void begin(PendingRequest& request, std::int64_t budget_ms);
+  void attach_to_request(PendingRequest& request, std::int64_t budget_ms);
   // Completes the lookup and detaches it from its request. The callback may destroy the lookup.
   void complete(Ref<const Object> object);
   // Detaches the lookup when the connection is destroyed. The callback is then never called.

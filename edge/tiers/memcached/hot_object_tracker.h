@@ -22,10 +22,10 @@ class HotObjectTracker {
   HotObjectTracker(std::uint64_t max_object_bytes, unsigned after_hits);
 
   // Returns true if a newly stored object should be written to memcached at once.
-  bool on_store(std::uint64_t hash, std::uint64_t content_bytes);
+  bool reset_hits_and_check_hot(std::uint64_t hash, std::uint64_t content_bytes);
   // Counts a RAM hit. Returns true if the object has become hot and should now be written to memcached.
   // Returns true only once per stored version.
-  bool on_hit(std::uint64_t hash, std::uint64_t content_bytes);
+  bool count_hit_and_check_hot(std::uint64_t hash, std::uint64_t content_bytes);
   // Returns true if, as far as this edge knows, the object was written to or read from memcached.
   bool is_in_memcached(std::uint64_t hash, std::uint64_t content_bytes) const;
   // Call this for an object that came from memcached, so that it is not written there again.
@@ -43,10 +43,10 @@ class HotObjectTracker {
   static constexpr std::uint8_t kMaxHitCount = 255;
 
   using Cell = std::atomic<std::uint32_t>;
-  static Slot unpack(std::uint32_t bits) {
+  static Slot unpack_slot(std::uint32_t bits) {
     return {static_cast<std::uint16_t>(bits >> 16U), static_cast<std::uint8_t>(bits >> 8U), (bits & 1U) != 0};
   }
-  static std::uint32_t pack(Slot place) {
+  static std::uint32_t pack_slot(Slot place) {
     return std::uint32_t{place.fingerprint} << 16U | std::uint32_t{place.hit_count} << 8U |
            (place.is_written ? 1U : 0U);
   }

@@ -13,7 +13,7 @@ constexpr std::size_t kMaxParts = 64;
 }  // namespace
 
 MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, ServerPool& pool,
-                                         Server& server)
+                                         ServerState& server)
     : loop_(loop),
       resolver_(resolver),
       pool_(pool),
@@ -57,7 +57,7 @@ std::unique_ptr<GetOperation> MemcachedConnection::get(const MemcachedKey& wire_
   auto lookup = std::make_unique<GetOperation>(loop_, *this, key, std::move(done));
   PendingRequest& request = enqueue_request(PendingRequest::Kind::kGet, wire_key, pass);
   request.lookup = lookup.get();
-  lookup->begin(request, pool_.options().get_budget_ms);
+  lookup->attach_to_request(request, pool_.options().get_budget_ms);
   send(std::string("get ").append(wire_key.view()).append("\r\n"));
   return lookup;
 }
@@ -131,7 +131,7 @@ void MemcachedConnection::connect_to(const std::vector<SocketAddress>& addresses
 }
 
 void MemcachedConnection::on_connected(Result<std::unique_ptr<Stream>> stream) {
-  const std::unique_ptr<Operation> done = std::move(opening_);
+  const std::unique_ptr<AsyncOperation> done = std::move(opening_);
   if (!stream) return fail_pending_requests();
   attempts_ = 0;
   stream_ = std::move(*stream);
@@ -206,7 +206,7 @@ void MemcachedConnection::on_readable() {
 
 bool MemcachedConnection::process_replies() {
   for (;;) {
-    Reply reply = reader_.next();
+    Reply reply = reader_.parse_next_reply();
     if (reply.kind == Reply::Kind::kNeedMoreData) return true;
     if (!handle_reply(std::move(reply))) return false;
   }
@@ -304,7 +304,7 @@ void MemcachedConnection::complete_get(PendingRequest& request, Outcome outcome)
     }
     return report_to_breaker(request, outcome != Outcome::kFailed);
   }
-  DecodeResult decoded{.object = {}, .reject = request.reject};
+  ObjectDecodeResult decoded{.object = {}, .reject = request.reject};
   GetResult how = GetResult::kFailed;
   if (outcome == Outcome::kDone) {
     if (request.value.data != nullptr) decoded = decode_object(request.value, request.lookup->key());

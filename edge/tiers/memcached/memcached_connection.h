@@ -36,7 +36,7 @@ struct PendingRequest {
 // runs on the worker's event loop and is owned by its MemcachedTier.
 class MemcachedConnection final : private StreamHandler {
  public:
-  MemcachedConnection(EventLoop& loop, Resolver& resolver, ServerPool& pool, Server& server);
+  MemcachedConnection(EventLoop& loop, Resolver& resolver, ServerPool& pool, ServerState& server);
   ~MemcachedConnection();
   MemcachedConnection(const MemcachedConnection&) = delete;
   MemcachedConnection& operator=(const MemcachedConnection&) = delete;
@@ -48,7 +48,7 @@ class MemcachedConnection final : private StreamHandler {
   void set(const MemcachedKey& key, const Object& object, std::uint32_t keep_s);
   void remove(const MemcachedKey& key);
   void request_stats();
-  bool idle() const { return pending_.empty(); }
+  bool is_idle() const { return pending_.empty(); }
 
   // Detaches a get that has timed out or was cancelled from its pending request.
   void abandon_get(PendingRequest& request, GetResult why);
@@ -95,9 +95,9 @@ class MemcachedConnection final : private StreamHandler {
   EventLoop& loop_;
   Resolver& resolver_;
   ServerPool& pool_;
-  Server& server_;
+  ServerState& server_;
   State state_ = State::kIdle;
-  std::unique_ptr<Operation> opening_;
+  std::unique_ptr<AsyncOperation> opening_;
   std::unique_ptr<Stream> stream_;
   std::size_t attempts_ = 0;  // selects the server address to try next
   ReplyReader reader_;

@@ -16,14 +16,14 @@ MemcachedTier::MemcachedTier(EventLoop& loop, Resolver& resolver, memcached::Ser
   stats_timer_.arm(pool.options().stats_interval_ms);
 }
 
-std::unique_ptr<Operation> MemcachedTier::find(std::string_view key, Done done) {
+std::unique_ptr<AsyncOperation> MemcachedTier::find(std::string_view key, Done done) {
   const MemcachedKey wire_key(key);
   return connection_for(wire_key).get(wire_key, key, std::move(done));
 }
 
-bool MemcachedTier::idle() const {
+bool MemcachedTier::is_idle() const {
   return std::all_of(connections_.begin(), connections_.end(),
-                     [](const auto& connection) { return connection->idle(); });
+                     [](const auto& connection) { return connection->is_idle(); });
 }
 
 void MemcachedTier::refresh_server_stats() {

@@ -26,10 +26,10 @@ class MemcachedTier final : public Tier {
   // Starts a lookup and calls `done` once, never from inside find(). Destroying the returned operation
   // cancels the lookup. Returns nullptr, without calling `done`, if the circuit breaker is open or the queue
   // is full.
-  [[nodiscard]] std::unique_ptr<Operation> find(std::string_view key, Done done);
+  [[nodiscard]] std::unique_ptr<AsyncOperation> find(std::string_view key, Done done);
   // Returns true if no request is waiting for a reply.
-  bool idle() const;
-  // Requests statistics from all servers; stats() includes them once idle() is true again. Also runs
+  bool is_idle() const;
+  // Requests statistics from all servers; stats() includes them once is_idle() is true again. Also runs
   // periodically.
   void refresh_server_stats();
 
@@ -50,8 +50,8 @@ class MemcachedTier final : public Tier {
   EventLoop& loop_;
   memcached::ServerPool& pool_;
   std::vector<std::unique_ptr<memcached::MemcachedConnection>> connections_;
-  // Owns the lookups started by get(), whose callers hold no Operation.
-  std::unordered_map<std::uint64_t, std::unique_ptr<Operation>> gets_;
+  // Owns the lookups started by get(), whose callers hold no AsyncOperation.
+  std::unordered_map<std::uint64_t, std::unique_ptr<AsyncOperation>> gets_;
   std::uint64_t next_get_ = 0;
   Timer stats_timer_;
 };

@@ -56,7 +56,7 @@ void ReplyReader::reset() {
   value_.reset();
 }
 
-Reply ReplyReader::next() {
+Reply ReplyReader::parse_next_reply() {
   switch (state_) {
     case State::kLine:
       return read_line();
@@ -117,7 +117,7 @@ Reply ReplyReader::begin_value(std::string_view rest) {
   }
   state_ = State::kValue;
   value_size_ = static_cast<std::size_t>(*size);
-  value_ = Block::allocate(value_size_ + kLineEnd.size());
+  value_ = RefCountedBuffer::allocate(value_size_ + kLineEnd.size());
   value_filled_ = unparsed_bytes().copy(value_->data(), value_size_ + kLineEnd.size());
   begin_ += value_filled_;
   return finish_value();

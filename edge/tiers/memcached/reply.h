@@ -42,7 +42,7 @@ class ReplyReader {
   // memory.
   std::span<char> receive_buffer();
   void commit_received_bytes(std::size_t bytes);
-  Reply next();
+  Reply parse_next_reply();
   // Resets the parser for another connection.
   void reset();
 
@@ -68,7 +68,7 @@ class ReplyReader {
   std::unique_ptr<char[]> buffer_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
-  Ref<Block> value_;  // the value being read, with space for the trailing CRLF
+  Ref<RefCountedBuffer> value_;  // the value being read, with space for the trailing CRLF
   std::size_t value_size_ = 0;
   std::size_t value_filled_ = 0;
   std::uint64_t left_to_skip_ = 0;

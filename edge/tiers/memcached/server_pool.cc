@@ -11,21 +11,21 @@ template <class End, std::size_t kEnds>
 void report_results(stats::MetricSink& scrape, stats::SourcedMetric metric, std::string_view server,
                     const std::array<AtomicCounter, kEnds>& counts) {
   for (std::size_t i = 0; i < kEnds; ++i) {
-    scrape.set(metric, static_cast<double>(get(counts[i])), {server, name_of(static_cast<End>(i))});
+    scrape.report_value(metric, static_cast<double>(get(counts[i])), {server, name_of(static_cast<End>(i))});
   }
 }
 
-void report_breaker(stats::MetricSink& scrape, const Server& server, std::int64_t now_ms) {
+void report_breaker(stats::MetricSink& scrape, const ServerState& server, std::int64_t now_ms) {
   using State = CircuitBreaker::State;
   constexpr std::array<std::pair<State, std::string_view>, 3> kStates = {
       {{State::kClosed, "closed"}, {State::kOpen, "open"}, {State::kHalfOpen, "half-open"}}};
   const State now = server.breaker.state(now_ms);
   for (const auto& [state, name] : kStates) {
-    scrape.set(stats::SourcedMetric::kMemcachedBreaker, state == now ? 1 : 0, {server.name, name});
+    scrape.report_value(stats::SourcedMetric::kMemcachedBreaker, state == now ? 1 : 0, {server.name, name});
   }
 }
 
-std::string connection_limit_message(const Server& server) {
+std::string connection_limit_message(const ServerState& server) {
   return server.name +
          " refuses connections because it has reached its connection limit: raise its limit (memcached -c)";
 }
@@ -43,16 +43,16 @@ std::string_view name_of(WriteResult end) {
 }
 std::string_view name_of(RemovalResult end) { return end == RemovalResult::kDone ? "done" : "failed"; }
 
-Result<std::unique_ptr<ServerPool>> ServerPool::create(Options options) {
+Result<std::unique_ptr<ServerPool>> ServerPool::create(ServerPoolOptions options) {
   auto placement = KetamaRing::create(options.servers);
   if (!placement) return Failure(placement.error());
   return std::unique_ptr<ServerPool>(new ServerPool(std::move(options), std::move(*placement)));
 }
 
-ServerPool::ServerPool(Options options, std::unique_ptr<KetamaRing> placement)
+ServerPool::ServerPool(ServerPoolOptions options, std::unique_ptr<KetamaRing> placement)
     : options_(std::move(options)), placement_(std::move(placement)) {
   for (const ServerAddress& address : options_.servers) {
-    servers_.push_back(std::make_unique<Server>(address, options_));
+    servers_.push_back(std::make_unique<ServerState>(address, options_));
   }
 }
 
@@ -62,7 +62,7 @@ bool ServerPool::try_claim_stats_poll(std::int64_t now_ms) {
          next_stats_poll_ms_.compare_exchange_strong(due, now_ms + options_.stats_interval_ms);
 }
 
-void ServerPool::record_refused_connection(Server& server, std::int64_t now_ms) const {
+void ServerPool::record_refused_connection(ServerState& server, std::int64_t now_ms) const {
   server.refused_connections.fetch_add(1, std::memory_order_relaxed);
   server.last_refused_ms.store(now_ms, std::memory_order_relaxed);
   if (server.pacer.should_log(now_ms))
@@ -95,7 +95,7 @@ TierStats ServerPool::stats() const {
   return sum;
 }
 
-void ServerPool::report(stats::MetricSink& scrape, std::int64_t now_ms) const {
+void ServerPool::report_metrics(stats::MetricSink& scrape, std::int64_t now_ms) const {
   using stats::SourcedMetric;
   for (const auto& server : servers_) {
     const std::string_view name = server->name;
@@ -103,16 +103,18 @@ void ServerPool::report(stats::MetricSink& scrape, std::int64_t now_ms) const {
     report_results<WriteResult>(scrape, SourcedMetric::kMemcachedWrites, name, server->writes);
     report_results<RemovalResult>(scrape, SourcedMetric::kMemcachedRemovals, name, server->removals);
     for (std::size_t i = 1; i < kRejectReasonCount; ++i) {
-      scrape.set(SourcedMetric::kMemcachedRejected, static_cast<double>(get(server->rejects[i])),
-                 {name, name_of(static_cast<RejectReason>(i))});
+      scrape.report_value(SourcedMetric::kMemcachedRejected, static_cast<double>(get(server->rejects[i])),
+                          {name, name_of(static_cast<RejectReason>(i))});
     }
-    scrape.set(SourcedMetric::kMemcachedLateAnswers, static_cast<double>(get(server->late_answers)), {name});
-    scrape.set(SourcedMetric::kMemcachedConnects, static_cast<double>(get(server->connects)), {name});
-    scrape.set(SourcedMetric::kMemcachedTurnedAway, static_cast<double>(get(server->refused_connections)),
-               {name});
-    scrape.set(SourcedMetric::kMemcachedWaiting, static_cast<double>(get(server->waiting)), {name});
-    scrape.set(SourcedMetric::kMemcachedWaitingBytes, static_cast<double>(get(server->waiting_bytes)),
-               {name});
+    scrape.report_value(SourcedMetric::kMemcachedLateAnswers, static_cast<double>(get(server->late_answers)),
+                        {name});
+    scrape.report_value(SourcedMetric::kMemcachedConnects, static_cast<double>(get(server->connects)),
+                        {name});
+    scrape.report_value(SourcedMetric::kMemcachedTurnedAway,
+                        static_cast<double>(get(server->refused_connections)), {name});
+    scrape.report_value(SourcedMetric::kMemcachedWaiting, static_cast<double>(get(server->waiting)), {name});
+    scrape.report_value(SourcedMetric::kMemcachedWaitingBytes,
+                        static_cast<double>(get(server->waiting_bytes)), {name});
     report_breaker(scrape, *server, now_ms);
   }
 }

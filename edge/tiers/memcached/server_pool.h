@@ -17,7 +17,7 @@
 
 namespace meridian::memcached {
 
-struct Options {
+struct ServerPoolOptions {
   std::vector<ServerAddress> servers = {};
   std::uint64_t max_object_bytes = 64 * 1024;  // limit on the combined size of key, head and body
   std::int64_t get_budget_ms = 20;
@@ -56,8 +56,8 @@ std::string_view name_of(RemovalResult end);
 using AtomicCounter = std::atomic<std::uint64_t>;
 
 // The state of one server, shared by all workers.
-struct Server {
-  Server(ServerAddress where, const Options& options)
+struct ServerState {
+  ServerState(ServerAddress where, const ServerPoolOptions& options)
       : address(std::move(where)),
         name(address.name()),
         breaker(options.breaker_failures, 0, options.breaker_open_ms) {}
@@ -95,12 +95,12 @@ struct Server {
 // thread; there is no lock.
 class ServerPool {
  public:
-  [[nodiscard]] static Result<std::unique_ptr<ServerPool>> create(Options options);
+  [[nodiscard]] static Result<std::unique_ptr<ServerPool>> create(ServerPoolOptions options);
 
-  const Options& options() const { return options_; }
+  const ServerPoolOptions& options() const { return options_; }
   std::size_t size() const { return servers_.size(); }
-  Server& server(std::size_t index) { return *servers_[index]; }
-  const Server& server(std::size_t index) const { return *servers_[index]; }
+  ServerState& server(std::size_t index) { return *servers_[index]; }
+  const ServerState& server(std::size_t index) const { return *servers_[index]; }
   std::size_t server_index_for_key(const MemcachedKey& key) const {
     return placement_->server_index_for_key(key.view());
   }
@@ -109,19 +109,19 @@ class ServerPool {
   void count_refused_object() { refused_objects_.fetch_add(1, std::memory_order_relaxed); }
 
   // Counts and logs that the server refused a connection because of its connection limit.
-  void record_refused_connection(Server& server, std::int64_t now_ms) const;
+  void record_refused_connection(ServerState& server, std::int64_t now_ms) const;
   // Returns a warning for each server that hit its connection limit within the last minute.
   std::string connection_limit_warnings(std::int64_t now_ms) const;
   TierStats stats() const;
-  // Reports the memcached metrics. Intended for Registry::add_source().
-  void report(stats::MetricSink& scrape, std::int64_t now_ms) const;
+  // Reports the memcached metrics. Intended for Registry::add_scrape_callback().
+  void report_metrics(stats::MetricSink& scrape, std::int64_t now_ms) const;
 
  private:
-  ServerPool(Options options, std::unique_ptr<KetamaRing> placement);
+  ServerPool(ServerPoolOptions options, std::unique_ptr<KetamaRing> placement);
 
-  const Options options_;
+  const ServerPoolOptions options_;
   const std::unique_ptr<KetamaRing> placement_;
-  std::vector<std::unique_ptr<Server>> servers_;
+  std::vector<std::unique_ptr<ServerState>> servers_;
   AtomicCounter refused_objects_{0};
   std::atomic<std::int64_t> next_stats_poll_ms_{0};
 };

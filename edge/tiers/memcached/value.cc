@@ -81,7 +81,7 @@ std::uint64_t checksum_of(std::string_view front, std::string_view body) {
 // Returns the body as one contiguous buffer, copying only if it has several pieces.
 SharedBytes whole_body(const Object& object) {
   if (object.body_piece_count() == 1) return object.body_piece(0);
-  Ref<Block> block = Block::allocate(object.body_size());
+  Ref<RefCountedBuffer> block = RefCountedBuffer::allocate(object.body_size());
   char* to = block->data();
   for (std::size_t i = 0; i < object.body_piece_count(); ++i) {
     const SharedBytes piece = object.body_piece(i);
@@ -99,7 +99,7 @@ void write_hex(std::uint64_t number, char* to) {
 
 MemcachedKey::MemcachedKey(std::string_view key) {
   char* to = std::copy(kPrefix.begin(), kPrefix.end(), text_.data());
-  write_hex(hash_of_key(key), to);
+  write_hex(hash_cache_key(key), to);
   write_hex(hash_bytes(key, kSecondKeySeed), to + 16);
 }
 
@@ -132,7 +132,7 @@ std::string_view name_of(RejectReason reject) {
   return kNames[static_cast<std::size_t>(reject)];
 }
 
-DecodeResult decode_object(const SharedBytes& value, std::string_view key) {
+ObjectDecodeResult decode_object(const SharedBytes& value, std::string_view key) {
   const std::string_view bytes = value.view();
   if (bytes.size() < kFixedBytes || bytes.substr(0, kMagic.size()) != kMagic)
     return {{}, RejectReason::kGarbage};

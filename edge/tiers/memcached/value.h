@@ -48,13 +48,13 @@ enum class RejectReason : std::uint8_t {
 inline constexpr std::size_t kRejectReasonCount = 5;
 std::string_view name_of(RejectReason reject);
 
-struct DecodeResult {
+struct ObjectDecodeResult {
   Ref<Object> object;
   RejectReason reject = RejectReason::kNone;
 };
 // Validates and deserializes a memcached value. A large body shares the memory of `value`; a small one is
 // copied.
-DecodeResult decode_object(const SharedBytes& value, std::string_view key);
+ObjectDecodeResult decode_object(const SharedBytes& value, std::string_view key);
 
 // Returns the memcached TTL in seconds: the remaining freshness lifetime, plus the longer stale window, plus
 // `keep_stale_s` for revalidation. Returns 0 if that has passed. Capped at 30 days, because memcached

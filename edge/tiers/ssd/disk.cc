@@ -51,7 +51,7 @@ class SystemFile final : public DiskFile {
   }
 
   int sync() override { return ::fdatasync(fd_) == 0 ? 0 : errno; }
-  bool writable() const override { return writable_; }
+  bool is_writable() const override { return writable_; }
   void unlock() override { ::flock(fd_, LOCK_UN); }
   bool lock() override { return ::flock(fd_, LOCK_EX | LOCK_NB) == 0; }
   int descriptor() const override { return fd_; }

@@ -26,7 +26,7 @@ class DiskFile {
   [[nodiscard]] virtual int write(std::uint64_t offset, const char* from, std::size_t bytes) = 0;
   // Flushes earlier writes to stable storage, like fdatasync(). Returns 0 or an errno value.
   [[nodiscard]] virtual int sync() = 0;
-  virtual bool writable() const = 0;
+  virtual bool is_writable() const = 0;
   // unlock() releases the exclusive file lock (OpenOptions::exclusive) without closing the file. lock()
   // reacquires it, and returns false while another process holds it.
   virtual void unlock() {}

@@ -10,7 +10,7 @@
 namespace meridian::ssd {
 
 // Event counters of the SSD tier since it was opened. Thread-safe.
-struct Counters {
+struct SsdCounters {
   using Count = std::atomic<std::uint64_t>;
   Count hits{0}, misses{0}, chunk_hits{0}, chunk_misses{0};
   Count inserts{0}, evictions{0};
@@ -27,7 +27,7 @@ struct Counters {
   Count segments_cleaned{0}, segments_swept{0}, segments_distrusted{0};
 };
 
-inline void increment_counter(Counters::Count& counter, std::uint64_t by = 1) {
+inline void increment_counter(SsdCounters::Count& counter, std::uint64_t by = 1) {
   counter.fetch_add(by, std::memory_order_relaxed);
 }
 

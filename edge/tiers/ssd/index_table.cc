@@ -107,7 +107,7 @@ void RecordIndex::Table::rehash(std::uint32_t homes) {
 }
 
 std::size_t RecordIndex::Table::footprint_bytes() const {
-  return bytes_ == nullptr ? 0 : allocated_bytes(bytes_.get());
+  return bytes_ == nullptr ? 0 : malloc_footprint_bytes(bytes_.get());
 }
 
 }  // namespace meridian::ssd

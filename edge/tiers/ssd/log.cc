@@ -16,7 +16,7 @@ constexpr std::uint64_t kTocShare = 8;
 
 }  // namespace
 
-SegmentLog::SegmentLog(const TierContext& shared, const Limits& limits, RecoveryResult recovered)
+SegmentLog::SegmentLog(const SharedTierState& shared, const Limits& limits, RecoveryResult recovered)
     : shared_(shared),
       segments_(shared.segments),
       limits_(limits),
@@ -29,7 +29,7 @@ SegmentLog::SegmentLog(const TierContext& shared, const Limits& limits, Recovery
     for (UnsealedSegment& open : recovered.unsealed)
       enqueue_job({.kind = Job::Kind::kEnd, .head = open.head, .entries = std::move(open.entries)});
   }
-  thread_ = std::thread([this] { run(); });
+  thread_ = std::thread([this] { run_writer_thread(); });
 }
 
 SegmentLog::~SegmentLog() {
@@ -125,7 +125,7 @@ void SegmentLog::close_segment() {
   cleaner_wakeup_.notify_one();
 }
 
-SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPriority writer,
+SegmentLog::AppendResult SegmentLog::append(const RecordToWrite& source, AppendPriority writer,
                                             RecordLocation* place) {
   // Check disk health only when starting a batch: an open batch is written anyway.
   if (!batch_ && !shared_.health.may_write()) return AppendResult::kOff;
@@ -142,12 +142,12 @@ SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPr
   const RecordKind kind = source.header.record_kind();
   const std::uint64_t hash = record_index_hash(source.header);
   toc_.emplace_back(hash, offset - shared_.geometry.segment_offset(head_.segment), bytes, kind);
-  if (source.header.has_meta()) segments_.update_min_fill_seq(head_.segment, source.meta->fill_seq);
-  *place = RecordLocation(offset, bytes, to_index_kind(kind));
+  if (source.header.has_meta()) segments_.update_min_object_purge_seq(head_.segment, source.meta->fill_seq);
+  *place = RecordLocation(offset, bytes, to_record_location_kind(kind));
   return AppendResult::kDone;
 }
 
-SegmentLog::AppendResult SegmentLog::put(const RecordSource& source, const StillValid& still_valid) {
+SegmentLog::AppendResult SegmentLog::put(const RecordToWrite& source, const StillValid& still_valid) {
   RecordLocation place;
   MutexLock lock(mutex_);
   if (still_valid && !still_valid()) return AppendResult::kSuperseded;
@@ -165,7 +165,7 @@ SegmentLog::AppendResult SegmentLog::put(const RecordSource& source, const Still
   return AppendResult::kSuperseded;
 }
 
-SegmentLog::AppendResult SegmentLog::reinsert(const RecordSource& source, std::uint64_t from) {
+SegmentLog::AppendResult SegmentLog::reinsert(const RecordToWrite& source, std::uint64_t from) {
   const std::uint64_t hash = record_index_hash(source.header);
   RecordLocation placed;
   MutexLock lock(mutex_);
@@ -212,7 +212,7 @@ bool SegmentLog::append_tombstone(std::uint64_t hash) {
   // Skip the tombstone if the key has been stored again. The tombstone would follow the new record in the
   // log, so recovery would delete that record.
   if (shared_.index.find(hash)) return true;
-  RecordSource source;
+  RecordToWrite source;
   source.header.kind = static_cast<std::uint8_t>(RecordKind::kTombstone);
   source.header.key_hash = hash;
   RecordLocation place;

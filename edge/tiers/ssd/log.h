@@ -20,9 +20,10 @@
 namespace meridian::ssd {
 
 // References to the state that the SSD tier's components share. Owned by the tier, which outlives them.
-struct TierContext {
-  TierContext(DiskFile& file_in, const FileLayout& geometry_in, const Keyring& keyring_in,
-              RecordIndex& index_in, SegmentTable& segments_in, Counters& counters_in, DiskHealth& health_in)
+struct SharedTierState {
+  SharedTierState(DiskFile& file_in, const FileLayout& geometry_in, const Keyring& keyring_in,
+                  RecordIndex& index_in, SegmentTable& segments_in, SsdCounters& counters_in,
+                  DiskHealth& health_in)
       : file(file_in),
         geometry(geometry_in),
         keyring(keyring_in),
@@ -35,7 +36,7 @@ struct TierContext {
   const Keyring& keyring;
   RecordIndex& index;
   SegmentTable& segments;
-  Counters& counters;
+  SsdCounters& counters;
   DiskHealth& health;
 
   RecordAddress record_address(std::uint64_t offset) const {
@@ -74,7 +75,7 @@ class SegmentLog {
   };
 
   // Seals the segments that recovery found unfinished, and erases those that recovery dropped.
-  SegmentLog(const TierContext& shared, const Limits& limits, RecoveryResult recovered);
+  SegmentLog(const SharedTierState& shared, const Limits& limits, RecoveryResult recovered);
   // Writes all pending data and seals the open segment.
   ~SegmentLog();
   SegmentLog(const SegmentLog&) = delete;
@@ -90,9 +91,9 @@ class SegmentLog {
   // hold.
   using StillValid = std::function<bool()>;
   // Appends a record and makes it visible to readers.
-  AppendResult put(const RecordSource& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
+  AppendResult put(const RecordToWrite& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
   // Rewrites a record at the head of the log, provided that the index still points to offset `from`.
-  AppendResult reinsert(const RecordSource& source, std::uint64_t from) EXCLUDES(mutex_);
+  AppendResult reinsert(const RecordToWrite& source, std::uint64_t from) EXCLUDES(mutex_);
   // Removes a record from the index at once. The removal reaches the disk within `write_after_ms` plus the
   // time to write the pending data. A successful flush() makes it durable sooner.
   void remove(std::uint64_t hash) EXCLUDES(mutex_);
@@ -200,7 +201,7 @@ class SegmentLog {
   void close_batch() REQUIRES(mutex_);
   void close_segment() REQUIRES(mutex_);
   void enqueue_job(Job job) REQUIRES(mutex_);
-  AppendResult append(const RecordSource& source, AppendPriority writer, RecordLocation* place)
+  AppendResult append(const RecordToWrite& source, AppendPriority writer, RecordLocation* place)
       REQUIRES(mutex_);
   // Appends up to kTombstonesAtOnce pending tombstones.
   void append_tombstones() REQUIRES(mutex_);
@@ -213,13 +214,13 @@ class SegmentLog {
   }
 
   // The following functions run on the log's writer thread.
-  void run();
+  void run_writer_thread();
   Job* next_job() EXCLUDES(mutex_);
   void wait_for_work() REQUIRES(mutex_);
   void check_flush_deadlines() REQUIRES(mutex_);
   void run_job(Job& job) EXCLUDES(mutex_);
-  int write(std::uint64_t offset, const char* from, std::uint64_t bytes);
-  bool rewrite_segment_head(const SegmentHeader& head);
+  int write_to_disk(std::uint64_t offset, const char* from, std::uint64_t bytes);
+  bool rewrite_segment_header(const SegmentHeader& head);
   bool sync() EXCLUDES(mutex_);
   void write_batch(const Job& job) EXCLUDES(mutex_);
   void write_segment_trailer(const Job& job) EXCLUDES(mutex_);
@@ -233,7 +234,7 @@ class SegmentLog {
   void fail_pending_flushes() EXCLUDES(mutex_);
   void finish_job() EXCLUDES(mutex_);
 
-  const TierContext& shared_;
+  const SharedTierState& shared_;
   SegmentTable& segments_;
   const Limits limits_;
   const std::shared_ptr<BufferPool> pool_;

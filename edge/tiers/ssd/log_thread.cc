@@ -24,7 +24,7 @@ bool SegmentLog::can_append() const {
          (batch_ || pool_->used_bytes() + limits_.batch_bytes <= limits_.buffer_bytes);
 }
 
-void SegmentLog::run() {
+void SegmentLog::run_writer_thread() {
   while (Job* job = next_job()) {
     run_job(*job);
     finish_job();
@@ -100,7 +100,7 @@ void SegmentLog::run_job(Job& job) {
   }
 }
 
-int SegmentLog::write(std::uint64_t offset, const char* from, std::uint64_t bytes) {
+int SegmentLog::write_to_disk(std::uint64_t offset, const char* from, std::uint64_t bytes) {
   shared_.health.on_write_started();
   const int error = shared_.file.write(offset, from, bytes);
   shared_.health.on_write_finished();
@@ -138,18 +138,18 @@ void SegmentLog::fail_pending_flushes() {
 }
 
 // Retries writing a segment's header page, without which recovery cannot find the segment's records.
-bool SegmentLog::rewrite_segment_head(const SegmentHeader& head) {
+bool SegmentLog::rewrite_segment_header(const SegmentHeader& head) {
   const FileLayout& geometry = shared_.geometry;
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPageBytes);
   write_segment_header(head, geometry.identity, page->data());
-  if (write(geometry.segment_offset(head.segment), page->data(), kPageBytes) != 0) return false;
+  if (write_to_disk(geometry.segment_offset(head.segment), page->data(), kPageBytes) != 0) return false;
   headerless_generation_ = 0;
   return true;
 }
 
 void SegmentLog::write_batch(const Job& job) {
-  const bool has_head = job.head.generation != headerless_generation_ || rewrite_segment_head(job.head);
-  if (!has_head || write(job.offset, job.memory->data(), job.bytes) != 0) {
+  const bool has_head = job.head.generation != headerless_generation_ || rewrite_segment_header(job.head);
+  if (!has_head || write_to_disk(job.offset, job.memory->data(), job.bytes) != 0) {
     if (job.offset == shared_.geometry.segment_offset(job.head.segment))
       headerless_generation_ = job.head.generation;
     discard_failed_batch(job);
@@ -172,7 +172,7 @@ void SegmentLog::write_segment_trailer(const Job& job) {
   std::memcpy(memory->data(), end.data(), end.size());
   const std::uint64_t offset =
       geometry.segment_offset(job.head.segment) + geometry.segment_bytes - end.size();
-  const bool written = write(offset, memory->data(), end.size()) == 0;
+  const bool written = write_to_disk(offset, memory->data(), end.size()) == 0;
   if (sync() && written) persist_sealed_generation(job.head.generation);
 }
 
@@ -192,9 +192,9 @@ bool SegmentLog::erase_segment_on_disk(const ErasedSegmentMarker& given_up) {
   const std::uint64_t begin = geometry.segment_offset(given_up.segment);
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPageBytes);
   write_erased_marker(given_up, geometry.identity, page->data());
-  if (write(begin, page->data(), kPageBytes) != 0) return false;
+  if (write_to_disk(begin, page->data(), kPageBytes) != 0) return false;
   std::memset(page->data(), 0, kPageBytes);
-  return write(begin + geometry.segment_bytes - kPageBytes, page->data(), kPageBytes) == 0;
+  return write_to_disk(begin + geometry.segment_bytes - kPageBytes, page->data(), kPageBytes) == 0;
 }
 
 void SegmentLog::erase_segment(const Job& job) {

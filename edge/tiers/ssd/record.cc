@@ -57,7 +57,7 @@ std::uint64_t record_index_hash(const RecordHeader& header) {
   return chunk_index_hash(header.key_hash, header.fill_id, header.head_or_chunk);
 }
 
-RecordLocation::Kind to_index_kind(RecordKind kind) {
+RecordLocation::Kind to_record_location_kind(RecordKind kind) {
   switch (kind) {
     case RecordKind::kObject:
       return RecordLocation::Kind::kObject;
@@ -71,7 +71,7 @@ RecordLocation::Kind to_index_kind(RecordKind kind) {
   return RecordLocation::Kind::kNone;
 }
 
-bool write_record(const RecordSource& source, const RecordAddress& address, const Keyring& keyring,
+bool write_record(const RecordToWrite& source, const RecordAddress& address, const Keyring& keyring,
                   char* to) {
   RecordHeader header = source.header;
   header.generation = address.generation;

@@ -52,7 +52,7 @@ static_assert(sizeof(RecordHeader) == 64);
 // version of a body stays readable while a new version is stored.
 std::uint64_t chunk_index_hash(std::uint64_t key_hash, std::uint64_t fill_id, std::uint32_t chunk);
 std::uint64_t record_index_hash(const RecordHeader& header);
-RecordLocation::Kind to_index_kind(RecordKind kind);
+RecordLocation::Kind to_record_location_kind(RecordKind kind);
 
 // The full address of a record. Its checksum is valid only at this address.
 struct RecordAddress {
@@ -63,7 +63,7 @@ struct RecordAddress {
 };
 
 // The content of a record. write_record() sets generation, key_bytes and checksum of the header.
-struct RecordSource {
+struct RecordToWrite {
   RecordHeader header;
   const ObjectMeta* meta = nullptr;  // object metadata; set only for kObject and kHead records
   std::string_view key;
@@ -72,7 +72,7 @@ struct RecordSource {
 };
 // Serializes a record into `to`, which must hold header.total_bytes() bytes. Returns false if encryption
 // failed.
-[[nodiscard]] bool write_record(const RecordSource& source, const RecordAddress& address,
+[[nodiscard]] bool write_record(const RecordToWrite& source, const RecordAddress& address,
                                 const Keyring& keyring, char* to);
 
 struct RecordView {

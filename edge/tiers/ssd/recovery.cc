@@ -105,7 +105,8 @@ class SegmentRecoverer {
         tombstones.push_back({entry.index_hash, {generation, offset}});
       } else {
         index_.put_if_newer(entry.index_hash,
-                            RecordLocation(offset, entry.bytes(), to_index_kind(entry.kind())), is_newer);
+                            RecordLocation(offset, entry.bytes(), to_record_location_kind(entry.kind())),
+                            is_newer);
       }
     }
   }

@@ -25,7 +25,7 @@ bool HitCountReinsertion::should_reinsert(unsigned uses, std::uint64_t, double s
   return uses >= (pressure < kFirstShare ? 1U : pressure < kMaxShare ? 2U : 3U);
 }
 
-SegmentCleaner::SegmentCleaner(const TierContext& shared, SegmentLog& log, Options options)
+SegmentCleaner::SegmentCleaner(const SharedTierState& shared, SegmentLog& log, Options options)
     : shared_(shared),
       log_(log),
       options_(std::move(options)),
@@ -110,7 +110,7 @@ bool SegmentCleaner::reinsert_record(const RecordLocation& place, std::uint64_t 
 }
 
 bool SegmentCleaner::rewrite_record(const RecordView& view, std::uint64_t from) {
-  RecordSource source;
+  RecordToWrite source;
   source.header = view.header;
   source.header.key_id = shared_.keyring.current_key_id();
   source.meta = &view.meta;

@@ -43,7 +43,7 @@ class SegmentCleaner {
     std::function<double()> scarcity;                 // returns the used fraction of the write budget
     std::function<void(std::uint64_t bytes)> charge;  // charges rewritten bytes to the write budget
   };
-  SegmentCleaner(const TierContext& shared, SegmentLog& log, Options options);
+  SegmentCleaner(const SharedTierState& shared, SegmentLog& log, Options options);
   // Stops the thread once the current segment is finished.
   ~SegmentCleaner();
   SegmentCleaner(const SegmentCleaner&) = delete;
@@ -57,7 +57,7 @@ class SegmentCleaner {
   bool reinsert_record(const RecordLocation& place, std::uint64_t hash);
   bool rewrite_record(const RecordView& view, std::uint64_t from);
 
-  const TierContext& shared_;
+  const SharedTierState& shared_;
   SegmentLog& log_;
   const Options options_;
   const std::shared_ptr<BufferPool> pool_;

@@ -46,7 +46,7 @@ void SegmentTable::mark_free(std::uint32_t segment) {
   free_.push_back(segment);
 }
 
-std::uint64_t SegmentTable::min_fill_seq() const {
+std::uint64_t SegmentTable::min_object_purge_seq() const {
   std::uint64_t lowest = UINT64_MAX;
   for (std::uint32_t i = 0; i < geometry_.segment_count; ++i) {
     if (generation(i) != 0) lowest = std::min(lowest, table_[i].min_seq.load(std::memory_order_acquire));

@@ -51,8 +51,8 @@ class SegmentTable {
   // Returns the purge sequence number at which the oldest stored object was fetched (ObjectMeta::fill_seq).
   // Returns 0, meaning unknown, while segments from an earlier process remain. Returns UINT64_MAX if there
   // are no objects.
-  std::uint64_t min_fill_seq() const;
-  void update_min_fill_seq(std::uint32_t segment, std::uint64_t seq) {
+  std::uint64_t min_object_purge_seq() const;
+  void update_min_object_purge_seq(std::uint32_t segment, std::uint64_t seq) {
     std::atomic<std::uint64_t>& lowest = table_[segment].min_seq;
     if (seq < lowest.load(std::memory_order_relaxed)) lowest.store(seq, std::memory_order_release);
   }

@@ -21,7 +21,7 @@ std::shared_ptr<const SsdChunkedObject> SsdTier::prepare_chunked_object(std::str
     ssd::increment_counter(counters_.shed_writes);
     return nullptr;
   }
-  return std::make_shared<const SsdChunkedObject>(SsdChunkedObject{std::string(key), hash_of_key(key),
+  return std::make_shared<const SsdChunkedObject>(SsdChunkedObject{std::string(key), hash_cache_key(key),
                                                                    allocate_fill_id(), meta,
                                                                    std::string(head), length, chunk_bytes()});
 }

@@ -41,7 +41,9 @@ class SsdFill {
   void abandon() { fail_and_remove_old_object(); }
   // is_disk_stalled() returns true if the disk is unresponsive or failing. A caller waiting in
   // notify_when_writable() should check it every stall_check_interval_ms() and give up after max_stall_ms().
-  bool is_disk_stalled() const { return tier_.active_write_tier().state() != ssd::DiskHealth::State::kOk; }
+  bool is_disk_stalled() const {
+    return tier_.active_write_tier().health_state() != ssd::DiskHealth::State::kOk;
+  }
   std::int64_t stall_check_interval_ms() const { return tier_.options_.read_timeout_ms; }
   std::int64_t max_stall_ms() const { return tier_.options_.stall_timeout_ms; }
   // Returns true if commit() failed because `still_valid` returned false.

@@ -41,7 +41,7 @@ class WholeObjectRead {
     const Done done = std::exchange(done_, nullptr);
     Ref<Object> object;
     if (!missing_) object = Object::make_large(large_->key, large_->meta, large_->head, chunks_);
-    if (object) object->mark_cold_copy();
+    if (object) object->mark_stored_in_cold_tier();
     done(std::move(object));
   }
 
@@ -58,7 +58,7 @@ class WholeObjectRead {
 }  // namespace
 
 void SsdReader::get(std::string_view key, std::function<void(Ref<const Object>)> done) {
-  find(hash_of_key(key), key, [this, done = std::move(done)](SsdLookupResult found) {
+  find(hash_cache_key(key), key, [this, done = std::move(done)](SsdLookupResult found) {
     if (found.large == nullptr) return done(std::move(found.object));
     read_whole_object(std::move(found.large), done);
   }).detach();

@@ -88,11 +88,11 @@ Result<ssd::FileLayout> load_or_create_layout(ssd::DiskFile& file, ssd::FileLayo
   const bool same =
       found && found->segment_bytes == wanted.segment_bytes && found->chunk_bytes == wanted.chunk_bytes;
   wanted.identity = same ? found->identity : random_u64();
-  if (same && (found->segment_count == wanted.segment_count || !file.writable())) {
-    if (!file.writable()) wanted.segment_count = std::min(wanted.segment_count, found->segment_count);
+  if (same && (found->segment_count == wanted.segment_count || !file.is_writable())) {
+    if (!file.is_writable()) wanted.segment_count = std::min(wanted.segment_count, found->segment_count);
     return wanted;
   }
-  if (!file.writable()) {
+  if (!file.is_writable()) {
     return fail(ErrorCode::kUnavailable, ErrorSource::kEdge, "the disk is read-only and has no cache file");
   }
   if (store_layout(file, wanted) != 0) {
@@ -180,11 +180,11 @@ SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const 
                  options_.write_budget_bytes, clock_.mono_ms()) {
   if (!options_.reinsertion) options_.reinsertion = std::make_unique<ssd::HitCountReinsertion>();
   segments_ = std::make_unique<ssd::SegmentTable>(geometry_, recovered);
-  shared_ = std::make_unique<ssd::TierContext>(*file_, geometry_, keyring_, *index_, *segments_, counters_,
-                                               health_);
+  shared_ = std::make_unique<ssd::SharedTierState>(*file_, geometry_, keyring_, *index_, *segments_,
+                                                   counters_, health_);
   counters_.segments_distrusted = recovered.distrusted;
   next_fill_id_ = recovered.next_generation << 32U;
-  if (!file_->writable()) {
+  if (!file_->is_writable()) {
     health_.forbid_writes("the file system is read-only");
     recovered.unsealed.clear();
     recovered.to_erase.clear();

@@ -24,7 +24,7 @@ Ref<const Object> object_of(const ssd::RecordView& view, const Ref<const RefCoun
   const Ref<Object> object = view.body.size() <= kMaxCopiedBodyBytes
                                  ? Object::make(view.key, view.meta, view.head, {&body, 1})
                                  : Object::make_large(view.key, view.meta, view.head, {&body, 1});
-  if (object) object->mark_cold_copy();
+  if (object) object->mark_stored_in_cold_tier();
   return object;
 }
 
@@ -196,7 +196,7 @@ SsdReader::ReadStatus SsdReader::submit_disk_read(std::uint32_t slot) {
   read.busy = true;
   read.submitted_ms = loop_.now_ms();
   ++reads_in_flight_;
-  if (!timeout_timer_.armed()) timeout_timer_.arm(tier_.options_.read_timeout_ms);
+  if (!timeout_timer_.is_armed()) timeout_timer_.arm(tier_.options_.read_timeout_ms);
   queue_->read(slot, page, read.buffer, static_cast<std::uint32_t>(bytes));
   return ReadStatus::kInFlight;
 }
@@ -205,7 +205,7 @@ void SsdReader::enqueue_read(std::uint32_t slot) {
   ReadState& read = *reads_[slot];
   read.is_queued = true;
   queued_reads_.push_back(slot);
-  if (!timeout_timer_.armed()) timeout_timer_.arm(tier_.options_.read_timeout_ms);
+  if (!timeout_timer_.is_armed()) timeout_timer_.arm(tier_.options_.read_timeout_ms);
   if (queued_reads_.size() == 1) wait_for_read_capacity(read);
 }
 
@@ -331,7 +331,7 @@ void SsdReader::finish_read(std::uint32_t slot, SsdLookupResult found, SharedByt
   read.on_chunk = nullptr;
   // A timed-out read keeps its slot until the disk I/O completes.
   if (!read.busy) free_slot(slot);
-  ssd::Counters& counters = tier_.counters_;
+  ssd::SsdCounters& counters = tier_.counters_;
   if (on_found) {
     increment_counter(found ? counters.hits : counters.misses);
     on_found(std::move(found));

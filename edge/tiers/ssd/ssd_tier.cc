@@ -31,8 +31,8 @@ ssd::RecordHeader SsdTier::make_record_header(RecordKind kind, std::uint64_t has
 SegmentLog::AppendResult SsdTier::put_small_object(std::string_view key, const ObjectMeta& meta,
                                                    std::string_view head, std::span<const SharedBytes> body,
                                                    std::uint64_t length, const StillValid& still_valid) {
-  ssd::RecordSource source;
-  source.header = make_record_header(RecordKind::kObject, hash_of_key(key), allocate_fill_id(), meta);
+  ssd::RecordToWrite source;
+  source.header = make_record_header(RecordKind::kObject, hash_cache_key(key), allocate_fill_id(), meta);
   source.header.key_bytes = static_cast<std::uint16_t>(key.size());
   source.header.head_or_chunk = static_cast<std::uint32_t>(head.size());
   source.header.length = length;
@@ -49,7 +49,7 @@ SegmentLog::AppendResult SsdTier::put_small_object(std::string_view key, const O
 
 SegmentLog::AppendResult SsdTier::put_head_record(const SsdChunkedObject& object,
                                                   const StillValid& still_valid) {
-  ssd::RecordSource source;
+  ssd::RecordToWrite source;
   source.header = make_record_header(RecordKind::kHead, object.hash, object.fill_id, object.meta);
   source.header.key_bytes = static_cast<std::uint16_t>(object.key.size());
   source.header.head_or_chunk = static_cast<std::uint32_t>(object.head.size());
@@ -65,7 +65,7 @@ SegmentLog::AppendResult SsdTier::put_head_record(const SsdChunkedObject& object
 
 SegmentLog::AppendResult SsdTier::put_chunk_record(const SsdChunkedObject& object, std::uint64_t chunk,
                                                    std::span<const SharedBytes> bytes, std::uint64_t size) {
-  ssd::RecordSource source;
+  ssd::RecordToWrite source;
   source.header = make_record_header(RecordKind::kChunk, object.hash, object.fill_id, object.meta);
   source.header.key_bytes = static_cast<std::uint16_t>(object.key.size());
   source.header.head_or_chunk = static_cast<std::uint32_t>(chunk);
@@ -174,7 +174,7 @@ std::unique_ptr<SsdFill> SsdTier::begin_fill(std::string_view key, const ObjectM
   }
   // If the length is unknown, ask the admission policy for one chunk only. SsdFill deducts each further chunk
   // from the write budget as it writes it.
-  if (!admit_write(hash_of_key(key), key.size() + head.size() + length.value_or(chunk_bytes()), reused)) {
+  if (!admit_write(hash_cache_key(key), key.size() + head.size() + length.value_or(chunk_bytes()), reused)) {
     ssd::increment_counter(counters_.refused_by_policy);
     return nullptr;
   }
@@ -190,7 +190,9 @@ bool SsdTier::may_contain_chunk(const SsdChunkedObject& object, std::uint64_t ch
 }
 
 TierStats SsdTier::stats() const {
-  const auto read = [](const ssd::Counters::Count& count) { return count.load(std::memory_order_relaxed); };
+  const auto read = [](const ssd::SsdCounters::Count& count) {
+    return count.load(std::memory_order_relaxed);
+  };
   TierStats stats;
   stats.objects = index_->object_count();
   stats.bytes = log_->used_bytes();

@@ -106,7 +106,7 @@ class SsdTier {
   bool update_head(const Object& fresh, const StillValid& still_valid);
   bool update_head(const SsdChunkedObject& large, const ObjectMeta& meta, std::string_view head,
                    const StillValid& still_valid);
-  void remove(std::string_view key) { remove(hash_of_key(key)); }
+  void remove(std::string_view key) { remove(hash_cache_key(key)); }
   void remove(std::uint64_t hash) { log_->remove(hash); }
   // Flushes the tier to disk, then calls `done` on a background thread of the tier. The argument is true if
   // all earlier removals and writes are durable. That guarantee excludes objects that are no longer in the
@@ -164,11 +164,11 @@ class SsdTier {
   void begin_writing();
 
   // The following state accessors are thread-safe.
-  ssd::DiskHealth::State state() const { return health_.state(); }
+  ssd::DiskHealth::State health_state() const { return health_.state(); }
   std::string failure_reason() const { return health_.failure_reason(); }
   bool are_writes_failing() const { return health_.are_writes_failing(); }
   TierStats stats() const;
-  const ssd::Counters& counters() const { return counters_; }
+  const ssd::SsdCounters& counters() const { return counters_; }
   WriteAdmission::Counts admission_counts() const EXCLUDES(admission_mutex_);
   std::uint64_t index_memory_bytes() const { return index_->footprint_bytes(); }
   std::uint64_t chunk_count() const { return index_->chunk_count(); }
@@ -182,7 +182,7 @@ class SsdTier {
   std::uint64_t max_object_bytes() const { return max_object_bytes_; }
   std::uint64_t chunk_bytes() const { return geometry_.chunk_bytes; }
   // Returns a lower bound for the fill_seq of all stored objects, or 0 if unknown.
-  std::uint64_t min_fill_seq() const { return segments_->min_fill_seq(); }
+  std::uint64_t min_object_purge_seq() const { return segments_->min_object_purge_seq(); }
   // Returns true if the segment cleaner is idle.
   bool is_cleaner_idle() const { return !log_->needs_cleaning(); }
 
@@ -228,11 +228,11 @@ class SsdTier {
   const ssd::Keyring keyring_;
   const std::uint64_t max_object_bytes_;
   const std::shared_ptr<ssd::BufferPool> read_buffers_;
-  ssd::Counters counters_;
+  ssd::SsdCounters counters_;
   ssd::DiskHealth health_;
   std::unique_ptr<ssd::RecordIndex> index_;
   std::unique_ptr<ssd::SegmentTable> segments_;
-  std::unique_ptr<ssd::TierContext> shared_;
+  std::unique_ptr<ssd::SharedTierState> shared_;
   std::atomic<std::uint64_t> next_fill_id_{0};
   std::unique_ptr<ssd::SegmentLog> log_;
   std::unique_ptr<ssd::SegmentCleaner> cleaner_;

@@ -48,10 +48,10 @@ void ClientSocket::adapt_write_size_to_rtt() {
 bool ClientSocket::may_read() const { return context_.session.pending_output_bytes() <= kMaxWaitingBytes; }
 
 bool ClientSocket::is_send_window_closed() const {
-  return nghttp2_session_get_remote_window_size(context_.session.get()) <= 0;
+  return nghttp2_session_get_remote_window_size(context_.session.native_handle()) <= 0;
 }
 
-void ClientSocket::update_progress_and_events(bool waits_for_window) {
+void ClientSocket::update_write_timeout_and_polling(bool waits_for_window) {
   const std::int64_t now_ms = context_.loop.now_ms();
   const std::uint64_t body_bytes = context_.body_bytes - std::exchange(seen_body_bytes_, context_.body_bytes);
   // While the connection's flow-control window is closed, only body bytes count as progress. Otherwise a

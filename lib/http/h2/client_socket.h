@@ -27,7 +27,7 @@ class ClientSocket {
   bool is_send_window_closed() const;
   // Updates progress tracking and poll events after the writes of an event loop iteration. `waits_for_window`
   // is true if a response is blocked on the connection window.
-  void update_progress_and_events(bool waits_for_window);
+  void update_write_timeout_and_polling(bool waits_for_window);
   // Fails the connection if the client has stalled or reads less than `min_bytes` per second.
   void enforce_write_timeout(std::uint64_t min_bytes);
 
@@ -43,7 +43,7 @@ class ClientSocket {
 
   ConnectionContext& context_;
   WriteProgressTracker progress_;
-  std::uint64_t written_bytes_ = 0;  // bytes written since the last update_progress_and_events()
+  std::uint64_t written_bytes_ = 0;  // bytes written since the last update_write_timeout_and_polling()
   std::uint64_t seen_body_bytes_ = 0;
   std::size_t unacked_bytes_sample_ = 0;
   std::size_t dropped_bytes_ = 0;

@@ -27,7 +27,7 @@ constexpr std::int64_t kOverloadPollMs = 1000;
 }  // namespace
 
 Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-                       const Limits& h2_limits, ConnectionHost& host, std::string_view early)
+                       const Http2Limits& h2_limits, ServerConnectionOwner& host, std::string_view early)
     : frames_(context_, *this, h2_limits, loop.now_ms()),
       context_{loop,
                host,
@@ -47,7 +47,7 @@ Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const Se
       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<std::uint32_t>(context_.initial_upload_window())},
       {NGHTTP2_SETTINGS_ENABLE_CONNECT_PROTOCOL, 1},
       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
-  nghttp2_submit_settings(context_.session.get(), NGHTTP2_FLAG_NONE, settings, std::size(settings));
+  nghttp2_submit_settings(context_.session.native_handle(), NGHTTP2_FLAG_NONE, settings, std::size(settings));
   // Serialize SETTINGS now: it must be the first frame, even if the client's first bytes cause a connection
   // error.
   context_.session.serialize_frames(0);
@@ -60,7 +60,7 @@ Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const Se
 Connection::~Connection() {
   // Send GOAWAY when the server evicts an idle connection, so that the client knows that an in-flight request
   // is safe to retry.
-  if (context_.stream != nullptr && idle() && !is_finished_) {
+  if (context_.stream != nullptr && is_idle() && !is_finished_) {
     context_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
     context_.session.write(*context_.stream);
   }
@@ -88,7 +88,7 @@ void Connection::schedule_goaway(std::int64_t deadline_ms) {
 }
 
 void Connection::advance_graceful_shutdown() {
-  nghttp2_session* const session = context_.session.get();
+  nghttp2_session* const session = context_.session.native_handle();
   const std::int64_t now_ms = context_.loop.now_ms();
   const auto is_websocket = [](const auto& exchange) { return exchange->is_websocket(); };
   if (goaway_state_ == GoawayState::kWanted &&
@@ -157,7 +157,7 @@ void Connection::on_readable() {
     else
       frames_.receive({buffer, result.bytes});
     if (result.bytes < EventLoop::kScratchBytes ||
-        nghttp2_session_get_outbound_queue_size(context_.session.get()) > kQueuedFrames)
+        nghttp2_session_get_outbound_queue_size(context_.session.native_handle()) > kQueuedFrames)
       break;
   }
   run_state_machine();
@@ -179,7 +179,7 @@ void Connection::on_timer() {
   socket_.enforce_write_timeout(may_be_slow ? 0 : context_.limits.write_rate_bytes);
   if (exchanges_.empty() && !is_finished_ &&
       context_.loop.now_ms() >= idle_since_ms_ + context_.limits.idle_timeout_ms) {
-    context_.host.on_timeout_without_response(ConnectionHost::TimeoutKind::kIdle);
+    context_.host.on_timeout_without_response(ServerConnectionOwner::TimeoutKind::kIdle);
     context_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
   }
   run_state_machine();
@@ -258,7 +258,7 @@ void Connection::update_stream_limit() {
   const std::size_t streams = is_overloaded ? std::min(all, std::max(all / 4, kMinAdvertisedStreams)) : all;
   const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
                                        static_cast<std::uint32_t>(streams)};
-  nghttp2_submit_settings(context_.session.get(), NGHTTP2_FLAG_NONE, &setting, 1);
+  nghttp2_submit_settings(context_.session.native_handle(), NGHTTP2_FLAG_NONE, &setting, 1);
 }
 
 std::size_t Connection::buffered_body_bytes() const {
@@ -289,8 +289,8 @@ void Connection::close_or_update_poll_events() {
     return context_.host.on_connection_closed(*this);
   }
   const auto owes = [](const auto& exchange) { return exchange->response_sender().has_unsent_data(); };
-  socket_.update_progress_and_events(!exchanges_.empty() && socket_.is_send_window_closed() &&
-                                     std::any_of(exchanges_.begin(), exchanges_.end(), owes));
+  socket_.update_write_timeout_and_polling(!exchanges_.empty() && socket_.is_send_window_closed() &&
+                                           std::any_of(exchanges_.begin(), exchanges_.end(), owes));
   if (exchanges_.empty() && !is_finished_)
     schedule_deadline_check(idle_since_ms_ + context_.limits.idle_timeout_ms);
 }

@@ -15,13 +15,13 @@
 
 namespace meridian::http::h2 {
 
-// The server side of an HTTP/2 connection. Owned by its ConnectionHost and used on one event loop.
+// The server side of an HTTP/2 connection. Owned by its ServerConnectionOwner and used on one event loop.
 //
 // All work happens in run_state_machine(). Only the event loop calls it: on stream readiness, on a deadline,
 // or through the deferred callback `soon_`. It repeats two steps: the exchanges with pending work call their
 // handlers, and then all resulting frames are written together.
 //
-// The ConnectionHost may destroy the connection in any callback.
+// The ServerConnectionOwner may destroy the connection in any callback.
 class Connection final : public ServerConnection,
                          private StreamHandler,
                          private ConnectionContext::Owner,
@@ -29,7 +29,7 @@ class Connection final : public ServerConnection,
  public:
   // Creates the connection. `early` holds bytes that were already read from the stream.
   Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-             const Limits& h2_limits, ConnectionHost& host, std::string_view early);
+             const Http2Limits& h2_limits, ServerConnectionOwner& host, std::string_view early);
   ~Connection() override;
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -38,9 +38,9 @@ class Connection final : public ServerConnection,
   void drain() override;
   void announce_shutdown(std::int64_t left_ms) override;
   std::size_t buffered_body_bytes() const override;
-  bool idle() const override { return exchanges_.empty() && context_.session.pending_output_bytes() == 0; }
+  bool is_idle() const override { return exchanges_.empty() && context_.session.pending_output_bytes() == 0; }
   std::optional<std::int64_t> idle_since_ms() const override {
-    return idle() ? std::optional(idle_since_ms_) : std::nullopt;
+    return is_idle() ? std::optional(idle_since_ms_) : std::nullopt;
   }
   std::uint64_t collect_received_byte_count() override { return std::exchange(context_.received_bytes, 0); }
 

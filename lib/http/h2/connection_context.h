@@ -40,18 +40,18 @@ struct ConnectionContext {
   // request could finish.
   void update_connection_window() {
     if (waiting_body_readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
-    window.submit_window_update(session.get(), 0);
+    window.submit_window_update(session.native_handle(), 0);
   }
   void report_bad_message(BadMessageReason bad) { static_cast<void>(error_page_for(bad)); }
   std::string_view error_page_for(BadMessageReason bad) {
-    return host.on_bad_request({bad_message_status(bad), bad_message_name(bad)}, stream->peer());
+    return host.on_bad_request({bad_message_status(bad), reason_token(bad)}, stream->peer_address());
   }
 
   EventLoop& loop;
-  ConnectionHost& host;
+  ServerConnectionOwner& host;
   Owner& owner;
   const ServerLimits limits;
-  const Limits h2_limits;
+  const Http2Limits h2_limits;
   std::unique_ptr<Stream> stream;
   Session session;
   ReceiveWindow window;

@@ -18,7 +18,7 @@ constexpr std::uint64_t kSavedBudgets = 100;
 
 }  // namespace
 
-FrameDispatcher::FrameDispatcher(ConnectionContext& context, Owner& owner, const Limits& limits,
+FrameDispatcher::FrameDispatcher(ConnectionContext& context, Owner& owner, const Http2Limits& limits,
                                  std::int64_t now_ms)
     : context_(context),
       owner_(owner),
@@ -47,11 +47,12 @@ void FrameDispatcher::receive(std::string_view bytes) {
 }
 
 // Enforces the rules of RFC 9113 sections 5.1 and 5.3 that nghttp2 omits.
-void FrameDispatcher::validate_frame(const FrameStart& frame) {
+void FrameDispatcher::validate_frame(const PeekedFrameHeader& frame) {
   const std::int32_t id = frame.stream_id;
   if (frame.type == NGHTTP2_DATA) {
     if (was_closed_by_client(id))
-      nghttp2_submit_rst_stream(context_.session.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_STREAM_CLOSED);
+      nghttp2_submit_rst_stream(context_.session.native_handle(), NGHTTP2_FLAG_NONE, id,
+                                NGHTTP2_STREAM_CLOSED);
     else if (frame.length > 0)
       return;
   } else if (frame.type == NGHTTP2_HEADERS && was_closed_by_client(id)) {
@@ -76,7 +77,7 @@ bool FrameDispatcher::was_closed_by_client(std::int32_t stream_id) {
 
 // Handles PRIORITY_UPDATE (RFC 9218 section 7.1) here, because nghttp2 would allocate a stream for each one
 // that precedes its request.
-void FrameDispatcher::update_priority(const FrameStart& frame) {
+void FrameDispatcher::update_priority(const PeekedFrameHeader& frame) {
   if (frame.length < 4) return set_connection_error(BadMessageReason::kH2Protocol, NGHTTP2_FRAME_SIZE_ERROR);
   const std::int32_t id = read_stream_id(frame.payload);
   if (frame.stream_id != 0 || id == 0)
@@ -106,8 +107,8 @@ void FrameDispatcher::charge_reset_budget() {
 ServerExchange* FrameDispatcher::find_exchange(std::int32_t stream_id) {
   if (stream_id != found_id_) {
     found_id_ = stream_id;
-    found_ =
-        static_cast<ServerExchange*>(nghttp2_session_get_stream_user_data(context_.session.get(), stream_id));
+    found_ = static_cast<ServerExchange*>(
+        nghttp2_session_get_stream_user_data(context_.session.native_handle(), stream_id));
   }
   return found_;
 }
@@ -116,7 +117,7 @@ void FrameDispatcher::on_headers_begin(const nghttp2_frame& frame) {
   if (frame.hd.type != NGHTTP2_HEADERS || frame.headers.cat != NGHTTP2_HCAT_REQUEST) return;
   found_id_ = last_opened_id_ = frame.hd.stream_id;
   found_ = &owner_.open_exchange(found_id_);
-  nghttp2_session_set_stream_user_data(context_.session.get(), found_id_, found_);
+  nghttp2_session_set_stream_user_data(context_.session.native_handle(), found_id_, found_);
   control_frames_.add_credit(kFramesForRequest);
   if (found_id_ == early_id_) found_->on_priority(early_priority_);
 }

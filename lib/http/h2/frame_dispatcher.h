@@ -23,7 +23,7 @@ class FrameDispatcher final : public SessionListener {
     ~Owner() = default;
   };
   // The connection context is not accessed until receive(), so it may still be under construction.
-  FrameDispatcher(ConnectionContext& context, Owner& owner, const Limits& limits, std::int64_t now_ms);
+  FrameDispatcher(ConnectionContext& context, Owner& owner, const Http2Limits& limits, std::int64_t now_ms);
 
   void receive(std::string_view bytes);
   void record_exchange_end(const ServerExchange& exchange);
@@ -48,9 +48,9 @@ class FrameDispatcher final : public SessionListener {
   void on_stream_closed(std::int32_t stream_id, std::uint32_t error_code) override;
 
   ServerExchange* find_exchange(std::int32_t stream_id);
-  void validate_frame(const FrameStart& frame);
+  void validate_frame(const PeekedFrameHeader& frame);
   bool was_closed_by_client(std::int32_t stream_id);
-  void update_priority(const FrameStart& frame);
+  void update_priority(const PeekedFrameHeader& frame);
   void record_sent_reset(const nghttp2_rst_stream& frame);
   void charge_reset_budget();
 

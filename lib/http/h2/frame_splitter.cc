@@ -24,7 +24,7 @@ FrameSplitter::Segment FrameSplitter::next_segment(std::string_view input) {
   if (left_ == 0) {
     if (!buffer_frame_start(kFrameHeadBytes, input, cut.bytes)) return cut;
     const std::string_view bytes(start_.data(), start_.size());
-    FrameStart start;
+    PeekedFrameHeader start;
     start.length = big_endian(bytes.substr(0, 3));
     start.type = static_cast<std::uint8_t>(bytes[3]);
     start.stream_id = read_stream_id(bytes.substr(5));

@@ -11,7 +11,7 @@ namespace meridian::http::h2 {
 // The client connection preface (RFC 9113 section 3.4).
 inline constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-struct FrameStart {
+struct PeekedFrameHeader {
   std::size_t length = 0;
   std::uint8_t type = 0;
   std::int32_t stream_id = 0;
@@ -28,8 +28,8 @@ std::int32_t read_stream_id(std::string_view bytes);
 class FrameSplitter {
  public:
   struct Segment {
-    std::size_t bytes = 0;            // input bytes consumed, never past the end of a frame
-    std::optional<FrameStart> start;  // set once per frame, when its header is complete
+    std::size_t bytes = 0;                   // input bytes consumed, never past the end of a frame
+    std::optional<PeekedFrameHeader> start;  // set once per frame, when its header is complete
   };
   // Scans up to the next frame boundary. `input` must not be empty.
   Segment next_segment(std::string_view input);

@@ -139,7 +139,7 @@ bool MessageValidator::on_data(std::size_t bytes) {
   return has_head_ && body_bytes_ <= content_length_.value_or(body_bytes_);
 }
 
-bool MessageValidator::on_stream_end() const {
+bool MessageValidator::is_valid_at_end_of_stream() const {
   return has_head_ && body_bytes_ == content_length_.value_or(body_bytes_);
 }
 

@@ -17,10 +17,10 @@ class MessageValidator {
   explicit MessageValidator(Kind kind) : kind_(kind) {}
 
   FieldResult on_field(std::string_view name, std::string_view value);
-  // on_fields_end(), on_data() and on_stream_end() each return false if the message is malformed.
+  // on_fields_end(), on_data() and is_valid_at_end_of_stream() each return false if the message is malformed.
   bool on_fields_end(bool ends_stream);
   bool on_data(std::size_t bytes);
-  bool on_stream_end() const;
+  bool is_valid_at_end_of_stream() const;
 
  private:
   bool accept_pseudo_field(std::string_view name, std::string_view value);

@@ -9,11 +9,12 @@ std::optional<Priority> parse_priority(std::string_view text) {
   const std::optional<sf::Dictionary> members = sf::parse_dictionary(text);
   if (!members) return std::nullopt;
   Priority priority;
-  const sf::Member* const urgency = sf::find(*members, "u");
-  if (urgency != nullptr && !urgency->is_inner_list && urgency->value.is(sf::BareItem::Type::kInteger) &&
-      urgency->value.number() >= 0 && urgency->value.number() <= 7)
+  const sf::ItemOrInnerList* const urgency = sf::find(*members, "u");
+  if (urgency != nullptr && !urgency->is_inner_list &&
+      urgency->value.has_type(sf::BareItem::Type::kInteger) && urgency->value.number() >= 0 &&
+      urgency->value.number() <= 7)
     priority.urgency = static_cast<std::uint32_t>(urgency->value.number());
-  const sf::Member* const incremental = sf::find(*members, "i");
+  const sf::ItemOrInnerList* const incremental = sf::find(*members, "i");
   priority.is_incremental =
       incremental != nullptr && !incremental->is_inner_list && incremental->value.is_true();
   return priority;

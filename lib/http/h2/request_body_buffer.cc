@@ -9,7 +9,7 @@ namespace meridian::http::h2 {
 RequestBodyBuffer::~RequestBodyBuffer() {
   if (is_wanted_) --context_.waiting_body_readers;
   context_.window.on_bytes_discarded(window_.buffered_bytes());
-  context_.header_memory.remove(trailers_.size());
+  context_.header_memory.release_bytes(trailers_.size());
 }
 
 void RequestBodyBuffer::append_data(std::string_view bytes) {
@@ -26,18 +26,18 @@ void RequestBodyBuffer::append_data(std::string_view bytes) {
 }
 
 bool RequestBodyBuffer::add_trailer(std::string_view name, std::string_view value) {
-  if (!trailer_count_.add(name, value, context_.limits))
+  if (!trailer_count_.count_and_check_field(name, value, context_.limits))
     return !trailer_count_.exceeds_hard_limit(context_.limits);
   const std::size_t before = trailers_.size();
   append_field(trailers_, name, value);
-  context_.header_memory.add(trailers_.size() - before);
+  context_.header_memory.charge_bytes(trailers_.size() - before);
   // Always allow small trailers, even if request headers have used up the connection's limit on header
   // memory.
   return trailers_.size() <= 1024 || !context_.header_memory.is_full();
 }
 
 void RequestBodyBuffer::update_stream_window() const {
-  if (!has_ended_) window_.submit_window_update(context_.session.get(), stream_id_);
+  if (!has_ended_) window_.submit_window_update(context_.session.native_handle(), stream_id_);
 }
 
 std::optional<BadMessageReason> RequestBodyBuffer::exceeded_limit() const {
@@ -50,7 +50,7 @@ void RequestBodyBuffer::request_next_piece() {
   if (!std::exchange(is_wanted_, true)) ++context_.waiting_body_readers;
 }
 
-RequestBodyBuffer::Piece RequestBodyBuffer::pop_piece() {
+RequestBodyBuffer::Piece RequestBodyBuffer::pop_body_chunk() {
   const std::int64_t now_ms = context_.loop.now_ms();
   Piece piece;
   if (!pieces_.empty()) {

@@ -52,7 +52,7 @@ class RequestBodyBuffer {
     bool is_last = false;
     FieldList trailers;  // trailer fields; the views point into the RequestBodyBuffer
   };
-  Piece pop_piece();
+  Piece pop_body_chunk();
 
   // Checks the body timeout and minimum rate while the reader is waiting, and schedules the next check.
   // Returns the violated limit, if any.

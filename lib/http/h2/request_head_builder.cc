@@ -34,7 +34,8 @@ std::shared_ptr<const std::string> HeaderMemoryBudget::intern_value(SharedHeader
   return last;
 }
 
-bool HeaderLimitChecker::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
+bool HeaderLimitChecker::count_and_check_field(std::string_view name, std::string_view value,
+                                               const ServerLimits& limits) {
   constexpr std::size_t kOverheadBytes = 32;  // per-field overhead (RFC 9113 section 6.5.2)
   read_bytes_ += name.size() + value.size() + kOverheadBytes;
   if (excess_) return false;
@@ -66,7 +67,7 @@ RequestHeadBuilder::RequestHeadBuilder(HeaderMemoryBudget& memory) : memory_(mem
 }
 
 RequestHeadBuilder::~RequestHeadBuilder() {
-  memory_.remove(counted_bytes_);
+  memory_.release_bytes(counted_bytes_);
   std::vector<Buffers>& spare = buffer_pool();
   if (spare.size() == kMaxSpareBuffers || buffers_.text.capacity() > kSpareTextBytes ||
       buffers_.placed.capacity() > kSpareFields)
@@ -84,8 +85,9 @@ RequestHeadBuilder::TextRange RequestHeadBuilder::store_text(std::string_view te
   return place;
 }
 
-bool RequestHeadBuilder::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
-  if (!count_.add(name, value, limits)) return !count_.exceeds_hard_limit(limits);
+bool RequestHeadBuilder::add_field(std::string_view name, std::string_view value,
+                                   const ServerLimits& limits) {
+  if (!count_.count_and_check_field(name, value, limits)) return !count_.exceeds_hard_limit(limits);
   value = trim(value);
   if (name.starts_with(':')) {
     const Pseudo which = name == ":method"      ? kMethod
@@ -122,7 +124,7 @@ std::optional<BadMessageReason> RequestHeadBuilder::finish(std::string_view sche
   if (!bad) bad = check_body_headers(limits);
   if (bad) {
     // Preserve a HEAD method, so that the error response has no body.
-    const bool is_head = view(pseudo_[kMethod]) == "HEAD";
+    const bool is_head = stored_text(pseudo_[kMethod]) == "HEAD";
     const Buffers dropped = std::exchange(buffers_, {});
     buffers_.head.method = is_head ? Method::kHead : Method::kGet;
     crumbs_.clear();
@@ -132,7 +134,7 @@ std::optional<BadMessageReason> RequestHeadBuilder::finish(std::string_view sche
     return bad;
   }
   counted_bytes_ = buffers_.text.size() + buffers_.placed.size() * (sizeof(Field) + sizeof(StoredField));
-  memory_.add(counted_bytes_);
+  memory_.charge_bytes(counted_bytes_);
   return std::nullopt;
 }
 
@@ -140,7 +142,7 @@ void RequestHeadBuilder::convert_to_websocket_upgrade() {
   is_websocket_ = true;
   pseudo_[kMethod] = store_text("GET");
   std::erase_if(buffers_.placed, [this](const StoredField& field) {
-    return equals_ignoring_case(view(field.name), kWebSocketKeyField);
+    return equals_ignoring_case(stored_text(field.name), kWebSocketKeyField);
   });
   buffers_.placed.push_back({FieldId::kConnection, {}, store_text("upgrade")});
   buffers_.placed.push_back({FieldId::kUpgrade, {}, store_text("websocket")});
@@ -150,23 +152,24 @@ void RequestHeadBuilder::convert_to_websocket_upgrade() {
 
 std::optional<BadMessageReason> RequestHeadBuilder::make_head(std::string_view scheme) {
   if (pseudo_[kProtocol].size != 0) {
-    if (!equals_ignoring_case(view(pseudo_[kProtocol]), "websocket")) return BadMessageReason::kH2Connect;
+    if (!equals_ignoring_case(stored_text(pseudo_[kProtocol]), "websocket"))
+      return BadMessageReason::kH2Connect;
     convert_to_websocket_upgrade();
   }
   if (buffers_.text.capacity() > kSpareTextBytes) buffers_.text.shrink_to_fit();
   RequestHead& head = buffers_.head;
   head.version = Version::kHttp2;
-  head.method_name = view(pseudo_[kMethod]);
+  head.method_name = stored_text(pseudo_[kMethod]);
   head.method = parse_method(head.method_name);
   // Take the scheme from the connection, as in HTTP/1.1. Ignore :scheme, because a load balancer sets it to
   // the scheme that its own client used.
   head.scheme = scheme;
-  head.authority = view(pseudo_[kAuthority]);
-  head.path = view(pseudo_[kPath]);
+  head.authority = stored_text(pseudo_[kAuthority]);
+  head.path = stored_text(pseudo_[kPath]);
   for (const StoredField& field : buffers_.placed) {
     const bool is_shared = field.id == FieldId::kAuthorization && !head.fields.has(field.id);
-    head.fields.add(field.id, field.id == FieldId::kOther ? view(field.name) : field_name(field.id),
-                    is_shared ? std::string_view(*credentials_) : view(field.value));
+    head.fields.add(field.id, field.id == FieldId::kOther ? stored_text(field.name) : field_name(field.id),
+                    is_shared ? std::string_view(*credentials_) : stored_text(field.value));
   }
   if (!crumbs_.empty()) {
     cookies_ = memory_.intern_value(HeaderMemoryBudget::kCookies, crumbs_);
@@ -186,7 +189,7 @@ std::optional<BadMessageReason> RequestHeadBuilder::check_target() {
   else if (!is_same_authority(head.authority, head.fields.value(FieldId::kHost), head.scheme))
     return BadMessageReason::kHostMismatch;
   if (head.method == Method::kConnect) return std::nullopt;
-  const std::string_view named = view(pseudo_[kScheme]);
+  const std::string_view named = stored_text(pseudo_[kScheme]);
   if (!equals_ignoring_case(named, "https") && !equals_ignoring_case(named, "http"))
     return BadMessageReason::kMisdirected;
   // nghttp2 has already checked that an http(s) path starts with a slash or is the "*" of OPTIONS.

@@ -21,8 +21,8 @@ class HeaderMemoryBudget {
   static constexpr std::size_t kMaxBytes = std::size_t{512} << 10U;
 
   bool is_full();
-  void add(std::size_t bytes) { bytes_ += bytes; }
-  void remove(std::size_t bytes) { bytes_ -= bytes; }
+  void charge_bytes(std::size_t bytes) { bytes_ += bytes; }
+  void release_bytes(std::size_t bytes) { bytes_ -= bytes; }
   enum SharedHeader : std::uint8_t { kCookies, kCredentials, kSharedCount };
   std::shared_ptr<const std::string> intern_value(SharedHeader kind, std::string_view value);
 
@@ -39,7 +39,7 @@ class HeaderLimitChecker {
     return 4 * (limits.request_line_bytes + limits.header_bytes);
   }
   // Counts a field. Returns false if this field or an earlier one exceeded a limit.
-  bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
+  bool count_and_check_field(std::string_view name, std::string_view value, const ServerLimits& limits);
   std::optional<BadMessageReason> exceeded_limit() const { return excess_; }
   bool exceeds_hard_limit(const ServerLimits& limits) const { return read_bytes_ > hard_limit_bytes(limits); }
 
@@ -62,13 +62,13 @@ class RequestHeadBuilder {
   RequestHeadBuilder& operator=(const RequestHeadBuilder&) = delete;
 
   // Adds a field that nghttp2 has validated. Returns false if the header block is far over the limit.
-  bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
+  bool add_field(std::string_view name, std::string_view value, const ServerLimits& limits);
   // Builds and validates the request head after the last field. `scheme` is the connection's scheme. On
   // error, returns the reason and discards the fields.
   std::optional<BadMessageReason> finish(std::string_view scheme, const ServerLimits& limits);
 
   const RequestHead& head() const { return buffers_.head; }
-  std::optional<std::uint64_t> length() const { return length_; }
+  std::optional<std::uint64_t> content_length() const { return length_; }
   bool expects_continue() const { return expects_continue_; }
   bool is_websocket() const { return is_websocket_; }
   // Returns true if Content-Type denotes gRPC. Valid even if the request was rejected.
@@ -96,7 +96,9 @@ class RequestHeadBuilder {
   static std::vector<Buffers>& buffer_pool();
 
   TextRange store_text(std::string_view text);
-  std::string_view view(TextRange place) const { return {buffers_.text.data() + place.at, place.size}; }
+  std::string_view stored_text(TextRange place) const {
+    return {buffers_.text.data() + place.at, place.size};
+  }
   void convert_to_websocket_upgrade();
   std::optional<BadMessageReason> make_head(std::string_view scheme);
   std::optional<BadMessageReason> check_target();

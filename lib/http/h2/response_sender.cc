@@ -52,7 +52,7 @@ void ResponseSender::set_client_priority(std::optional<Priority> priority) {
 
 void ResponseSender::apply_priority(Priority priority) {
   const nghttp2_extpri value{priority.urgency, priority.is_incremental ? 1 : 0};
-  nghttp2_session_change_extpri_stream_priority(context_.session.get(), stream_id_, &value, 1);
+  nghttp2_session_change_extpri_stream_priority(context_.session.native_handle(), stream_id_, &value, 1);
 }
 
 void ResponseSender::send_1xx_response(int status, std::string_view block) {
@@ -60,8 +60,8 @@ void ResponseSender::send_1xx_response(int status, std::string_view block) {
   HeaderNvList& fields = scratch_header_list();
   fields.add(":status", code.view());
   fields.add_header_block(block);
-  nghttp2_submit_headers(context_.session.get(), NGHTTP2_FLAG_NONE, stream_id_, nullptr, fields.data(),
-                         fields.size(), nullptr);
+  nghttp2_submit_headers(context_.session.native_handle(), NGHTTP2_FLAG_NONE, stream_id_, nullptr,
+                         fields.data(), fields.size(), nullptr);
 }
 
 void ResponseSender::begin_response(const OutgoingResponseHead& start, bool to_head) {
@@ -88,7 +88,7 @@ void ResponseSender::submit_head(std::span<const std::string_view> blocks, bool 
   if (length_) fields.add("content-length", length.view());
   if (!ends_stream && !has_priority_) apply_priority(priority_for_content_type(type));
   const nghttp2_data_provider body = Session::data_provider_for(*this);
-  nghttp2_submit_response(context_.session.get(), stream_id_, fields.data(), fields.size(),
+  nghttp2_submit_response(context_.session.native_handle(), stream_id_, fields.data(), fields.size(),
                           ends_stream ? nullptr : &body);
 }
 
@@ -127,7 +127,7 @@ void ResponseSender::submit_pending_frames() {
   }
   if (is_deferred_ && has_unsent_data()) {
     is_deferred_ = false;
-    nghttp2_session_resume_data(context_.session.get(), stream_id_);
+    nghttp2_session_resume_data(context_.session.native_handle(), stream_id_);
   }
 }
 
@@ -149,8 +149,8 @@ BodySource::NextChunk ResponseSender::peek_next_chunk(std::size_t max_bytes) {
   if (next.is_last && !trailers_.empty()) {
     HeaderNvList& fields = scratch_header_list();
     fields.add_header_block(trailers_);
-    next.has_trailers =
-        nghttp2_submit_trailer(context_.session.get(), stream_id_, fields.data(), fields.size()) == 0;
+    next.has_trailers = nghttp2_submit_trailer(context_.session.native_handle(), stream_id_, fields.data(),
+                                               fields.size()) == 0;
   }
   return next;
 }
@@ -172,7 +172,7 @@ void ResponseSender::record_frame_sent(const nghttp2_frame& frame) {
   is_fully_sent_ = (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
 }
 
-std::optional<std::int64_t> ResponseSender::due_stall_duration_ms() {
+std::optional<std::int64_t> ResponseSender::stall_ms_if_report_due() {
   if (queue_.empty()) return std::nullopt;
   const std::int64_t now_ms = context_.loop.now_ms();
   const bool is_due = now_ms >= stall_ms_;
@@ -181,13 +181,13 @@ std::optional<std::int64_t> ResponseSender::due_stall_duration_ms() {
   return is_due ? std::optional(now_ms - moved_ms_) : std::nullopt;
 }
 
-std::optional<ConnectionHost::TimeoutKind> ResponseSender::check_write_timeout() {
+std::optional<ServerConnectionOwner::TimeoutKind> ResponseSender::check_write_timeout() {
   if (!has_unsent_data()) return std::nullopt;
   const ServerLimits& limits = context_.limits;
   const std::int64_t now_ms = context_.loop.now_ms();
   // Do not blame the client while this stream's window is open: the stream is then waiting for more urgent
   // streams, or for the connection, which has its own timeout.
-  if (nghttp2_session_get_stream_remote_window_size(context_.session.get(), stream_id_) > 0)
+  if (nghttp2_session_get_stream_remote_window_size(context_.session.native_handle(), stream_id_) > 0)
     progress_.stop_waiting();
   progress_.start_waiting(now_ms);
   const auto broken = progress_.check_timeout(now_ms, limits.write_timeout_ms,

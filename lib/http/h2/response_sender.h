@@ -43,15 +43,15 @@ class ResponseSender final : private BodySource {
   bool has_unsent_data() const { return !is_fully_sent_ && (is_finished_ || !queue_.empty()); }
   bool is_event_stream() const { return is_event_stream_; }
   std::size_t queued_bytes() const { return queue_.size(); }
-  std::uint64_t frame_bytes() const { return frame_bytes_; }
+  std::uint64_t sent_frame_bytes() const { return frame_bytes_; }
   std::uint64_t body_bytes() const { return body_bytes_; }
 
   // If it is time to call the handler's on_stalled(), returns how long the queued body has made no progress.
   // Otherwise returns nullopt.
-  std::optional<std::int64_t> due_stall_duration_ms();
+  std::optional<std::int64_t> stall_ms_if_report_due();
   // Checks whether the client has kept this stream's flow-control window closed for too long. Returns the
   // kind of timeout that expired, or nullopt if none did.
-  std::optional<ConnectionHost::TimeoutKind> check_write_timeout();
+  std::optional<ServerConnectionOwner::TimeoutKind> check_write_timeout();
 
  private:
   // Implementation of BodySource.

@@ -17,7 +17,8 @@ constexpr std::int64_t kGraceMs = 2000;
 class VersionNegotiator final : public ServerConnection, private StreamHandler {
  public:
   VersionNegotiator(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-                    const Limits& h2_limits, ConnectionHost& host, VersionNegotiatedCallback on_chosen)
+                    const Http2Limits& h2_limits, ServerConnectionOwner& host,
+                    VersionNegotiatedCallback on_chosen)
       : loop_(loop),
         stream_(std::move(stream)),
         limits_(limits),
@@ -36,7 +37,7 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
     timer_.arm(std::min(limits_.idle_timeout_ms, kGraceMs));
   }
   void announce_shutdown(std::int64_t left_ms) override { end_ms_ = loop_.now_ms() + left_ms; }
-  bool idle() const override { return true; }
+  bool is_idle() const override { return true; }
   std::optional<std::int64_t> idle_since_ms() const override { return since_ms_; }
   std::uint64_t collect_received_byte_count() override { return 0; }
 
@@ -44,7 +45,7 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
   // Chooses the HTTP version from ALPN (the TLS handshake is complete by now) or from the first bytes. A
   // failed stream goes to an HTTP/1.1 connection, which closes it.
   void on_readable() override {
-    if (const TlsInfo* const tls = stream_->tls()) return choose(tls->alpn == "h2");
+    if (const TlsInfo* const tls = stream_->tls_info()) return choose(tls->alpn == "h2");
     char bytes[kPreface.size()];
     const IoResult result = stream_->read(bytes, sizeof bytes - early_.size());
     if (result.kind == IoResult::Kind::kWouldBlock) return;
@@ -70,7 +71,7 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
   }
 
   void give_up() {
-    if (!is_draining_) host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kIdle);
+    if (!is_draining_) host_.on_timeout_without_response(ServerConnectionOwner::TimeoutKind::kIdle);
     stream_.reset();
     host_.on_connection_closed(*this);
   }
@@ -78,8 +79,8 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
   EventLoop& loop_;
   std::unique_ptr<Stream> stream_;
   const ServerLimits limits_;
-  const Limits own_limits_;
-  ConnectionHost& host_;
+  const Http2Limits own_limits_;
+  ServerConnectionOwner& host_;
   VersionNegotiatedCallback on_chosen_;
   Timer timer_;
   const std::int64_t since_ms_;
@@ -91,8 +92,9 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
 }  // namespace
 
 std::unique_ptr<ServerConnection> negotiate_http_version(EventLoop& loop, std::unique_ptr<Stream> stream,
-                                                         const ServerLimits& limits, const Limits& h2_limits,
-                                                         ConnectionHost& host,
+                                                         const ServerLimits& limits,
+                                                         const Http2Limits& h2_limits,
+                                                         ServerConnectionOwner& host,
                                                          VersionNegotiatedCallback on_chosen) {
   return std::make_unique<VersionNegotiator>(loop, std::move(stream), limits, h2_limits, host,
                                              std::move(on_chosen));

@@ -26,8 +26,8 @@ void ServerExchange::set_handler(ExchangeHandler* handler) {
 // cannot read chunked bodies.
 std::optional<std::uint64_t> ServerExchange::request_content_length() const {
   if (!has_body_) return std::nullopt;
-  return fields_.length() || fields_.has_grpc_content_type() ? fields_.length()
-                                                             : request_body_.complete_body_size();
+  return fields_.content_length() || fields_.has_grpc_content_type() ? fields_.content_length()
+                                                                     : request_body_.complete_body_size();
 }
 
 void ServerExchange::read_body() {
@@ -84,7 +84,7 @@ std::size_t ServerExchange::withdraw_unsent_body(std::size_t bytes) {
 
 void ServerExchange::reset_stream(std::uint32_t error_code) {
   if (is_closed_ || std::exchange(is_reset_, true)) return;
-  nghttp2_submit_rst_stream(context_.session.get(), NGHTTP2_FLAG_NONE, stream_id_, error_code);
+  nghttp2_submit_rst_stream(context_.session.native_handle(), NGHTTP2_FLAG_NONE, stream_id_, error_code);
   context_.owner.schedule_exchange(*this);
 }
 

@@ -24,9 +24,9 @@ class ServerExchange final : public Exchange {
   const RequestHead& request() const override { return fields_.head(); }
   void set_handler(ExchangeHandler* handler) override;
   EventLoop& loop() override { return context_.loop; }
-  const SocketAddress& peer_address() const override { return context_.stream->peer(); }
-  const SocketAddress& local_address() const override { return context_.stream->local(); }
-  const TlsInfo* tls() const override { return context_.stream->tls(); }
+  const SocketAddress& peer_address() const override { return context_.stream->peer_address(); }
+  const SocketAddress& local_address() const override { return context_.stream->local_address(); }
+  const TlsInfo* tls() const override { return context_.stream->tls_info(); }
   std::unique_ptr<ConnectionData>& connection_data() override { return context_.data; }
   bool has_request_body() const override { return has_body_; }
   std::optional<std::uint64_t> request_content_length() const override;
@@ -43,7 +43,7 @@ class ServerExchange final : public Exchange {
   void truncate_response() override { abort(); }
   void close_after_response() override {}
   Tunnel upgrade(const OutgoingResponseHead& start) override;
-  std::uint64_t bytes_sent() const override { return response_sender_.frame_bytes(); }
+  std::uint64_t bytes_sent() const override { return response_sender_.sent_frame_bytes(); }
   std::uint64_t body_bytes_sent() const override { return response_sender_.body_bytes(); }
   std::uint64_t collect_received_byte_count() override { return std::exchange(context_.received_bytes, 0); }
   std::int64_t started_ms() const override { return started_ms_; }

@@ -17,7 +17,7 @@ constexpr std::int64_t kStopUploadMs = 1000;
 }  // namespace
 
 bool ServerExchange::on_field(std::string_view name, std::string_view value) {
-  if (phase_ == Phase::kFields ? fields_.add(name, value, context_.limits)
+  if (phase_ == Phase::kFields ? fields_.add_field(name, value, context_.limits)
                                : request_body_.add_trailer(name, value))
     return true;
   context_.report_bad_message(BadMessageReason::kHeaderTooLarge);
@@ -89,7 +89,7 @@ bool ServerExchange::run_next_action() {
     return true;
   }
   if (handler_ != nullptr && request_body_.has_deliverable_data()) {
-    const RequestBodyBuffer::Piece piece = request_body_.pop_piece();
+    const RequestBodyBuffer::Piece piece = request_body_.pop_body_chunk();
     handler_->on_request_body(piece.bytes, piece.is_last, piece.trailers);
     return true;
   }
@@ -112,7 +112,7 @@ bool ServerExchange::run_next_action() {
 // some clients end a GET with an empty DATA frame.
 void ServerExchange::dispatch_request() {
   phase_ = Phase::kRunning;
-  has_body_ = !is_websocket() && fields_.length() != 0U &&
+  has_body_ = !is_websocket() && fields_.content_length() != 0U &&
               (!request_body_.has_ended() || request_body_.has_received_data());
   expects_continue_ = has_body_ && fields_.expects_continue();
   // nghttp2 reads the Priority header only as a part of its own message validation.
@@ -149,7 +149,7 @@ void ServerExchange::send_error_response() {
 void ServerExchange::send_grpc_error(BadMessageReason bad) {
   std::string block;
   append_grpc_status(grpc_code_for_http_status(bad_message_status(bad)),
-                     "the request was refused: " + std::string(bad_message_name(bad)), block);
+                     "the request was refused: " + std::string(reason_token(bad)), block);
   if (response_sender_.has_begun()) return finish(block);
   append_field(block, "Content-Type", kGrpcType);
   const std::string_view blocks[] = {block};
@@ -160,7 +160,7 @@ void ServerExchange::send_grpc_error(BadMessageReason bad) {
 // Enforces the request body's timeouts. Once the response has started, a body without a length is exempt,
 // because it may be a bidirectional stream that pauses.
 void ServerExchange::check_request_body_timeouts() {
-  const bool has_length = fields_.length().has_value();
+  const bool has_length = fields_.content_length().has_value();
   if (has_body_ && !is_refused_ && (has_length || !response_sender_.has_begun()))
     reject_request(request_body_.check_timeouts(has_length));
 }
@@ -190,7 +190,7 @@ bool ServerExchange::check_deadlines() {
     reset_stream(NGHTTP2_CANCEL);
     return true;
   }
-  stalled_ms_ = response_sender_.due_stall_duration_ms();
+  stalled_ms_ = response_sender_.stall_ms_if_report_due();
   if (stalled_ms_) context_.owner.schedule_exchange(*this);
   return true;
 }

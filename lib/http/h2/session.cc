@@ -198,7 +198,8 @@ struct Session::ValidatingCallbacks : Callbacks {
     MessageValidator* const validator = find(self, frame->hd.stream_id);
     if (validator == nullptr) return 0;
     const bool is_last = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    if ((!is_headers || validator->on_fields_end(is_last)) && (!is_last || validator->on_stream_end()))
+    if ((!is_headers || validator->on_fields_end(is_last)) &&
+        (!is_last || validator->is_valid_at_end_of_stream()))
       return received(session, frame, self);
     reject(self, frame->hd.stream_id);
     return is_headers ? invalid(session, frame, NGHTTP2_ERR_HTTP_MESSAGING, self) : 0;

@@ -75,7 +75,7 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  nghttp2_session* get() const { return session_; }
+  nghttp2_session* native_handle() const { return session_; }
   static nghttp2_data_provider data_provider_for(BodySource& source);
 
   // Processes received bytes. Returns 0, or an nghttp2_error after which only terminate_with_goaway() and

@@ -62,9 +62,9 @@ class TunnelStream final : public Stream, private ExchangeHandler {
     if (!std::exchange(is_shut_, true) && exchange_ != nullptr) exchange_->finish();
   }
   void reset_on_close() override { resets_ = true; }
-  const TlsInfo* tls() const override { return nullptr; }
-  const SocketAddress& peer() const override { return peer_; }
-  const SocketAddress& local() const override { return local_; }
+  const TlsInfo* tls_info() const override { return nullptr; }
+  const SocketAddress& peer_address() const override { return peer_; }
+  const SocketAddress& local_address() const override { return local_; }
   std::size_t unacked_bytes() const override { return exchange_ == nullptr ? 0 : exchange_->queued_bytes(); }
   bool is_unfit_for_reuse() const override { return is_readable(); }
   int fd() const override { return -1; }
@@ -112,7 +112,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
 std::string make_websocket_key() {
   std::array<char, 16> bytes{};
   fill_random(bytes.data(), bytes.size());
-  return base64({bytes.data(), bytes.size()});
+  return to_base64({bytes.data(), bytes.size()});
 }
 
 bool translate_upgrade_response(const RequestHead& request, std::span<const std::string_view> blocks,
@@ -125,7 +125,7 @@ bool translate_upgrade_response(const RequestHead& request, std::span<const std:
   const Field* const key = request.fields.find(kWebSocketKeyField);
   const Field* const accept = fields.find(kAcceptField);
   if (key == nullptr || accept == nullptr ||
-      accept->value != base64(sha1(std::string(key->value).append(kSuffix))))
+      accept->value != to_base64(sha1(std::string(key->value).append(kSuffix))))
     return false;
   fields.remove(kAcceptField);
   fields.remove(FieldId::kContentLength);

@@ -31,12 +31,13 @@ class WriteProgressTracker {
   }
   // Returns kWrite if the client read nothing for `timeout_ms`, kWriteRate if it read less than `min_bytes`
   // per second, and nullopt otherwise.
-  std::optional<ConnectionHost::TimeoutKind> check_timeout(std::int64_t now_ms, std::int64_t timeout_ms,
-                                                           std::uint64_t min_bytes) {
-    if (now_ms - moved_ms_ >= timeout_ms) return ConnectionHost::TimeoutKind::kWrite;
+  std::optional<ServerConnectionOwner::TimeoutKind> check_timeout(std::int64_t now_ms,
+                                                                  std::int64_t timeout_ms,
+                                                                  std::uint64_t min_bytes) {
+    if (now_ms - moved_ms_ >= timeout_ms) return ServerConnectionOwner::TimeoutKind::kWrite;
     if (now_ms - since_ms_ < timeout_ms) return std::nullopt;
     if (bytes_ < min_bytes * static_cast<std::uint64_t>(now_ms - since_ms_) / 1000)
-      return ConnectionHost::TimeoutKind::kWriteRate;
+      return ServerConnectionOwner::TimeoutKind::kWriteRate;
     since_ms_ = now_ms;
     bytes_ = 0;
     return std::nullopt;

@@ -16,15 +16,15 @@
 namespace meridian::cli {
 namespace {
 
-CommandLine parse(std::vector<const char*> arguments) {
+ParsedCommandLine parse(std::vector<const char*> arguments) {
   arguments.insert(arguments.begin(), "meridian");
   return parse_command_line(static_cast<int>(arguments.size()), arguments.data());
 }
 
 TEST(Cli, CommandLines) {
-  const CommandLine purge =
+  const ParsedCommandLine purge =
       parse({"--output", "json", "purge", "--tag", "a", "--tag", "b", "--url", "http://h/", "--soft"});
-  EXPECT_EQ(purge.options.command, Options::Command::kPurge);
+  EXPECT_EQ(purge.options.command, CliOptions::Command::kPurge);
   EXPECT_TRUE(purge.options.json);
   EXPECT_EQ(purge.options.tags, (std::vector<std::string>{"a", "b"}));
   EXPECT_TRUE(purge.options.soft);
@@ -42,7 +42,7 @@ TEST(Cli, CommandLines) {
                                                                  {"state", "--at", "x"},
                                                                  {"--output", "xml", "state"}}) {
     EXPECT_EQ(parse(wrong).exit_status, 2);
-    EXPECT_EQ(parse(wrong).options.command, Options::Command::kNone);
+    EXPECT_EQ(parse(wrong).options.command, CliOptions::Command::kNone);
   }
 }
 
@@ -72,7 +72,7 @@ TEST(Cli, NamesWhatIsNoCommand) {
 }
 
 TEST(Cli, PurgeBodies) {
-  Options options;
+  CliOptions options;
   EXPECT_FALSE(build_purge_request_body(options));
   options.site = "shop";
   EXPECT_EQ(*build_purge_request_body(options), R"({"mode":"hard","targets":[{"site":"shop"}]})");
@@ -83,7 +83,7 @@ TEST(Cli, PurgeBodies) {
             R"({"mode":"soft","targets":[{"url":"http://h/\"x","site":"shop"},{"tag":"a","site":"shop"}]})");
   options.all = true;
   EXPECT_FALSE(build_purge_request_body(options));
-  Options everything;
+  CliOptions everything;
   everything.all = true;
   EXPECT_EQ(*build_purge_request_body(everything), R"({"mode":"hard","targets":[{"all":true}]})");
 }
@@ -168,7 +168,7 @@ TEST(Cli, OfLongPayloadsATableShowsTheBeginning) {
 // A name with a slip in it is no log that has nothing in it.
 TEST(Cli, WhatIsNotThereIsNotMoved) {
   const control::Folder folder;
-  Options options;
+  CliOptions options;
   options.from = "sqlite:" + folder / "typo.db";
   options.to = "sqlite:" + folder / "to.db";
   EXPECT_FALSE(migrate_store(options));

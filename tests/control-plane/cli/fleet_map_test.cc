@@ -27,7 +27,7 @@ TEST(FleetMap, AnotherDocumentHasTheLoadThatWasCounted) {
   map.load.apply_to_snapshot(map.snapshot);
   map.snapshot.regions.front().health = wire::RegionHealthState::kIll;
 
-  const FleetSteeringMap other = with_fleet_config(map, *fleet);
+  const FleetSteeringMap other = replace_fleet_config(map, *fleet);
   const geo::AreaId belgium = geo::find_area("BE").value();
   EXPECT_GT(other.snapshot.classes.front().demand[belgium], 5000);
   EXPECT_EQ(other.snapshot.classes.front().demand, map.snapshot.classes.front().demand);

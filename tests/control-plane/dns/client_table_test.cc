@@ -11,7 +11,7 @@ namespace {
 
 using Placed = ClientPrefixTable::LookupResult;
 
-// The address that a network of client_network_number() begins with.
+// The address that a network of client_subnet_number() begins with.
 dns::IpBytes first_of(std::uint64_t network, unsigned width) {
   dns::IpBytes ip;
   ip.size = width == kV4Bits ? 4 : 16;
@@ -29,11 +29,11 @@ TEST(ClientTable, TheSameAnswerForAllHasNoScope) {
 }
 
 TEST(ClientTable, ScopesAreTheWidestNetworksWithOneAnswer) {
-  const std::uint64_t begin = client_network_number(ip("192.0.2.0")),
-                      end = client_network_number(ip("192.0.4.0"));
+  const std::uint64_t begin = client_subnet_number(ip("192.0.2.0")),
+                      end = client_subnet_number(ip("192.0.4.0"));
   const AnswerRange v4[] = {{0, 1}, {begin, 2}, {begin + 1, 2}, {end, 1}};
   const AnswerRange v6[] = {
-      {0, 1}, {client_network_number(ip("2001:db8::")), 2}, {client_network_number(ip("2001:db9::")), 1}};
+      {0, 1}, {client_subnet_number(ip("2001:db8::")), 2}, {client_subnet_number(ip("2001:db9::")), 1}};
   const ClientPrefixTable table(v4, v6);
   EXPECT_EQ(table.find(ip("192.0.1.255")), (Placed{1, 23}));
   EXPECT_EQ(table.find(ip("192.0.2.1")), (Placed{2, 23}));

@@ -8,9 +8,9 @@
 namespace meridian::name_server {
 namespace {
 
-using dns::Name;
+using dns::DomainName;
 using dns::Rcode;
-using dns::Record;
+using dns::ResourceRecord;
 using dns::Type;
 using dns::testing::Asked;
 using dns::testing::Found;
@@ -21,11 +21,11 @@ using dns::testing::records_of;
 constexpr std::string_view kSecret = "e5e973e5a6b2a43f48e7dc849e37bfcf";
 constexpr std::uint32_t kNow_s = 1559731985;
 
-Name name(std::string_view text) { return *Name::parse(text); }
-Record record(std::string_view owner, Type type, std::string_view text) {
+DomainName name(std::string_view text) { return *DomainName::parse(text); }
+ResourceRecord record(std::string_view owner, Type type, std::string_view text) {
   return {name(owner), type, 60, *dns::parse_record_data(type, text)};
 }
-std::uint64_t network(std::string_view text) { return client_network_number(ip(text)); }
+std::uint64_t network(std::string_view text) { return client_subnet_number(ip(text)); }
 
 // cdn.test with the site `shop`, whose region west serves 192.0.2.0/24, and east all others.
 Zone::Contents contents() {
@@ -45,8 +45,8 @@ Zone::Contents contents() {
                             {network("192.0.2.0"), 2},
                             {network("192.0.3.0"), 1}};
   const AnswerRange v6[] = {{0, 1}};
-  SteeredAddresses steered{{std::make_shared<ClientRouter>(ClientPrefixTable(v4, v6)), 1, {dns::Answer()}},
-                           {}};
+  GeoDnsAnswers steered{
+      {std::make_shared<ClientRouter>(ClientPrefixTable(v4, v6)), 1, {dns::EncodedRecordSections()}}, {}};
   for (const char* address : {"203.0.113.1", "203.0.113.2"})
     steered.v4.answers.push_back(
         dns::AnswerBuilder(zone.name).add_answer(record("cdn.test", Type::kA, address)).finish());
@@ -59,7 +59,7 @@ class ResponderTest : public testing::Test {
  protected:
   ResponderTest() {
     zone_.publish({std::make_shared<Zone>(contents()),
-                   std::make_shared<dns::ServerCookies>(*dns::ServerCookies::parse(kSecret))});
+                   std::make_shared<dns::ServerCookies>(*dns::ServerCookies::parse_secrets(kSecret))});
   }
   std::string ask(const std::string& message, std::string_view client = "198.51.100.100",
                   bool by_tcp = false) {
@@ -175,7 +175,7 @@ TEST_F(ResponderTest, AZoneMayBeReplacedAtAnyTime) {
   Zone::Contents changed = contents();
   changed.sites.clear();
   zone_.publish({std::make_shared<Zone>(std::move(changed)),
-                 std::make_shared<dns::ServerCookies>(*dns::ServerCookies::parse(kSecret))});
+                 std::make_shared<dns::ServerCookies>(*dns::ServerCookies::parse_secrets(kSecret))});
   EXPECT_EQ(code_of(ask(message_of({.name = "shop.cdn.test"}))), Rcode::kNxDomain);
 }
 

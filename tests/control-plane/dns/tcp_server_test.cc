@@ -20,8 +20,8 @@ constexpr std::size_t kRecordBytes = 250;
 
 Zone::Contents long_zone() {
   Zone::Contents zone;
-  zone.name = *dns::Name::parse("cdn.test");
-  zone.contact = *dns::Name::parse("hostmaster.cdn.test");
+  zone.name = *dns::DomainName::parse("cdn.test");
+  zone.contact = *dns::DomainName::parse("hostmaster.cdn.test");
   const std::string data = *dns::parse_record_data(dns::Type::kTxt, std::string(kRecordBytes, 'x'));
   for (int i = 0; i < kRecords; ++i) zone.records.push_back({zone.name, dns::Type::kTxt, 60, data});
   return zone;
@@ -70,7 +70,8 @@ class TcpServerTest : public testing::Test {
     }
   }
 
-  std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kDns, "1");
+  std::unique_ptr<stats::MetricsRegistry> registry_ =
+      stats::MetricsRegistry::create(stats::Program::kDns, "1");
   stats::ThreadCounters& sheet_ = registry_->add_thread_counters();
   PublishedZone zone_;
   ResponseRateLimiter limit_{0};

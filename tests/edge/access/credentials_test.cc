@@ -24,14 +24,15 @@ class CredentialsTest : public testing::Test {
   ~CredentialsTest() override { std::filesystem::remove(file_); }
 
   std::string signed_target(const signing::SigningRequest& wish) {
-    const signing::Key& key = requirement_.signature_keys->content()->keys.front().key;
+    const signing::SignatureKey& key =
+        requirement_.signature_keys->current_keys_and_users()->keys.front().key;
     return std::string(wish.url.target) + "?__token__=" + signing::sign_akamai_token(wish, key).value();
   }
   CredentialChecker::Refusal check(std::string_view target, std::int64_t now_s) {
     http::RequestHead head;
     head.path = target;
     std::optional<Cidr> network;
-    credentials_.admitted_request().clear();
+    credentials_.authentication_result().clear();
     return credentials_.check_url_signature(requirement_, {head, "https", "shop.test", now_s, 1 << 20},
                                             network);
   }
@@ -40,7 +41,8 @@ class CredentialsTest : public testing::Test {
   KeySourceRegistry book_;
   AccessRequirement requirement_;
   CredentialCache memory_;
-  const std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kEdge, "test");
+  const std::unique_ptr<stats::MetricsRegistry> registry_ =
+      stats::MetricsRegistry::create(stats::Program::kEdge, "test");
   CredentialChecker credentials_{memory_, registry_->add_thread_counters()};
 };
 

@@ -58,8 +58,8 @@ TEST(StoredKeySets, CountForTheirPlaceAndTimeAndAreRemovedThen) {
   const std::filesystem::path folder =
       std::filesystem::temp_directory_path() / ("key-sets-" + std::to_string(::getpid()));
   const StoredKeySets sets(folder.string(), kKeep);
-  const KeySource::Location place{KeySource::Kind::kUrl, "https://a.test/"};
-  const KeySource::Location other{KeySource::Kind::kUrl, "https://a.test/", "ca.pem"};
+  const AuthKeySource::Location place{AuthKeySource::Kind::kUrl, "https://a.test/"};
+  const AuthKeySource::Location other{AuthKeySource::Kind::kUrl, "https://a.test/", "ca.pem"};
   ASSERT_TRUE(sets.write(place, "one\ntwo", kNow));
   const StoredKeySets::StoredKeySet stored =
       sets.read(place, kNow + 1000).value_or(StoredKeySets::StoredKeySet());
@@ -78,14 +78,15 @@ constexpr std::string_view kSha1 = "{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";
 
 TEST(Users, AnUnknownNameGetsTheHashOfAUser) {
   const HtpasswdUsers users =
-      HtpasswdUsers::read("# admins\r\n\r\nann:" + std::string(kSha1) + ":a comment\r\n").value();
+      HtpasswdUsers::parse("# admins\r\n\r\nann:" + std::string(kSha1) + ":a comment\r\n").value();
   EXPECT_TRUE(users.find("ann").user_exists);
   EXPECT_FALSE(users.find("Ann").user_exists);
   EXPECT_EQ(users.find("Ann").hash, kSha1);
-  EXPECT_EQ(HtpasswdUsers::read("").value().find("ann").hash, "");
+  EXPECT_EQ(HtpasswdUsers::parse("").value().find("ann").hash, "");
   for (const char* line : {"ann", "ann:", "ann:secret", ":abcdefghijklm", "ann:$2y$05$short", "ann:$apr1$",
                            "ann:$9$x", "m\xFCller:abcdefghijklm"})
-    EXPECT_TRUE(HtpasswdUsers::read(std::string("\n") + line).error().context.starts_with("line 2:")) << line;
+    EXPECT_TRUE(HtpasswdUsers::parse(std::string("\n") + line).error().context.starts_with("line 2:"))
+        << line;
 }
 
 TEST(PasswordChecker, SharesChecksAndBoundsItsQueue) {

@@ -13,11 +13,13 @@ namespace {
 bool is_protected(std::string_view pattern, std::string_view path) {
   UrlPathInterpretations readings;
   if (!readings.compute_for_path(path)) return true;
-  const std::vector<std::string> patterns = patterns_with_subpaths(pattern);
-  return std::any_of(readings.all().begin(), readings.all().end(), [&](std::string_view reading) {
-    return std::any_of(patterns.begin(), patterns.end(),
-                       [&](const std::string& each) { return http::matches_pattern(each, reading); });
-  });
+  const std::vector<std::string> patterns = normalize_pattern_with_subpaths(pattern);
+  return std::any_of(readings.interpreted_paths().begin(), readings.interpreted_paths().end(),
+                     [&](std::string_view reading) {
+                       return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& each) {
+                         return http::matches_pattern(each, reading);
+                       });
+                     });
 }
 
 TEST(PathReadings, PatternsCoverNoNeighbours) {

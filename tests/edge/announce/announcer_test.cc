@@ -100,7 +100,7 @@ TEST_F(AnnouncerTest, AddressesExpireWhileAWorkerHangsAndReturnWhenItProgresses)
       polls.notify_all();
       return is_busy ? count : 0U;
     };
-    announcer.watch_workers({{worker.get(), progress}});
+    announcer.set_workers_to_monitor({{worker.get(), progress}});
     const auto config = announcing({"192.0.2.10", "192.0.2.11", "2001:db8::1"});
     ASSERT_TRUE(announcer.add_local_addresses(config) && announcer.announce(config, wish_for(config)));
     const auto all_become = [&](RoutePreference preference) {
@@ -144,7 +144,7 @@ TEST_F(AnnouncerTest, ASuccessorThatServesMeanwhileEndsTheRetreat) {
     bool is_done = false;
     edge.announcer.withdraw_gracefully([&] { is_done = true; });
     EXPECT_FALSE(is_done);
-    edge.announcer.hand_over_devices();
+    edge.announcer.hand_devices_to_new_process();
     EXPECT_TRUE(is_done);
   });
 }
@@ -204,13 +204,13 @@ TEST_F(AnnouncerTest, ASuccessorTakesOverWithoutAGap) {
       EXPECT_THAT(refused.error().context, testing::HasSubstr("exists already"));
       successor.announcer.share_devices_with_old_process();
       ASSERT_TRUE(successor.serve(config));
-      first.announcer.hand_over_devices();
+      first.announcer.hand_devices_to_new_process();
       bool is_done = false;
       first.announcer.withdraw_gracefully([&] { is_done = true; });
       EXPECT_TRUE(is_done);
     }
     EXPECT_EQ(successor.told(), "192.0.2.10 normal");
-    successor.announcer.hand_over_devices();
+    successor.announcer.hand_devices_to_new_process();
     EXPECT_EQ(::if_nametoindex("meridian0"), 0U);
   });
 }

@@ -1,13 +1,13 @@
 #include <gtest/gtest.h>
 
-#include "edge/announce/announce_state_tracker.h"
+#include "edge/announce/bgp_announce_state_tracker.h"
 
 namespace meridian::edge {
 namespace {
 
 struct NewsFollowerTest : testing::Test {
   void change(std::string kind, std::string body) {
-    wire::Event delta;
+    wire::ControlStreamEvent delta;
     delta.kind = std::move(kind);
     delta.body = std::move(body);
     follower.on_delta(delta);
@@ -16,7 +16,7 @@ struct NewsFollowerTest : testing::Test {
     return R"({"region":"us","state":")" + state + R"(","unreachable_from":[],"relapses":0,"votes":[]})";
   }
   int changes = 0;
-  AnnounceStateTracker follower{"eu-1", "eu", [this] { ++changes; }};
+  BgpAnnounceStateTracker follower{"eu-1", "eu", [this] { ++changes; }};
 };
 
 TEST_F(NewsFollowerTest, FollowsDrainsAndVerdicts) {

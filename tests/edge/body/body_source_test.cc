@@ -116,7 +116,7 @@ TEST_F(BodySourceTest, ResumingSourceMeetsTheContractAfterAFillDropsIt) {
     for_each_seed([etag](SourceRig& rig) {
       rig.etag = etag;
       start_fill(rig, Buffering::kDropsSlowReaders);
-      rig.resuming.open_fill();
+      rig.resuming.open_subscribed_fill();
       expect_delivery(rig, rig.resuming, rig.body, 1);
     });
     EXPECT_GT(fetches, 0) << "ETag " << etag;
@@ -128,7 +128,7 @@ TEST_F(BodySourceTest, ResumingSourceMeetsTheContractAfterEviction) {
     fetches = 0;
     for_each_seed([etag](SourceRig& rig) {
       rig.etag = etag;
-      rig.resuming.open(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
+      rig.resuming.open_cached_object(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
       expect_delivery(rig, rig.resuming, rig.body, 4);
     });
     EXPECT_GT(fetches, 0) << "ETag " << etag;
@@ -140,7 +140,7 @@ TEST_F(BodySourceTest, ResumingSourceEndsA206WhereItsRangeEnds) {
     const ByteSpan part{1000, rig.body.size() - 1000};
     rig.start_fill(part, Buffering::kDropsSlowReaders);
     rig.advance();
-    rig.resuming.open_fill();
+    rig.resuming.open_subscribed_fill();
     expect_delivery(rig, rig.resuming, rig.body.substr(part.begin, part.size()), 0);
   });
   EXPECT_GT(fetches, 0);
@@ -148,7 +148,7 @@ TEST_F(BodySourceTest, ResumingSourceEndsA206WhereItsRangeEnds) {
 
 TEST_F(BodySourceTest, ResumingSourceFetchesChunksThatTheDiskHasLost) {
   for_each_seed([this](SourceRig& rig) {
-    rig.resuming.open(rig.sliced_object(tier(), 0, 2), ResumingBodySource::Kind::kComplete);
+    rig.resuming.open_cached_object(rig.sliced_object(tier(), 0, 2), ResumingBodySource::Kind::kComplete);
     expect_delivery(rig, rig.resuming, rig.body, 4);
   });
   EXPECT_GT(fetches, 0);
@@ -169,9 +169,9 @@ TEST_F(BodySourceTest, ResumingSourceNeverCompletesAMixOfTwoVersions) {
         };
         if (starts_from_fill) {
           start_fill(rig, Buffering::kDropsSlowReaders);
-          rig.resuming.open_fill();
+          rig.resuming.open_subscribed_fill();
         } else {
-          rig.resuming.open(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
+          rig.resuming.open_cached_object(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
         }
         const WriterProgress progress = deliver(rig, rig.resuming, rig.body.size());
         ASSERT_NE(progress, WriterProgress::kWaiting);
@@ -192,7 +192,7 @@ TEST_F(BodySourceTest, ResumingSourceAbortsIfTheReplacementIsShorterThanTheSentB
     rig.honours_ranges = false;
     rig.before_resuming = [&] { rig.body.resize(10); };
     start_fill(rig, Buffering::kDropsSlowReaders);
-    rig.resuming.open_fill();
+    rig.resuming.open_subscribed_fill();
     const WriterProgress progress = deliver(rig, rig.resuming, 0);
     aborted += progress == WriterProgress::kAborted ? 1 : 0;
     EXPECT_TRUE(progress == WriterProgress::kAborted || rig.client.exchange.body == first ||
@@ -205,12 +205,12 @@ TEST_F(BodySourceTest, EncodingSourceMeetsTheContractAroundEverySource) {
   unsigned kind = 0;
   for_each_seed([&](SourceRig& rig) {
     if (++kind % 4 == 0) {
-      rig.resuming.open(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
+      rig.resuming.open_cached_object(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
     } else if (kind % 4 == 1) {
-      rig.resuming.open(rig.sliced_object(tier(), 1, 1), ResumingBodySource::Kind::kPartial);
+      rig.resuming.open_cached_object(rig.sliced_object(tier(), 1, 1), ResumingBodySource::Kind::kPartial);
     } else {
       start_fill(rig, kind % 4 == 2 ? Buffering::kRetained : Buffering::kDropsSlowReaders);
-      rig.resuming.open_fill();
+      rig.resuming.open_subscribed_fill();
     }
     EncoderPool& pool = context->encoders();
     constexpr coding::Coding kCoding = coding::Coding::kZstd;
@@ -234,7 +234,7 @@ class ScriptedSource final : public BodySource {
     const auto [offset, bytes] = pieces_[next_++];
     return {BodyReadResult::Status::kData, false, offset, SharedBytes::from_static(bytes)};
   }
-  ClientQueueLimits limits() const override { return {ClientQueueLimits::kSharedBytes}; }
+  ClientQueueLimits client_queue_limits() const override { return {ClientQueueLimits::kSharedBytes}; }
   StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     return StallReleaseAction::kKeep;
   }
@@ -251,7 +251,7 @@ TEST_F(BodySourceTest, WriterAbortsAndCountsAPieceAtTheWrongOffset) {
     BodyWriter writer(context->counters());
     writer.start(exchange, source, std::nullopt);
     const std::uint64_t bugs = bug_count();
-    EXPECT_EQ(writer.write(), WriterProgress::kAborted);
+    EXPECT_EQ(writer.write_until_blocked(), WriterProgress::kAborted);
     EXPECT_EQ(bug_count(), bugs + 1);
     EXPECT_EQ(exchange.end, QueueExchange::End::kAborted);
     EXPECT_EQ(exchange.queued_bytes(), 3U);
@@ -264,7 +264,7 @@ TEST_F(BodySourceTest, WriterAbortsABodyThatContradictsItsLength) {
     ScriptedSource source({{0, "abc"}, {3, "def"}});
     BodyWriter writer(context->counters());
     writer.start(exchange, source, length);
-    EXPECT_EQ(writer.write(), WriterProgress::kAborted);
+    EXPECT_EQ(writer.write_until_blocked(), WriterProgress::kAborted);
     EXPECT_LT(exchange.queued_bytes(), length);
   }
 }
@@ -283,7 +283,7 @@ TEST_F(BodySourceTest, EncodingSourceAbortsIfItsInputRepeatsOrSkipsBytes) {
     BodyWriter writer(context->counters());
     writer.start(exchange, source, std::nullopt);
     const std::uint64_t bugs = bug_count();
-    EXPECT_EQ(writer.write(), WriterProgress::kAborted);
+    EXPECT_EQ(writer.write_until_blocked(), WriterProgress::kAborted);
     EXPECT_EQ(bug_count(), bugs + 1);
     EXPECT_EQ(exchange.end, QueueExchange::End::kAborted);
     EXPECT_EQ(exchange.queued_bytes(), 0U);

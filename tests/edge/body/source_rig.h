@@ -12,7 +12,7 @@
 namespace meridian::edge::test {
 
 // The surroundings of one body source: the real store, fills and loop, and an origin that the test steps.
-class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
+class SourceRig final : public SliceSupplier, public BodyRefetchDelegate {
  public:
   static constexpr std::uint64_t kSliceBytes = 128 << 10;
 
@@ -36,7 +36,7 @@ class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
   }
   // Stores each slice, with these chances in 4, in RAM or on SSD.
   Ref<const Object> sliced_object(SsdTier& ssd, unsigned in_ram, unsigned on_ssd) {
-    Store& store = context.store();
+    TieredStore& store = context.store();
     store.remove(key_);
     const auto valid = [] { return true; };
     Ref<const Object> object =
@@ -47,7 +47,8 @@ class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
       if (draw < in_ram) {
         store.put_slice(*object, at, meta(), {&slice, 1}, valid);
       } else if (draw < in_ram + on_ssd) {
-        while (!ssd.put_chunks(Store::get_ssd_object(*object), at, {&slice, 1})) context.loop().run_once();
+        while (!ssd.put_chunks(TieredStore::get_ssd_object(*object), at, {&slice, 1}))
+          context.loop().run_once();
       }
     }
     return object;
@@ -89,7 +90,7 @@ class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
   // SliceSupplier
   bool can_fetch_missing_slices(const Object&) const override { return true; }
   SliceGrid slice_grid(const Object& object) const override {
-    return {object.body_size(), kSliceBytes, Store::get_ssd_object(object).chunk_bytes};
+    return {object.body_size(), kSliceBytes, TieredStore::get_ssd_object(object).chunk_bytes};
   }
   bool will_cache_fetched_slices(const Object&) const override { return true; }
   void subscribe_to_fetch(const Ref<const Object>& object, const ByteSpan& wanted) override {
@@ -101,7 +102,7 @@ class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
   void unsubscribe_from_shared_fetch() override { subscription.leave(); }
   void prefetch(const Ref<const Object>&, const ByteSpan&) override {}
 
-  // RemainingBodySupplier
+  // BodyRefetchDelegate
   const config::EdgeConfig& config() const override { return config_; }
   std::string primary_cache_key() const override { return key_; }
   void restart_lookup() override {}
@@ -167,8 +168,8 @@ class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
     fill.append(std::move(next));
     if (has_fast_reader) fill.body().seek(producer.fast_reader, fill.body().size());
     if (producer.backing)
-      fill.body().set_backing_store(Ref<const RefCounted>::share(producer.backing->detached_body()),
-                                    body.size());
+      fill.body().set_backing_store(
+          Ref<const RefCounted>::add_ref_and_wrap(producer.backing->detached_body()), body.size());
   }
 
   const std::string key_;

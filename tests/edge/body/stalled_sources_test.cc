@@ -188,7 +188,7 @@ TEST_F(StalledSources, ABodyThatMemoryHasLetGoOf) {
   const auto first = client();
   first->ask("/page");
   ASSERT_TRUE(drive([&] { return first->body() == body; }));
-  const Ref<const Object> held = ram.find(hash_of_key("http://a.test/page"), "http://a.test/page");
+  const Ref<const Object> held = ram.find(hash_cache_key("http://a.test/page"), "http://a.test/page");
   ASSERT_TRUE(held);
   const auto slow = stalled("/page");
   turns();
@@ -197,7 +197,7 @@ TEST_F(StalledSources, ABodyThatMemoryHasLetGoOf) {
   EXPECT_EQ(count("meridian_edge_stalled_total"), 0) << "it is shared";
   evict();
   ASSERT_TRUE(let_go(1));
-  EXPECT_TRUE(held->unique());
+  EXPECT_TRUE(held->has_one_ref());
   EXPECT_TRUE(gets(*slow, body)) << slow->body().size();
   EXPECT_EQ(asked.size(), 1U);
 }
@@ -215,7 +215,7 @@ TEST_F(StalledSources, ABodyThatOneClientFetchesAgainForItselfAlone) {
   turns();
   evict();
   ASSERT_TRUE(let_go(1));
-  cold.remove_from_ssd(hash_of_key("http://a.test/page"));
+  cold.remove_from_ssd(hash_cache_key("http://a.test/page"));
   EXPECT_TRUE(gets(*slow, body)) << slow->body().size();
   EXPECT_EQ(asked.size(), 2U);
 }

@@ -21,9 +21,9 @@ struct StatefulEdge {
                         std::uint64_t journal_bytes = 1 << 20)
       : state(disk, {folder, journal_bytes, 1 << 20, has_lasting_tiers}, sink) {
     state.subscribe(subscriber);
-    state.open();
+    state.load_stored_state();
   }
-  ControlState::ApplyResult take(const wire::Event& event, bool is_first = false) {
+  ControlState::ApplyResult take(const wire::ControlStreamEvent& event, bool is_first = false) {
     return state.apply_events({&event, 1}, is_first);
   }
   meridian::test::Sink sink;
@@ -77,10 +77,10 @@ TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
   for (unsigned seed = 0; seed < meridian::test::rounds(300); ++seed) {
     std::mt19937 random(seed);
     History history;
-    std::vector<wire::Event> old;  // as a leader that is none any more would say it
+    std::vector<wire::ControlStreamEvent> old;  // as a leader that is none any more would say it
     for (int i = 0; i < 30; ++i) {
       if (random() % 10 == 0) history.elect();
-      const wire::Event& delta = history.purge("t" + std::to_string(i), random() % 3);
+      const wire::ControlStreamEvent& delta = history.purge("t" + std::to_string(i), random() % 3);
       old.push_back(delta);
       old.back().body = R"({"mode":"hard","targets":[{"all":true}]})";
       old.back().epoch = delta.epoch - 1;
@@ -91,7 +91,7 @@ TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
     straight.take(history.snapshot(1), true);
     shaken.take(history.snapshot(1), true);
     straight.state.apply_events(history.deltas(), false);
-    std::vector<wire::Event> events;
+    std::vector<wire::ControlStreamEvent> events;
     for (int times = 0; times < 3; ++times)
       events.insert(events.end(), history.deltas().begin(), history.deltas().end());
     events.insert(events.end(), old.begin(), old.end());
@@ -99,7 +99,7 @@ TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
     events.push_back(history.heartbeat());
     seed % 3 == 0 ? std::reverse(events.begin(), events.end())
                   : std::shuffle(events.begin(), events.end(), random);
-    for (const wire::Event& event : events) shaken.take(event);
+    for (const wire::ControlStreamEvent& event : events) shaken.take(event);
     // What was missing is asked for again.
     shaken.state.apply_events(history.deltas(), false);
     EXPECT_EQ(shaken.state.durable_position(), end_of(history)) << seed;
@@ -421,7 +421,7 @@ TEST(ControlState, OnlyOneProcessWrites) {
   EXPECT_TRUE(second.sink.distrusts);
   EXPECT_EQ(second.sink.applied_seq, history.seq());
   // Both follow; one acknowledges.
-  const wire::Event& next = history.purge("next");
+  const wire::ControlStreamEvent& next = history.purge("next");
   second.take(next);
   EXPECT_EQ(second.sink.applied_seq, next.seq);
   EXPECT_LT(second.state.durable_position().seq, next.seq);
@@ -465,9 +465,9 @@ TEST(ControlState, WhatCannotBeReadIsWidenedAndListed) {
 
 TEST(RecentEvents, GoOnFromAnyPlaceThatIsKept) {
   const History history = some(10);
-  RecentEvents recent(100'000);
+  RecentEventBuffer recent(100'000);
   recent.reset_to({});
-  for (const wire::Event& delta : history.deltas()) recent.add(delta);
+  for (const wire::ControlStreamEvent& delta : history.deltas()) recent.add(delta);
   for (std::size_t had = 0; had <= 10; ++had) {
     const LogPosition from =
         had == 0 ? LogPosition()
@@ -478,8 +478,8 @@ TEST(RecentEvents, GoOnFromAnyPlaceThatIsKept) {
     EXPECT_FALSE(recent.serialized_events_after({from.seq, from.chain ^ 1}, 100'000));
   }
   EXPECT_EQ(std::ranges::count(*recent.serialized_events_after({}, 1), '\n'), 1);
-  RecentEvents small(500);
-  for (const wire::Event& delta : history.deltas()) small.add(delta);
+  RecentEventBuffer small(500);
+  for (const wire::ControlStreamEvent& delta : history.deltas()) small.add(delta);
   EXPECT_FALSE(small.serialized_events_after({}, 1000));
   EXPECT_LT(small.size(), 4U);
   EXPECT_EQ(small.serialized_events_after(end_of(history), 1000), "");

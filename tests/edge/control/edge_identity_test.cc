@@ -35,11 +35,11 @@ class Node {
   std::string url() const { return "https://" + socket_.address().to_string(); }
   std::string token() const {
     const std::string fingerprint = read_certificate(authority_.certificate)->fingerprint;
-    return serialize(wire::JoinTokenText{"fra-1", std::string(48, 'a'), fingerprint});
+    return serialize(wire::ParsedJoinToken{"fra-1", std::string(48, 'a'), fingerprint});
   }
   const std::string& certificate() const { return authority_.certificate; }
   // Whom the last connection was from; "": nobody who is known.
-  std::string client() { return std::string(peer_.stream().tls()->client_name); }
+  std::string client() { return std::string(peer_.stream().tls_info()->client_name); }
   bool has_heard(std::string_view text) const { return peer_.received() == text; }
 
   std::size_t joins = 0;
@@ -83,7 +83,7 @@ class EdgeIdentityTest : public testing::Test {
 
   void put_token(const std::string& token) { std::ofstream(folder_ / "token") << token << "\n"; }
   void begin(const Node& node) {
-    auto opened = EdgeIdentity::open(
+    auto opened = EdgeIdentity::load_from_disk(
         *loop_, *resolver_,
         {.servers = {node.url()}, .folder = folder_.path(), .ca_file = "", .token_file = folder_ / "token"},
         {.changed = [this] { ++changes_; },

@@ -18,20 +18,21 @@ constexpr std::string_view kDocument =
     "regions: [ { name: eu }, { name: us } ]\n"
     "sites: [ { name: www, hosts: [www.example.test], origins: [ { url: \"http://192.0.2.1\" } ] } ]\n";
 
-wire::Event delta(std::uint64_t seq, std::string kind, std::string body) {
-  wire::Event event;
-  event.type = wire::Event::Type::kDelta;
+wire::ControlStreamEvent delta(std::uint64_t seq, std::string kind, std::string body) {
+  wire::ControlStreamEvent event;
+  event.type = wire::ControlStreamEvent::Type::kDelta;
   event.seq = seq, event.kind = std::move(kind), event.body = std::move(body);
   return event;
 }
-wire::Event version(std::uint64_t seq, std::uint64_t number, std::string_view text,
-                    std::vector<wire::RolloutStage> stages = {{}}) {
+wire::ControlStreamEvent version(std::uint64_t seq, std::uint64_t number, std::string_view text,
+                                 std::vector<wire::RolloutStage> stages = {{}}) {
   wire::ConfigLogEntry entry;
   entry.version = number, entry.text = text, entry.digest = sha256_hex(text),
   entry.plan.stages = std::move(stages);
   return delta(seq, "config", serialize(entry));
 }
-wire::Event step(std::uint64_t seq, std::uint64_t number, RolloutStep what, std::uint64_t stage = 0) {
+wire::ControlStreamEvent step(std::uint64_t seq, std::uint64_t number, RolloutStep what,
+                              std::uint64_t stage = 0) {
   wire::RolloutLogEntry entry;
   entry.version = number, entry.step = what, entry.stage = stage;
   return delta(seq, "rollout", serialize(entry));
@@ -42,7 +43,7 @@ constexpr std::string_view kEdge =
 
 class FleetFollowerTest : public ::testing::Test {
  protected:
-  std::vector<std::shared_ptr<const FleetConfigOverlay>> told_;
+  std::vector<std::shared_ptr<const DesiredFleetConfig>> told_;
   FleetConfigTracker follower_{"eu-1", "home", [this](auto overlay) { told_.push_back(std::move(overlay)); }};
 };
 
@@ -72,8 +73,8 @@ TEST_F(FleetFollowerTest, StagesAreForWhomTheyName) {
 }
 
 TEST_F(FleetFollowerTest, TwiceAndLateChangesNothing) {
-  const std::vector<wire::Event> events = {version(1, 1, "one"), step(2, 1, RolloutStep::kFinish),
-                                           version(3, 2, "two")};
+  const std::vector<wire::ControlStreamEvent> events = {
+      version(1, 1, "one"), step(2, 1, RolloutStep::kFinish), version(3, 2, "two")};
   for (std::size_t i = 0; i < events.size(); ++i) {
     for (std::size_t j = 0; j <= i; ++j) follower_.on_delta(events[j]);
   }
@@ -88,10 +89,10 @@ TEST_F(FleetFollowerTest, TwiceAndLateChangesNothing) {
 
 TEST_F(FleetFollowerTest, ASnapshotSaysTheSameAsTheDeltas) {
   wire::FleetConfig fleet;
-  ASSERT_TRUE(fleet.apply("config", *wire::Json::parse(version(1, 1, "one").body)));
+  ASSERT_TRUE(fleet.apply_log_entry("config", *wire::Json::parse(version(1, 1, "one").body)));
   std::string config;
   wire::JsonWriter writer(config);
-  fleet.write(writer);
+  fleet.write_json(writer);
   follower_.on_snapshot(7, {{"config", config}, {"edges", "[" + std::string(kEdge) + "]"}, {"novelty", "{}"}},
                         false);
   ASSERT_EQ(told_.size(), 1U);
@@ -103,15 +104,15 @@ TEST_F(FleetFollowerTest, ASnapshotSaysTheSameAsTheDeltas) {
 }
 
 TEST_F(FleetFollowerTest, WhatIsToldAnewLeadsToTheSame) {
-  const std::vector<wire::Event> events = {version(1, 1, "one"), step(2, 1, RolloutStep::kFinish),
-                                           version(3, 2, "two")};
+  const std::vector<wire::ControlStreamEvent> events = {
+      version(1, 1, "one"), step(2, 1, RolloutStep::kFinish), version(3, 2, "two")};
   // As after a restart: what a snapshot had, under the newest number, and then everything since.
   follower_.on_snapshot(3, {}, false);
-  for (const wire::Event& event : events) follower_.on_delta(event);
+  for (const wire::ControlStreamEvent& event : events) follower_.on_delta(event);
   EXPECT_EQ(told_.back()->fleet_config.version, 2U);
   const std::size_t count = told_.size();
   follower_.on_snapshot(3, {}, false);
-  for (const wire::Event& event : events) follower_.on_delta(event);
+  for (const wire::ControlStreamEvent& event : events) follower_.on_delta(event);
   EXPECT_EQ(told_.size(), count);
   follower_.on_delta(step(4, 2, RolloutStep::kFinish));
   follower_.on_delta(version(5, 3, "three"));
@@ -126,7 +127,7 @@ TEST_F(FleetFollowerTest, KnowsSinceWhenEdgesTakeKeys) {
            (drains ? "true" : "false") + std::string(more) + "}";
   };
   const auto tell = [&](std::int64_t time_ms, std::string body) {
-    wire::Event event = delta(1, "edge", std::move(body));
+    wire::ControlStreamEvent event = delta(1, "edge", std::move(body));
     event.time_ms = time_ms;
     follower_.on_delta(event);
   };
@@ -176,9 +177,9 @@ class FleetSourceTest : public ::testing::Test {
   FleetConfigLoader source() {
     return FleetConfigLoader(ssd::system_disk(), [this] { return own(); });
   }
-  static std::shared_ptr<const FleetConfigOverlay> overlay(std::uint64_t number,
+  static std::shared_ptr<const DesiredFleetConfig> overlay(std::uint64_t number,
                                                            std::string_view text = kDocument) {
-    auto made = std::make_shared<FleetConfigOverlay>();
+    auto made = std::make_shared<DesiredFleetConfig>();
     made->fleet_config = {number, sha256_hex(text), std::make_shared<const std::string>(text)};
     made->self = "eu-1", made->region = "eu";
     made->members = {{"eu-1", "eu", *SocketAddress::parse("127.0.1.1:80"), 2},
@@ -193,14 +194,14 @@ class FleetSourceTest : public ::testing::Test {
 
 TEST_F(FleetSourceTest, WaitsUntilThereIsAVersion) {
   FleetConfigLoader source = this->source();
-  const auto config = source.load();
+  const auto config = source.load_effective_config();
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_TRUE(source.is_awaiting_first_config());
   EXPECT_TRUE(config->sites.empty());
   EXPECT_FALSE(config->peers);
   EXPECT_EQ(config->name, "eu-1");
-  ASSERT_TRUE(source.apply(overlay(3), good));
-  const auto with = source.load();
+  ASSERT_TRUE(source.validate_and_activate(overlay(3), good));
+  const auto with = source.load_effective_config();
   ASSERT_TRUE(with) << with.error().context;
   EXPECT_FALSE(source.is_awaiting_first_config());
   EXPECT_EQ(with->sites.at(0).name, "www");
@@ -212,9 +213,9 @@ TEST_F(FleetSourceTest, WaitsUntilThereIsAVersion) {
 
 TEST_F(FleetSourceTest, AnotherProcessStartsWithTheLastGoodVersion) {
   FleetConfigLoader first = source();
-  ASSERT_TRUE(first.load() && first.apply(overlay(3), good));
+  ASSERT_TRUE(first.load_effective_config() && first.validate_and_activate(overlay(3), good));
   FleetConfigLoader second = source();
-  const auto config = second.load();
+  const auto config = second.load_effective_config();
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_EQ(config->sites.at(0).name, "www");
   EXPECT_EQ(second.status().version, 3U);
@@ -224,13 +225,13 @@ TEST_F(FleetSourceTest, AnotherProcessStartsWithTheLastGoodVersion) {
 
 TEST_F(FleetSourceTest, WhatIsRefusedLeavesEverythingAsItWas) {
   FleetConfigLoader source = this->source();
-  ASSERT_TRUE(source.load() && source.apply(overlay(3), good));
+  ASSERT_TRUE(source.load_effective_config() && source.validate_and_activate(overlay(3), good));
   bool was_swapped = false;
   const auto spy = [&]() -> Result<void> {
     was_swapped = true;
     return {};
   };
-  EXPECT_FALSE(source.apply(overlay(4, "sites: 1\n"), spy));
+  EXPECT_FALSE(source.validate_and_activate(overlay(4, "sites: 1\n"), spy));
   EXPECT_FALSE(was_swapped);
   EXPECT_EQ(source.status().version, 3U);
   EXPECT_EQ(source.status().refused->version, 4U);
@@ -239,32 +240,32 @@ TEST_F(FleetSourceTest, WhatIsRefusedLeavesEverythingAsItWas) {
   // Also when only the swap fails: the file goes back too.
   std::string other(kDocument);
   other.replace(other.find("www.example"), 3, "two");
-  EXPECT_FALSE(source.apply(overlay(5, other), bad));
+  EXPECT_FALSE(source.validate_and_activate(overlay(5, other), bad));
   EXPECT_EQ(source.status().refused->why, "no listener");
   FleetConfigLoader again = this->source();
-  ASSERT_TRUE(again.load());
+  ASSERT_TRUE(again.load_effective_config());
   EXPECT_EQ(again.status().version, 3U);
-  ASSERT_TRUE(source.apply(overlay(6, other), good));
+  ASSERT_TRUE(source.validate_and_activate(overlay(6, other), good));
   EXPECT_FALSE(source.status().refused);
   EXPECT_EQ(source.status().version, 6U);
 }
 
 TEST_F(FleetSourceTest, ADamagedFileIsNoConfiguration) {
   FleetConfigLoader first = source();
-  ASSERT_TRUE(first.load() && first.apply(overlay(3), good));
+  ASSERT_TRUE(first.load_effective_config() && first.validate_and_activate(overlay(3), good));
   std::ifstream file(folder_ / "fleet.json", std::ios::binary);
   const std::string whole((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   for (std::size_t cut = 0; cut < whole.size(); cut += 97) {
     std::ofstream(folder_ / "fleet.json", std::ios::binary | std::ios::trunc) << whole.substr(0, cut);
     FleetConfigLoader again = source();
-    ASSERT_TRUE(again.load());
+    ASSERT_TRUE(again.load_effective_config());
     EXPECT_TRUE(again.is_awaiting_first_config()) << cut;
   }
   std::string flipped = whole;
   flipped[flipped.find("www.example")] ^= 1;
   std::ofstream(folder_ / "fleet.json", std::ios::binary | std::ios::trunc) << flipped;
   FleetConfigLoader again = source();
-  ASSERT_TRUE(again.load());
+  ASSERT_TRUE(again.load_effective_config());
   EXPECT_TRUE(again.is_awaiting_first_config());
 }
 

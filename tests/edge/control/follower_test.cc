@@ -8,14 +8,16 @@ namespace {
 
 using meridian::test::History;
 
-StreamSnapshot read(const wire::Event& event) {
+ControlPlaneSnapshot read(const wire::ControlStreamEvent& event) {
   auto snapshot = parse_snapshot(event.seq, event.body);
   EXPECT_TRUE(snapshot) << snapshot.error().context;
   return *std::move(snapshot);
 }
-EventRelation decide(const EventLogCursor& follower, const wire::Event& event, bool is_first = false) {
-  if (event.type != wire::Event::Type::kSnapshot) return follower.classify_event(event, nullptr, is_first);
-  const StreamSnapshot snapshot = read(event);
+EventRelation decide(const EventLogCursor& follower, const wire::ControlStreamEvent& event,
+                     bool is_first = false) {
+  if (event.type != wire::ControlStreamEvent::Type::kSnapshot)
+    return follower.classify_event(event, nullptr, is_first);
+  const ControlPlaneSnapshot snapshot = read(event);
   return follower.classify_event(event, &snapshot, is_first);
 }
 EventLogCursor after(const History& history, std::size_t count) {
@@ -41,7 +43,7 @@ TEST(Follower, AnotherPayloadChainOrLeaderIsNotTaken) {
   History history;
   history.purge("a");
   const EventLogCursor follower = after(history, 1);
-  wire::Event next = history.purge("b");
+  wire::ControlStreamEvent next = history.purge("b");
   next.body = R"({"mode":"hard","targets":[{"tag":"c"}]})";
   EXPECT_EQ(decide(follower, next), EventRelation::kWrongChain);
   next = history.deltas()[1];
@@ -57,7 +59,7 @@ TEST(Follower, AnotherPayloadChainOrLeaderIsNotTaken) {
   EXPECT_EQ(decide(follower, other.deltas()[1]), EventRelation::kWrongChain);
   EXPECT_EQ(decide(follower, other.deltas()[0]), EventRelation::kWrongChain)
       << "this edge has another one there";
-  wire::Event overlaps = history.deltas()[1];
+  wire::ControlStreamEvent overlaps = history.deltas()[1];
   overlaps.prev = 0;
   EXPECT_EQ(decide(follower, overlaps), EventRelation::kWrongChain);
 }
@@ -70,7 +72,7 @@ TEST(Follower, AHeartbeatTellsWhetherAnythingIsMissing) {
   EXPECT_EQ(decide(follower, history.heartbeat()), EventRelation::kGap);
   follower.apply_delta(history.deltas()[1]);
   EXPECT_EQ(decide(follower, history.heartbeat()), EventRelation::kKnown);
-  wire::Event beat = history.heartbeat();
+  wire::ControlStreamEvent beat = history.heartbeat();
   beat.chain ^= 1;
   EXPECT_EQ(decide(follower, beat), EventRelation::kWrongChain);
   beat = history.heartbeat();
@@ -95,7 +97,7 @@ TEST(Follower, ASnapshotFurtherOnIsTakenAndRaisesTheFloorOnlyWhenSomethingWasMis
   for (const Row& row :
        {Row{0, 0, 0}, Row{0, 4, 4}, Row{3, 4, 4}, Row{4, 4, 0}, Row{8, 4, 0}, Row{10, 4, 0}}) {
     EventLogCursor follower = after(history, row.had);
-    const wire::Event event = history.snapshot(10, row.forgotten);
+    const wire::ControlStreamEvent event = history.snapshot(10, row.forgotten);
     ASSERT_EQ(decide(follower, event), EventRelation::kSnapshot) << row.had;
     follower.apply_snapshot(event, read(event), false);
     EXPECT_EQ(follower.purge_floor(), row.floor) << row.had << " " << row.forgotten;
@@ -110,7 +112,7 @@ TEST(Follower, WhoeverLagsDoesNotTakeItBack) {
   EXPECT_EQ(decide(follower, history.snapshot(5)), EventRelation::kBehind);
   EXPECT_EQ(decide(follower, history.snapshot(5), true), EventRelation::kOtherHistory)
       << "a node that was told where we are has looked, and has lost what came behind";
-  wire::Event old = history.snapshot(9);
+  wire::ControlStreamEvent old = history.snapshot(9);
   old.epoch = 0;
   EXPECT_EQ(decide(follower, old), EventRelation::kBehind) << "further on, under an old epoch";
 }

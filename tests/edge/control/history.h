@@ -18,12 +18,13 @@ class History {
   explicit History(std::uint64_t epoch = 1, std::uint64_t first = 1, std::uint64_t era = 0)
       : epoch_(epoch), next_(first), era_(era) {}
 
-  const wire::Event& purge(const std::string& tag, std::uint64_t skip = 0) {
+  const wire::ControlStreamEvent& purge(const std::string& tag, std::uint64_t skip = 0) {
     return add("purge", R"({"mode":"hard","targets":[{"tag":")" + tag + R"("}]})", skip);
   }
-  const wire::Event& add(const std::string& kind, const std::string& body, std::uint64_t skip = 0) {
-    wire::Event event;
-    event.type = wire::Event::Type::kDelta;
+  const wire::ControlStreamEvent& add(const std::string& kind, const std::string& body,
+                                      std::uint64_t skip = 0) {
+    wire::ControlStreamEvent event;
+    event.type = wire::ControlStreamEvent::Type::kDelta;
     event.epoch = epoch_;
     event.prev = seq();
     event.seq = next_ + skip;
@@ -31,7 +32,7 @@ class History {
     event.time_ms = time_of(event.seq);
     event.kind = kind;
     event.body = body;
-    event.chain = wire::next_chain_checksum(chain(), event.seq, event.time_ms, kind, body);
+    event.chain = wire::extend_log_checksum(chain(), event.seq, event.time_ms, kind, body);
     deltas_.push_back(event);
     return deltas_.back();
   }
@@ -43,22 +44,22 @@ class History {
   std::uint64_t seq() const { return deltas_.empty() ? 0 : deltas_.back().seq; }
   std::uint64_t chain() const { return deltas_.empty() ? 0 : deltas_.back().chain; }
   std::uint64_t epoch() const { return epoch_; }
-  const std::vector<wire::Event>& deltas() const { return deltas_; }
+  const std::vector<wire::ControlStreamEvent>& deltas() const { return deltas_; }
 
-  wire::Event heartbeat() const {
-    wire::Event event;
+  wire::ControlStreamEvent heartbeat() const {
+    wire::ControlStreamEvent event;
     event.epoch = epoch_;
     event.seq = seq();
     event.chain = chain();
     return event;
   }
   // After so many deltas, with purges up to `floor` forgotten.
-  wire::Event snapshot(std::size_t count, std::uint64_t floor = 0) const {
-    wire::Event event;
-    event.type = wire::Event::Type::kSnapshot;
+  wire::ControlStreamEvent snapshot(std::size_t count, std::uint64_t floor = 0) const {
+    wire::ControlStreamEvent event;
+    event.type = wire::ControlStreamEvent::Type::kSnapshot;
     std::string kept;
     for (std::size_t i = 0; i < count; ++i) {
-      const wire::Event& delta = deltas_[i];
+      const wire::ControlStreamEvent& delta = deltas_[i];
       event.epoch = delta.epoch, event.seq = delta.seq, event.chain = delta.chain;
       if (delta.kind != "purge" || delta.seq <= floor) continue;
       kept += (kept.empty() ? "" : ",") + ("{\"seq\":" + std::to_string(delta.seq)) +
@@ -68,13 +69,13 @@ class History {
                  R"(,"kept":[)" + kept + R"(]},"config":{"version":)" + std::to_string(count) + "}}";
     return event;
   }
-  wire::Event snapshot() const { return snapshot(deltas_.size()); }
+  wire::ControlStreamEvent snapshot() const { return snapshot(deltas_.size()); }
 
  private:
   std::uint64_t epoch_;
   std::uint64_t next_;
   std::uint64_t era_;
-  std::vector<wire::Event> deltas_;
+  std::vector<wire::ControlStreamEvent> deltas_;
 };
 
 // What an index would know.
@@ -104,7 +105,7 @@ class Subscriber final : public edge::ControlSubscriber {
     changes.clear();
     other_histories += is_other ? 1 : 0;
   }
-  void on_delta(const wire::Event& delta) override { changes.insert(delta.seq); }
+  void on_delta(const wire::ControlStreamEvent& delta) override { changes.insert(delta.seq); }
 
   SnapshotSections members;
   std::set<std::uint64_t> changes;

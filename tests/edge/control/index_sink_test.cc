@@ -11,7 +11,7 @@ TEST(IndexSink, DistrustIsForAsLongAsItIsSetAndForgetsNothing) {
   const auto verdict = [&](std::uint64_t fill_seq) {
     PurgeableObjectInfo subject;
     subject.key = "http://a.test/";
-    return index.check_object(subject, {fill_seq, fill_seq}).status;
+    return index.check_object_against_purges(subject, {fill_seq, fill_seq}).status;
   };
   const SequencedPurge purge{5, {wire::PurgeMode::kHard, {{wire::PurgeScope::kAll, "", ""}}}, 1};
   sink.apply({&purge, 1});

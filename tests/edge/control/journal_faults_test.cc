@@ -16,9 +16,11 @@ class JournalFaults : public testing::Test {
   struct Process {
     explicit Process(ssd::Disk& disk) : state(disk, {"d", kCompactionBytes, 1 << 20, true}, sink) {
       state.subscribe(subscriber);
-      state.open();
+      state.load_stored_state();
     }
-    void apply(const wire::Event& event) { EXPECT_TRUE(state.apply_events({&event, 1}, false).all_applied); }
+    void apply(const wire::ControlStreamEvent& event) {
+      EXPECT_TRUE(state.apply_events({&event, 1}, false).all_applied);
+    }
 
     meridian::test::Sink sink;
     meridian::test::Subscriber subscriber;
@@ -35,8 +37,8 @@ class JournalFaults : public testing::Test {
   // A compaction rewrites purge deltas as records of the kind kPurge.
   std::size_t compacted_purges() {
     std::size_t count = 0;
-    Journal::parse(disk_.bytes(kPath), [&](Journal::Kind kind, std::string_view) {
-      if (kind == Journal::Kind::kPurge) ++count;
+    ControlEventJournal::parse(disk_.bytes(kPath), [&](ControlEventJournal::Kind kind, std::string_view) {
+      if (kind == ControlEventJournal::Kind::kPurge) ++count;
     });
     return count;
   }

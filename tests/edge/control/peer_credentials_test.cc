@@ -16,9 +16,9 @@ TlsInfo shown(std::string_view name, std::string_view serial) {
   return info;
 }
 
-wire::Event edge_event(std::string body) {
-  wire::Event event;
-  event.type = wire::Event::Type::kDelta;
+wire::ControlStreamEvent edge_event(std::string body) {
+  wire::ControlStreamEvent event;
+  event.type = wire::ControlStreamEvent::Type::kDelta;
   event.kind = "edge", event.body = std::move(body);
   return event;
 }
@@ -75,7 +75,7 @@ TEST(PeerCredentials, ConnectionsBeginAnewWithAnotherCertificateOnly) {
   EXPECT_EQ(credentials->set_identity("", identity.authority), false) << "it has not joined yet";
   EXPECT_EQ(credentials->set_identity(identity.first, ""), false) << "everybody would be trusted";
   EXPECT_EQ(server->new_connection(), nullptr) << "nobody is let in yet";
-  EXPECT_EQ(credentials->admin_tls()->new_connection(), nullptr);
+  EXPECT_EQ(credentials->admin_listener_tls_context()->new_connection(), nullptr);
   EXPECT_EQ(credentials->set_identity(identity.first, identity.authority), false);
   EXPECT_EQ(credentials->client_tls(), client);
   EXPECT_EQ(credentials->set_identity(identity.first, identity.authority + make_identity().authority), false);
@@ -83,7 +83,7 @@ TEST(PeerCredentials, ConnectionsBeginAnewWithAnotherCertificateOnly) {
   EXPECT_EQ(credentials->set_identity(identity.second, identity.authority), true);
   EXPECT_NE(credentials->client_tls(), client);
   EXPECT_EQ(credentials->server_tls(), server);
-  EXPECT_EQ(credentials->admin_tls()->certificate_validity().not_after_ms,
+  EXPECT_EQ(credentials->admin_listener_tls_context()->certificate_validity().not_after_ms,
             server->certificate_validity().not_after_ms);
 }
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "edge/control/live_query_responder.h"
+#include "edge/control/live_traffic_query_responder.h"
 #include "lib/net/listener.h"
 #include "tests/net/harness.h"
 
@@ -28,7 +28,7 @@ class AskingNode {
 
   int status = 200;
   std::vector<std::string> targets;
-  std::vector<live::QueryResult> answers;
+  std::vector<live::LiveQueryResult> answers;
 
  private:
   // True: it is answered.
@@ -50,7 +50,7 @@ class AskingNode {
 };
 
 // Workers that have answered some requests each time they are asked.
-class Workers final : public live::LiveRequestSource {
+class Workers final : public live::LiveQueryRunner {
  public:
   void set_queries(const live::ActiveQueries& questions) override { asked = questions; }
   void collect_results(EventLoop& loop, Done done) override {
@@ -88,7 +88,7 @@ class QuestionLinkTest : public testing::Test {
     EXPECT_TRUE(drive([&] { return clock_.mono_ms() >= end_ms; }));
   }
   // Waits for the next answer.
-  live::QueryResult answer() {
+  live::LiveQueryResult answer() {
     const std::size_t before = node_.answers.size();
     EXPECT_TRUE(drive([&] { return node_.answers.size() > before; }));
     return node_.answers.back();
@@ -98,10 +98,10 @@ class QuestionLinkTest : public testing::Test {
   const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop(clock_);
   const std::unique_ptr<Resolver> resolver_ = Resolver::create(*loop_, {});
   AskingNode node_{*loop_};
-  const std::unique_ptr<ControlServers> servers_ =
-      ControlServers::create(*loop_, *resolver_, {node_.url()}, "fra-1", nullptr).value();
+  const std::unique_ptr<ControlNodeClients> servers_ =
+      ControlNodeClients::create(*loop_, *resolver_, {node_.url()}, "fra-1", nullptr).value();
   Workers workers_;
-  LiveQueryResponder link_{*loop_, *servers_, workers_, {.max_queries = 2}};
+  LiveTrafficQueryResponder link_{*loop_, *servers_, workers_, {.max_queries = 2}};
 };
 
 TEST_F(QuestionLinkTest, AnswersUntilTheNodeNoLongerAsks) {
@@ -110,7 +110,7 @@ TEST_F(QuestionLinkTest, AnswersUntilTheNodeNoLongerAsks) {
   EXPECT_EQ(answer().requests, 0U) << "the first answer says that this edge answers";
   EXPECT_EQ(node_.targets.back(), "POST /v1/edges/self/answers/0000000000000001");
   workers_.requests = 25;
-  const live::QueryResult lines = answer();
+  const live::LiveQueryResult lines = answer();
   EXPECT_EQ(lines.requests, 25U);
   EXPECT_EQ(lines.lines.size(), 10U);
   const auto asked = workers_.asked;
@@ -139,7 +139,7 @@ TEST_F(QuestionLinkTest, WhatANodeDidNotTakeCountsLater) {
   EXPECT_EQ(answer().requests, 7U);
   node_.status = 204;
   workers_.requests = 30;
-  const live::QueryResult later = answer();
+  const live::LiveQueryResult later = answer();
   EXPECT_EQ(later.requests, 37U);
   EXPECT_EQ(later.lines.size(), 10U);
 }
@@ -154,9 +154,10 @@ TEST_F(QuestionLinkTest, TellsWhyItDoesNotAnswer) {
   link_.update_queries(0, questions({"1", "2", "3"}));
   EXPECT_EQ(workers_.asked.size(), 2U);
   EXPECT_TRUE(drive([&] { return node_.answers.size() >= 3; }));
-  const auto refused = std::count_if(
-      node_.answers.begin(), node_.answers.end(),
-      [](const live::QueryResult& each) { return each.problem == "this edge already answers 2 questions"; });
+  const auto refused =
+      std::count_if(node_.answers.begin(), node_.answers.end(), [](const live::LiveQueryResult& each) {
+        return each.problem == "this edge already answers 2 questions";
+      });
   EXPECT_EQ(refused, 1);
   EXPECT_EQ(link_.rejected_queries(), 1U);
   // Of a later version.

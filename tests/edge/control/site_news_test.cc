@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "edge/control/unreported_site_counts.h"
+#include "edge/control/unreported_site_traffic.h"
 
 namespace meridian::edge {
 namespace {
@@ -27,7 +27,7 @@ class SiteNewsTest : public testing::Test {
   std::vector<wire::SiteTraffic> totals() const {
     std::vector<wire::SiteTraffic> totals;
     for (const auto& [site, requests] : totals_) {
-      wire::SiteCounts counts;
+      wire::SiteRequestCounters counts;
       counts.requests = requests;
       totals.push_back({site, 0, counts});
     }
@@ -36,7 +36,7 @@ class SiteNewsTest : public testing::Test {
 
   std::map<std::string, std::uint64_t> totals_;
   std::int64_t now_ms_ = 5000;
-  UnreportedSiteCounts news_{now_ms_};
+  UnreportedSiteTraffic news_{now_ms_};
 };
 
 TEST_F(SiteNewsTest, SaysWhatIsNewAndOnlyNowAndThen) {

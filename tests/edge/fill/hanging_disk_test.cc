@@ -164,13 +164,13 @@ TEST_F(HangingDisk, TakesNothingMoreUntilItAnswers) {
   ASSERT_TRUE(drive([&] { return disk.holds_write(); }));
   clock.advance_ms(SsdOptions().read_timeout_ms);
   EXPECT_TRUE(fill->is_disk_stalled());
-  EXPECT_EQ(tier().state(), ssd::DiskHealth::State::kReadOnly);
+  EXPECT_EQ(tier().health_state(), ssd::DiskHealth::State::kReadOnly);
   EXPECT_EQ(tier().failure_reason(), "writes to the disk do not complete");
   EXPECT_FALSE(tier().begin_fill("b", meta, "", std::nullopt));
   EXPECT_FALSE(tier().prepare_chunked_object("b", meta, "", 1 << 20));
   fill.reset();
   disk.hold_writes(false);
-  EXPECT_TRUE(drive([&] { return tier().state() == ssd::DiskHealth::State::kOk; }));
+  EXPECT_TRUE(drive([&] { return tier().health_state() == ssd::DiskHealth::State::kOk; }));
   EXPECT_TRUE(tier().begin_fill("b", meta, "", std::nullopt));
 }
 

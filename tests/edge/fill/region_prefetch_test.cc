@@ -37,8 +37,8 @@ class RegionPrefetchTest : public WorkerTest {
             " }\nregions: [ { name: eu, edges: [ { name: eu-1, address: 127.0.0.1:" +
             std::to_string(other.port()) + " } ] } ]\n";
     start();
-    workers[0]->prefetch_for_drains({DrainTarget{"eu"}},
-                                    [this](const std::string& text) { said.push_back(text); });
+    workers[0]->prefetch_for_draining_peers({DrainTarget{"eu"}},
+                                            [this](const std::string& text) { said.push_back(text); });
   }
   void answer(OriginConnection& to, const std::string& request) {
     const std::size_t begin = request.find(' ') + 1;
@@ -58,7 +58,7 @@ class RegionPrefetchTest : public WorkerTest {
     fill.lifetime_s = 600;
     fill.age_s = 60;
     fill.may_store = !kept.is_gone;
-    fill.key_hash = hash_of_key("http://a.test" + path);
+    fill.key_hash = hash_cache_key("http://a.test" + path);
     to.send(std::string("HTTP/1.1 ") + (kept.is_gone ? "504 Gateway Timeout" : "200 OK") +
             "\r\nCache-Control: max-age=600\r\nMeridian-Fill: " + wire::serialize(fill) + "\r\n" +
             kept.fields + "Content-Length: " + std::to_string(kept.body.size()) + "\r\n\r\n" + kept.body);
@@ -189,7 +189,7 @@ TEST_F(RegionPrefetchTest, EndsWhenTheRegionIsRestored) {
   for (int i = 0; i < 50; ++i) add("/" + std::to_string(i), {"", "from eu"}, 200 << 10);
   begin(", prefetch: 0.5, prefetch_rate: 1MiB");
   ASSERT_TRUE(until([&] { return asked.size() > 3; }));
-  workers[0]->prefetch_for_drains({}, {});
+  workers[0]->prefetch_for_draining_peers({}, {});
   turns();
   const std::size_t before = asked.size();
   clock.advance_ms(60'000);

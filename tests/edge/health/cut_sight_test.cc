@@ -18,7 +18,7 @@ constexpr Look kAnswers = {RegionHealthState::kUp}, kSilent = {RegionHealthState
 constexpr Look kAnswersAgain = {RegionHealthState::kDead, true};
 
 bool ends(PartitionDetector& sight, std::initializer_list<Look> regions) {
-  std::vector<probe::RegionObserver::RegionStatus> seen;
+  std::vector<probe::RegionHealthObserver::RegionStatus> seen;
   for (const Look& each : regions) seen.push_back({{"", each.state, ""}, {}, each.is_in_doubt});
   return sight.check_partition_ended(seen);
 }

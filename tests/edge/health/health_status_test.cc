@@ -16,26 +16,26 @@ struct HealthStatusTest : testing::Test {
     edge.region_host_names["eu"] = {"lb.test"};
   }
   void change(std::string_view kind, std::string body) {
-    wire::Event delta;
+    wire::ControlStreamEvent delta;
     delta.kind = kind;
     delta.body = std::move(body);
     fleet.on_delta(delta);
   }
   void set_verdict(std::string region, wire::RegionHealthState state,
                    std::vector<wire::AddressFault> faults = {}) {
-    wire::Verdict verdict;
+    wire::RegionHealthVerdict verdict;
     verdict.region = std::move(region);
     verdict.state = state;
     verdict.faults = std::move(faults);
     change("verdict", wire::serialize(verdict));
   }
-  HealthStatus status(const HealthQuery& query = {}) const {
+  HealthStatus status(const HealthStatusQuery& query = {}) const {
     return health_status(edge, *fleet.state(), query);
   }
   const config::SiteConfig* shop() const { return &edge.sites.front(); }
 
   config::EdgeConfig edge;
-  FleetHealth fleet;
+  FleetHealthTracker fleet;
 };
 
 TEST_F(HealthStatusTest, VerdictFailsTheCheckUnlessItIsStaleOrHealthIsOff) {

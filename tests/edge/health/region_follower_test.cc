@@ -18,7 +18,7 @@ TEST(RegionFollower, KnowsTheEdgesThatServe) {
   follower.on_snapshot(1, {{"edges", "[" + record("a", joined) + "," + record("b", "") + "]"}}, false);
   EXPECT_THAT(edges, ElementsAre(probe::ObservedEdge{"a", "eu", {"http://192.0.2.1:80"}}));
   const auto change = [&](const std::string& body) {
-    wire::Event event;
+    wire::ControlStreamEvent event;
     event.kind = "edge";
     event.body = body;
     follower.on_delta(event);
@@ -37,13 +37,13 @@ TEST(RegionFollower, KnowsTheEdgesThatServe) {
 
 TEST(OriginSight, IsOfTheLastSeconds) {
   OriginReachability sight;
-  EXPECT_EQ(sight.update(0, 5, 5), std::nullopt);
-  EXPECT_EQ(sight.update(1000, 6, 7), true);
-  EXPECT_EQ(sight.update(12'000, 6, 7), std::nullopt);
-  EXPECT_EQ(sight.update(13'000, 6, 8), false);
-  EXPECT_EQ(sight.update(90'000, 6, 8), false) << "nobody asks any more";
-  EXPECT_EQ(sight.update(91'000, 7, 9), true);
-  EXPECT_EQ(sight.update(99'000, 7, 9), std::nullopt);
+  EXPECT_EQ(sight.sample_and_check_reachable(0, 5, 5), std::nullopt);
+  EXPECT_EQ(sight.sample_and_check_reachable(1000, 6, 7), true);
+  EXPECT_EQ(sight.sample_and_check_reachable(12'000, 6, 7), std::nullopt);
+  EXPECT_EQ(sight.sample_and_check_reachable(13'000, 6, 8), false);
+  EXPECT_EQ(sight.sample_and_check_reachable(90'000, 6, 8), false) << "nobody asks any more";
+  EXPECT_EQ(sight.sample_and_check_reachable(91'000, 7, 9), true);
+  EXPECT_EQ(sight.sample_and_check_reachable(99'000, 7, 9), std::nullopt);
 }
 
 // An edge that is cut off finds other regions dead after three timeouts of two seconds.
@@ -52,7 +52,8 @@ TEST(OriginSight, NoticesACutBeforeTheRegionsSeemDead) {
   std::uint64_t answers = 0, failures = 0;
   std::optional<bool> reaches;
   for (std::int64_t now_ms = 0; now_ms <= 26'000; now_ms += 1000)
-    reaches = sight.update(now_ms, now_ms <= 20'000 ? ++answers : answers, now_ms > 23'000 ? ++failures : 0);
+    reaches = sight.sample_and_check_reachable(now_ms, now_ms <= 20'000 ? ++answers : answers,
+                                               now_ms > 23'000 ? ++failures : 0);
   EXPECT_EQ(reaches, false);
 }
 

@@ -3,7 +3,7 @@
 #include <random>
 #include <vector>
 
-#include "edge/limits/key_rate_counter.h"
+#include "edge/limits/per_key_rate_counter.h"
 
 namespace meridian::edge::limits {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 // The times at which requests pass, of one every `gap_ms`.
 std::vector<std::int64_t> passing(const wire::RateLimitQuota& quota, std::int64_t gap_ms, std::int64_t end_ms,
                                   double share = 1) {
-  KeyRateCounter count;
+  PerKeyRateCounter count;
   std::vector<std::int64_t> passed;
   for (std::int64_t now_ms = 0; now_ms < end_ms; now_ms += gap_ms) {
     count.advance_time(quota, share, now_ms);
@@ -51,7 +51,7 @@ TEST(KeyCount, TheWaitIsExact) {
     std::mt19937 random(seed);
     const auto below = [&](std::uint32_t bound) { return static_cast<std::uint32_t>(random() % bound); };
     const wire::RateLimitQuota quota{1 + below(100), 1 + below(10), seed % 2 == 0 ? 0 : 1 + below(20)};
-    KeyRateCounter count;
+    PerKeyRateCounter count;
     std::int64_t now_ms = 5000;
     for (int i = 0; i < 300; ++i) {
       now_ms += below(20);
@@ -60,7 +60,7 @@ TEST(KeyCount, TheWaitIsExact) {
       const QuotaStatus standing = count.quota_status();
       ASSERT_EQ(standing.remaining == 0, count.used_fraction() >= 1);
       if (standing.wait_ms > 0) {
-        KeyRateCounter later = count;
+        PerKeyRateCounter later = count;
         later.advance_time(now_ms + standing.wait_ms - 1);
         ASSERT_EQ(later.quota_status().remaining, standing.remaining);
         later.advance_time(now_ms + standing.wait_ms);
@@ -72,7 +72,7 @@ TEST(KeyCount, TheWaitIsExact) {
 }
 
 TEST(KeyCount, WhatPassedElsewhereCountsFromWhenItPassed) {
-  KeyRateCounter count;
+  PerKeyRateCounter count;
   count.advance_time({5, 60, 0}, 1, 100'000);
   count.add_requests(9, 60'000);
   EXPECT_EQ(count.quota_status().remaining, 5U);
@@ -84,7 +84,7 @@ TEST(KeyCount, WhatPassedElsewhereCountsFromWhenItPassed) {
 }
 
 TEST(KeyCount, ABucketOwesWhatPassedBeyondItButNotForEver) {
-  KeyRateCounter count;
+  PerKeyRateCounter count;
   count.advance_time({1, 1, 5}, 1, 100'000);
   count.add_requests(500, 30'000);
   EXPECT_EQ(count.quota_status().remaining, 5U);
@@ -93,7 +93,7 @@ TEST(KeyCount, ABucketOwesWhatPassedBeyondItButNotForEver) {
 }
 
 TEST(KeyCount, AWorkerWhoseTimeIsBehindFreesNothing) {
-  KeyRateCounter count;
+  PerKeyRateCounter count;
   count.advance_time({1, 1, 1}, 1, 5000);
   count.add_requests(1);
   count.advance_time(4000);

@@ -84,12 +84,12 @@ TEST(RegionRoll, SilentEdgesKeepTheirShare) {
   EXPECT_EQ(roll.record_message("b", 7, 3000), RateLimitPeers::MessageStatus::kNew);
   EXPECT_EQ(roll.record_message("b", 7, 3000), RateLimitPeers::MessageStatus::kRepeated);
   EXPECT_EQ(roll.record_message("x", 7, 3000), RateLimitPeers::MessageStatus::kUnknownSender);
-  roll.mark_as_needing_no_quota("c", 3000);
+  roll.mark_peer_without_regional_limits("c", 3000);
   EXPECT_EQ(share_at(3000), 0.75);
   roll.set_members({{"b"}, {"c"}}, 5000);
   EXPECT_EQ(share_at(6000), 2.0 / 3);
   roll.record_message("c", 9, 6000);
-  EXPECT_FALSE(roll.needs_no_quota("c"));
+  EXPECT_FALSE(roll.is_peer_without_regional_limits("c"));
   roll.record_process_pause(9000, 16'000);
   EXPECT_EQ(share_at(16'000), 2.0 / 3);
 }

@@ -13,7 +13,7 @@ std::vector<std::uint16_t> listen_on_any_ports(Listeners& listeners, std::size_t
   for (std::size_t i = 0; i < count; ++i) text += "  - { address: 127.0.0.1:0 }\n";
   const auto sites = SiteTable::make(config::parse_edge_config(text, "edge.yaml").value(), nullptr).value();
   InheritedSockets none;
-  listeners.activate(listeners.open(sites, none).value());
+  listeners.activate_pending_listeners(listeners.open_pending_listeners(sites, none).value());
   std::vector<std::uint16_t> ports;
   for (const SocketAddress& address : listeners.addresses()) ports.push_back(address.port());
   return ports;

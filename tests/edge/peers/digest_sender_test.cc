@@ -38,7 +38,7 @@ class DigestSenderTest : public testing::Test, public http::ExchangeHandler {
   wire::BodyRecordError decode() {
     wire::BodyRecordDecoder decoder(std::nullopt);
     std::deque<SharedBytes> pieces;
-    wire::BodyRecordError error = decoder.add(SharedBytes::copy_of(peer_.body), pieces);
+    wire::BodyRecordError error = decoder.feed(SharedBytes::copy_of(peer_.body), pieces);
     if (error == wire::BodyRecordError::kNone) error = decoder.finish(pieces);
     for (const SharedBytes& piece : pieces) verified_.append(piece.view());
     return error;

@@ -11,7 +11,7 @@ using Regions = std::set<std::string>;
 
 struct DrainedRegionsTest : testing::Test {
   void change(std::string kind, std::string body) {
-    wire::Event delta;
+    wire::ControlStreamEvent delta;
     delta.kind = std::move(kind);
     delta.body = std::move(body);
     follower.on_delta(delta);

@@ -32,7 +32,7 @@ class World {
 
   PeerRoute route(std::uint64_t hash, PeerRequestRole came, const RegionRing* own, const RegionRing* shield,
                   unsigned choices = 2) {
-    RouteQuery question;
+    PeerRouteQuery question;
     question.hash = hash;
     question.incoming_role = came;
     question.own = own;
@@ -171,7 +171,7 @@ class LostShield : public ::testing::Test {
     stand_ins.ring = wire::RendezvousHash(members);
   }
   PeerRoute route(std::uint64_t hash, double share) {
-    RouteQuery question;
+    PeerRouteQuery question;
     question.hash = hash;
     question.shield = &world.regions[1];
     question.shield_share = share;
@@ -230,7 +230,7 @@ TEST_F(LostShield, ARegionThatIsLostTooIsPassedOver) {
 class ReturnedRegion : public LostShield {
  protected:
   PeerRoute route_home(std::uint64_t hash, PeerRequestRole came, double own_share) {
-    RouteQuery question;
+    PeerRouteQuery question;
     question.hash = hash;
     question.incoming_role = came;
     question.fallbacks = &stand_ins;
@@ -248,7 +248,7 @@ TEST_F(ReturnedRegion, AsksThoseWhoStoodInForItBeforeTheOrigin) {
     const std::uint64_t hash = wire::RendezvousHash::hash_key(std::to_string(i));
     const PeerRoute found = route_home(hash, PeerRequestRole::kNone, 0);
     ASSERT_GT(found.size, 0U);
-    RouteQuery question;
+    PeerRouteQuery question;
     question.hash = hash;
     question.shield = &world.regions[0];
     question.shield_share = 0;
@@ -299,7 +299,7 @@ class GrowingRegion : public ::testing::Test {
   }
   static std::vector<PeerRouteStep> steps(const RegionRing& own, std::uint64_t hash, PeerRequestRole came,
                                           std::int64_t now_ms = kNowMs) {
-    RouteQuery question;
+    PeerRouteQuery question;
     question.hash = hash;
     question.incoming_role = came;
     question.own = &own;

@@ -6,7 +6,7 @@ namespace meridian::edge {
 namespace {
 
 std::string verdict(const std::string& region, wire::RegionHealthState state) {
-  wire::Verdict made;
+  wire::RegionHealthVerdict made;
   made.region = region;
   made.state = state;
   return wire::serialize(made);
@@ -15,7 +15,7 @@ std::string verdict(const std::string& region, wire::RegionHealthState state) {
 class LostRegionsTest : public ::testing::Test {
  protected:
   void hear(const std::string& region, wire::RegionHealthState state, std::int64_t age_ms = 0) {
-    wire::Event event;
+    wire::ControlStreamEvent event;
     event.time_ms = clock.wall_ms() - age_ms;
     event.kind = "verdict";
     event.body = verdict(region, state);
@@ -28,7 +28,7 @@ class LostRegionsTest : public ::testing::Test {
     lost.on_snapshot(5, {{"edges", "[]"}, {"verdicts", "[" + item + "]"}}, false);
   }
   double share() { return sight->traffic_share(clock.mono_ms()); }
-  double own_share() { return sight->direct_origin_share(clock.mono_ms()); }
+  double own_share() { return sight->direct_origin_fetch_fraction(clock.mono_ms()); }
 
   ManualClock clock;
   RegionOutageTracker lost{clock};
@@ -59,15 +59,15 @@ TEST_F(LostRegionsTest, ARegionThatIsBackGetsItsKeysBitByBit) {
 
 // Its clients return more slowly than others ask it.
 TEST_F(LostRegionsTest, ARegionThatIsBackAsksOthersForLonger) {
-  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
+  EXPECT_EQ(sight->direct_origin_fetch_fraction(clock.mono_ms()), 1);
   hear("eu", wire::RegionHealthState::kDead);
-  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 0);
+  EXPECT_EQ(sight->direct_origin_fetch_fraction(clock.mono_ms()), 0);
   hear("eu", wire::RegionHealthState::kUp);
   clock.advance_ms(RegionAvailability::kRefillMs / 2);
   EXPECT_EQ(share(), 1);
-  EXPECT_NEAR(sight->direct_origin_share(clock.mono_ms()), 0.55, 1e-9);
+  EXPECT_NEAR(sight->direct_origin_fetch_fraction(clock.mono_ms()), 0.55, 1e-9);
   clock.advance_ms(RegionAvailability::kRefillMs / 2);
-  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
+  EXPECT_EQ(sight->direct_origin_fetch_fraction(clock.mono_ms()), 1);
 }
 
 // The journal has what happened long ago, and gives it again at each start.
@@ -75,15 +75,15 @@ TEST_F(LostRegionsTest, ARegionThatReturnedLongAgoHasAllOfItsKeys) {
   hear("eu", wire::RegionHealthState::kDead, 2 * RegionAvailability::kRefillMs);
   hear("eu", wire::RegionHealthState::kUp, RegionAvailability::kRefillMs);
   EXPECT_EQ(share(), 1);
-  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
+  EXPECT_EQ(sight->direct_origin_fetch_fraction(clock.mono_ms()), 1);
 }
 
 TEST_F(LostRegionsTest, WithoutALeaderARegionAsksOthersForTenMinutesAtMost) {
   hear("eu", wire::RegionHealthState::kDead);
   clock.advance_ms(RegionAvailability::kRefillMs - 1);
-  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 0);
+  EXPECT_EQ(sight->direct_origin_fetch_fraction(clock.mono_ms()), 0);
   clock.advance_ms(1);
-  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
+  EXPECT_EQ(sight->direct_origin_fetch_fraction(clock.mono_ms()), 1);
   EXPECT_EQ(share(), 0) << "others go by the verdict";
 }
 
@@ -114,28 +114,28 @@ TEST_F(LostRegionsTest, AnEdgeThatHasHeardAllKnowsBetter) {
 TEST_F(LostRegionsTest, AnEdgeThatWasAwayAsksOthersUntilItIsTold) {
   const std::int64_t heard_ms = clock.mono_ms();
   clock.advance_ms(1);
-  lost.mark_verdicts_uncertain();
+  lost.mark_region_health_outdated();
   EXPECT_EQ(own_share(), 0);
   EXPECT_EQ(share(), 1) << "others go by the verdict";
-  lost.mark_verdicts_current(heard_ms);
+  lost.mark_region_health_up_to_date(heard_ms);
   EXPECT_EQ(own_share(), 0) << "that was before";
   clock.advance_ms(1);
-  lost.mark_verdicts_current(clock.mono_ms());
+  lost.mark_region_health_up_to_date(clock.mono_ms());
   EXPECT_EQ(own_share(), 1);
 }
 
 TEST_F(LostRegionsTest, WhatItIsToldCounts) {
-  lost.mark_verdicts_uncertain();
+  lost.mark_region_health_outdated();
   hear("eu", wire::RegionHealthState::kDead);
   clock.advance_ms(1);
-  lost.mark_verdicts_current(clock.mono_ms());
+  lost.mark_region_health_up_to_date(clock.mono_ms());
   EXPECT_EQ(own_share(), 0);
   hear("eu", wire::RegionHealthState::kUp);
   EXPECT_NEAR(own_share(), 0.1, 1e-9);
 }
 
 TEST_F(LostRegionsTest, WithoutAControlPlaneItAsksOthersForAMomentOnly) {
-  lost.mark_verdicts_uncertain();
+  lost.mark_region_health_outdated();
   clock.advance_ms(RegionAvailability::kUncertainMs - 1);
   EXPECT_EQ(own_share(), 0);
   clock.advance_ms(1);

@@ -34,7 +34,7 @@ constexpr std::string_view kPeers = R"(peers:
 )";
 
 std::shared_ptr<const PeerTable> made(const config::EdgeConfig& config, const PeerTable* previous = nullptr) {
-  auto table = PeerTable::make(config, previous);
+  auto table = PeerTable::create(config, previous);
   EXPECT_TRUE(table);
   return *table;
 }
@@ -69,7 +69,7 @@ TEST(PeerTable, ConnectsFromItsOwnAddress) {
 }
 
 TEST(PeerTable, KnowsWhatTheCertificateOfAnotherEdgeHasToSay) {
-  const auto table = PeerTable::make(config_with(kPeers), nullptr, *PeerCredentials::create());
+  const auto table = PeerTable::create(config_with(kPeers), nullptr, *PeerCredentials::create());
   ASSERT_TRUE(table);
   EXPECT_EQ((*table)->edges()[0].group->options().tls_server_name, "edge-2.edge.meridian.invalid");
 }
@@ -78,7 +78,7 @@ TEST(PeerTable, AReloadKeepsWhatIsKnownOfEdgesThatDidNotChange) {
   const auto before = made(config_with(kPeers));
   const auto same = made(config_with(kPeers), before.get());
   EXPECT_EQ(same->edges()[0].group, before->edges()[0].group);
-  EXPECT_EQ(&same->counts(), &before->counts());
+  EXPECT_EQ(&same->peer_request_counts(), &before->peer_request_counts());
   const auto slower = made(config_with(std::string(kPeers) + "  first_byte_timeout: 3s\n"), before.get());
   EXPECT_NE(slower->edges()[0].group, before->edges()[0].group);
   EXPECT_EQ(slower->edges()[0].latency, before->edges()[0].latency);
@@ -98,18 +98,18 @@ TEST(PeerTable, ADeadRegionGoesOnAsOne) {
   config.health.emplace();
   ManualClock clock;
   RegionOutageTracker lost(clock);
-  const auto table = *PeerTable::make(config, nullptr, nullptr, &lost);
+  const auto table = *PeerTable::create(config, nullptr, nullptr, &lost);
   const auto own_share = [&](bool may_refill) {
-    RouteQuery question;
-    table->add_shield_to_query(nullptr, may_refill, clock.mono_ms(), question);
+    PeerRouteQuery question;
+    table->add_shield_to_route_query(nullptr, may_refill, clock.mono_ms(), question);
     return question.own_share;
   };
   EXPECT_EQ(own_share(true), 1);
-  wire::Verdict verdict;
+  wire::RegionHealthVerdict verdict;
   verdict.state = wire::RegionHealthState::kDead;
   for (const char* const region : {"eu-west", "us-east"}) {
     verdict.region = region;
-    wire::Event event;
+    wire::ControlStreamEvent event;
     event.kind = "verdict", event.body = wire::serialize(verdict);
     lost.on_delta(event);
   }

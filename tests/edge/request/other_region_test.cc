@@ -5,9 +5,9 @@
 namespace meridian::edge {
 namespace {
 
-wire::Verdict unwell_region(std::string region, wire::RegionHealthState state,
-                            std::vector<std::string> blind = {}) {
-  wire::Verdict made;
+wire::RegionHealthVerdict unwell_region(std::string region, wire::RegionHealthState state,
+                                        std::vector<std::string> blind = {}) {
+  wire::RegionHealthVerdict made;
   made.region = std::move(region);
   made.state = state;
   made.unreachable_from = std::move(blind);
@@ -38,7 +38,7 @@ struct OtherRegionTest : testing::Test {
   }
 
   const SocketAddress client = SocketAddress::from_ip("198.51.100.1", 0).value();
-  geo::Place place;
+  geo::GeoLocation place;
   RegionSteeringState now;
   config::EdgeConfig edge;
   config::SiteConfig site;

@@ -61,7 +61,7 @@ TEST_F(PurgeFlow, TagsAreForUsAndPurgeEverythingThatHasThem) {
   EXPECT_EQ(edge.get("/a").body, "2");
   edge.purge(3, kHard, PurgeScope::kTag, "green");
   EXPECT_EQ(edge.get("/a").body, "3");
-  EXPECT_EQ(edge.server().purges().dropped_objects(), 2U);
+  EXPECT_EQ(edge.server().purges().purged_object_count(), 2U);
   const auto hits = edge.server().purges().recent_purge_hit_counts();
   ASSERT_EQ(hits.size(), 2U);
   EXPECT_EQ(hits[0].seq + hits[1].seq, 5U);

@@ -100,7 +100,7 @@ TEST_F(PurgeHop, A304OfAnotherEdgeMakesAnOldBodyNoYounger) {
     wire::PeerResponseHeader fill;
     fill.fill_seq = others_seq;
     fill.may_store = true;
-    fill.key_hash = hash_of_key("http://h.test" + head.substr(path, head.find(' ', path) - path));
+    fill.key_hash = hash_cache_key("http://h.test" + head.substr(path, head.find(' ', path) - path));
     const std::string fields = "ETag: W/\"e\"\r\nMeridian-Fill: " + serialize(fill) + "\r\n";
     if (head.find("If-None-Match") != std::string::npos) return response("304 Not Modified", fields, "");
     return response("200 OK", fields, others_seq == 0 ? "old" : "new");

@@ -6,8 +6,8 @@
 namespace meridian::edge {
 namespace {
 
-geo::Place place_in(std::string_view country) {
-  geo::Place place;
+geo::GeoLocation place_in(std::string_view country) {
+  geo::GeoLocation place;
   place.country = geo::Country::parse(country);
   return place;
 }
@@ -42,8 +42,8 @@ TEST(ClientTraffic, SumsRoundTripsByArea) {
   ClientTrafficSampler one(is_wanted), two(is_wanted);
   one.record_rtt_sample(place_in("BE"), 20'000);
   two.record_rtt_sample(place_in("BE"), 30'000);
-  two.record_rtt_sample(place_in("BE"), 0);  // not known
-  two.record_rtt_sample(geo::Place(), 5);    // nobody knows where that is
+  two.record_rtt_sample(place_in("BE"), 0);      // not known
+  two.record_rtt_sample(geo::GeoLocation(), 5);  // nobody knows where that is
   std::vector<ClientTrafficSampler::AreaTotals> areas;
   one.add_totals_to(areas);
   two.add_totals_to(areas);

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "config/check.h"
-#include "origin/upstream/shared_group.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
 namespace {
@@ -24,8 +24,8 @@ class SiteMetricsTest : public testing::Test {
     table = SiteTable::make(*config, table.get(), {.series = &book}).value();
     metrics.set_site_table(table);
   }
-  std::shared_ptr<upstream::SharedGroup> origins(std::size_t site) { return table->at(site).origins; }
-  void ask(upstream::SharedGroup& group, int times) {
+  std::shared_ptr<upstream::SharedUpstreamGroup> origins(std::size_t site) { return table->at(site).origins; }
+  void ask(upstream::SharedUpstreamGroup& group, int times) {
     group.target(0).counters().requests.fetch_add(static_cast<std::uint64_t>(times));
   }
   // -1: there is no such line.
@@ -42,9 +42,10 @@ class SiteMetricsTest : public testing::Test {
   SiteSeriesRegistry book;
   SiteMetrics metrics;
   std::shared_ptr<const SiteTable> table;
-  std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, "test");
-  std::unique_ptr<stats::Registry::SourceHandle> source =
-      registry->add_source([this](stats::MetricSink& to) { metrics.report(to); });
+  std::unique_ptr<stats::MetricsRegistry> registry =
+      stats::MetricsRegistry::create(stats::Program::kEdge, "test");
+  std::unique_ptr<stats::MetricsRegistry::SourceHandle> source =
+      registry->add_scrape_callback([this](stats::MetricSink& to) { metrics.report_metrics(to); });
 };
 
 TEST_F(SiteMetricsTest, OthersNeverGoBackWhoeverLeavesThem) {

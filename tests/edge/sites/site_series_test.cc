@@ -56,7 +56,7 @@ TEST(SeriesBook, DoesNotKeepAllThatEverWas) {
 TEST(SeriesBook, ASiteCalledOtherIsOneOfThem) {
   SiteSeriesRegistry book;
   const auto series = book.assign_series(config_of("{ name: other, hosts: [o] }," + kA, 1));
-  EXPECT_TRUE(series[0]->is_shared());
+  EXPECT_TRUE(series[0]->is_shared_by_sites());
   EXPECT_EQ(series[0], series[1]);
 }
 

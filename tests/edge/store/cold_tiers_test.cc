@@ -28,14 +28,14 @@ class ColdTiersLate : public ::testing::Test {
 };
 
 TEST_F(ColdTiersLate, WhatWasRemovedMeanwhileIsRemoved) {
-  cold_.remove_from_ssd(hash_of_key("removed"));
-  cold_.remove_from_ssd(hash_of_key("never there"));
+  cold_.remove_from_ssd(hash_cache_key("removed"));
+  cold_.remove_from_ssd(hash_cache_key("never there"));
   EXPECT_EQ(cold_.ssd(), nullptr);
   ASSERT_TRUE(cold_.set_ssd(open()));
-  EXPECT_TRUE(cold_.ssd()->may_contain(hash_of_key("kept")));
-  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("removed")));
-  cold_.remove_from_ssd(hash_of_key("kept"));
-  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("kept")));
+  EXPECT_TRUE(cold_.ssd()->may_contain(hash_cache_key("kept")));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_cache_key("removed")));
+  cold_.remove_from_ssd(hash_cache_key("kept"));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_cache_key("kept")));
 }
 
 TEST_F(ColdTiersLate, WhoHasMissedTooMuchIsNotTaken) {
@@ -45,7 +45,7 @@ TEST_F(ColdTiersLate, WhoHasMissedTooMuchIsNotTaken) {
   SsdOptions empty = options();
   empty.start_empty = true;
   ASSERT_TRUE(cold_.set_ssd(SsdTier::open(std::move(empty)).value()));
-  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("kept")));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_cache_key("kept")));
 }
 
 }  // namespace

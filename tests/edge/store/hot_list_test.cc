@@ -68,7 +68,7 @@ class HotListTest : public testing::Test {
     ram.put(object_of(url(i), meta));
   }
   void request(std::size_t i, int times = 1) {
-    for (; times > 0; --times) ASSERT_TRUE(ram.find(hash_of_key(url(i)), url(i)));
+    for (; times > 0; --times) ASSERT_TRUE(ram.find(hash_cache_key(url(i)), url(i)));
   }
   // `meanwhile` is called in each turn.
   std::vector<std::string> ask(const std::function<void()>& meanwhile = [] {}) {
@@ -118,7 +118,7 @@ TEST_F(HotListTest, OnlyWhatOthersMayHaveAndWillFindFresh) {
   put(3);
   purges.apply(1, {wire::PurgeMode::kHard, {{wire::PurgeScope::kUrl, url(3), ""}}}, 0);
   Ref<Object> others = object_of(url(4), fresh());
-  others->mark_hot_copy();
+  others->mark_as_peer_replica();
   ram.put(std::move(others));
   EXPECT_EQ(ask(), std::vector<std::string>{url(0)});
 }

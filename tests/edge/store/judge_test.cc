@@ -20,7 +20,7 @@ Ref<Object> object_of(std::uint64_t fill_seq) {
 }
 
 PurgeStatus verdict_of(const PurgeIndex& purges, const Object& object) {
-  return check_purges(purges, object, kKey, hash_of_key(kKey)).status;
+  return check_purges(purges, object, kKey, hash_cache_key(kKey)).status;
 }
 
 void purge(PurgeIndex& purges, std::uint64_t seq, std::string_view url, PurgeMode mode = PurgeMode::kHard) {
@@ -34,7 +34,7 @@ TEST(Judge, WhatWasFoundAliveIsJudgedAgainAfterAPurge) {
   EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kUnpurged);
   purge(purges, 1, "http://h/b");
   EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kUnpurged);
-  EXPECT_EQ(object->purge_check_stamp(), purges.change_count());
+  EXPECT_EQ(object->purge_index_version_checked(), purges.index_version());
   purge(purges, 2, kKey, PurgeMode::kSoft);
   EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kSoftPurged);
   EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kSoftPurged);

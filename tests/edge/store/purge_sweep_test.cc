@@ -39,7 +39,7 @@ struct PurgeSweepTest : testing::Test {
     look.arm(1);
     loop->run();
   }
-  bool has(const std::string& key) { return ram.has_key(hash_of_key(key), key); }
+  bool has(const std::string& key) { return ram.has_key(hash_cache_key(key), key); }
 
   std::unique_ptr<EventLoop> loop;
   PurgeIndex purges;
@@ -56,9 +56,9 @@ TEST_F(PurgeSweepTest, WhatIsDeadGoesAndWhatNothingIsOlderThanIsForgotten) {
   walk();
   EXPECT_FALSE(has("http://h/dead"));
   EXPECT_TRUE(has("http://h/7"));
-  EXPECT_EQ(purges.dropped_objects(), 1U);
-  EXPECT_GT(purges.dropped_bytes(), 0U);
-  EXPECT_EQ(purges.purge_floor_seq(), 5U);
+  EXPECT_EQ(purges.purged_object_count(), 1U);
+  EXPECT_GT(purges.purged_object_bytes(), 0U);
+  EXPECT_EQ(purges.newest_evicted_purge_seq(), 5U);
   EXPECT_EQ(purges.record_count(), 1U) << "the older one is forgotten";
 }
 
@@ -66,25 +66,25 @@ TEST_F(PurgeSweepTest, WhatRunsAndWhatIsOldHoldsPurgesBack) {
   put("http://h/a", 2);
   purge(6, "http://h/other");
   walk();
-  EXPECT_EQ(purges.purge_floor_seq(), 2U);
+  EXPECT_EQ(purges.newest_evicted_purge_seq(), 2U);
   ram.remove("http://h/a");
   running = 4;
   purge(7, "http://h/other");
   walk();
-  EXPECT_EQ(purges.purge_floor_seq(), 4U);
+  EXPECT_EQ(purges.newest_evicted_purge_seq(), 4U);
   running = UINT64_MAX;
   // Of another edge, which had applied as much.
   put("http://h/b", 1, 8);
   purge(8, "http://h/more");
   walk();
-  EXPECT_EQ(purges.purge_floor_seq(), 8U);
+  EXPECT_EQ(purges.newest_evicted_purge_seq(), 8U);
   EXPECT_EQ(purges.record_count(), 0U);
 }
 
 TEST_F(PurgeSweepTest, ADiskThatIsNotThereYetMayHoldAnything) {
   purge(6, "http://h/other");
   walk(true);
-  EXPECT_EQ(purges.purge_floor_seq(), 0U);
+  EXPECT_EQ(purges.newest_evicted_purge_seq(), 0U);
   EXPECT_EQ(purges.record_count(), 1U);
 }
 

@@ -40,9 +40,9 @@ TEST(RecentRemovals, AKeyRemovedAgainIsNotForgottenWithItsFirstTime) {
 }
 
 TEST(RecentRemovals, VariantsAndPartsBelongToTheirPrimaryKey) {
-  EXPECT_EQ(primary_key_hash("http://a.test/x"), hash_of_key("http://a.test/x"));
-  EXPECT_EQ(primary_key_hash("http://a.test/x\naccept-language:de"), hash_of_key("http://a.test/x"));
-  EXPECT_EQ(primary_key_hash("http://a.test/x\n\n206"), hash_of_key("http://a.test/x"));
+  EXPECT_EQ(primary_key_hash("http://a.test/x"), hash_cache_key("http://a.test/x"));
+  EXPECT_EQ(primary_key_hash("http://a.test/x\naccept-language:de"), hash_cache_key("http://a.test/x"));
+  EXPECT_EQ(primary_key_hash("http://a.test/x\n\n206"), hash_cache_key("http://a.test/x"));
 }
 
 }  // namespace

@@ -95,7 +95,7 @@ class SsdCopierTest : public testing::Test {
     const SharedBytes body = SharedBytes::copy_of(std::string(bytes, 'x'));
     ram_.put(Object::from_fetched_body(key_of(i), meta, "head", {&body, 1}));
   }
-  bool is_on_ssd(int i) { return cold_.ssd()->may_contain(hash_of_key(key_of(i))); }
+  bool is_on_ssd(int i) { return cold_.ssd()->may_contain(hash_cache_key(key_of(i))); }
   template <class Done>
   void run_until(const Done& done) {
     const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(2);
@@ -109,7 +109,7 @@ class SsdCopierTest : public testing::Test {
     bool done = false;
     copier.copy_all_remaining(most_ms, [&] { done = true; });
     run_until([&] { return done; });
-    return copier.counts(CopyPhase::kDrain);
+    return copier.copy_counts(CopyPhase::kDrain);
   }
 
   meridian::test::FaultDisk disk_;
@@ -126,7 +126,7 @@ TEST_F(SsdCopierTest, WhatIsCopiedIsNotWrittenAgain) {
   {
     SsdCopier copier(*loop_, ram_, cold_, {.bytes_per_s = 1 << 30, .pause_ms = 1});
     run_until([&] { return copier.completed_scans() >= 2; });
-    EXPECT_EQ(copier.counts(CopyPhase::kBackground).written, 50U);
+    EXPECT_EQ(copier.copy_counts(CopyPhase::kBackground).written, 50U);
   }
   for (int i = 0; i < 50; ++i) EXPECT_TRUE(is_on_ssd(i)) << i;
   const std::uint64_t put_bytes = cold_.ssd()->counters().put_bytes;
@@ -140,7 +140,7 @@ TEST_F(SsdCopierTest, TheMostRequestedComeFirstWhereTheBudgetEnds) {
   open(24 * 10 * kBody);
   for (int i = 0; i < 100; ++i) put(i);
   for (int i = 40; i < 48; ++i) {
-    for (int hits = 0; hits < 3; ++hits) ram_.find(hash_of_key(key_of(i)), key_of(i));
+    for (int hits = 0; hits < 3; ++hits) ram_.find(hash_cache_key(key_of(i)), key_of(i));
   }
   const SsdCopier::Counts counts = drain();
   for (int i = 40; i < 48; ++i) EXPECT_TRUE(is_on_ssd(i)) << i;
@@ -151,12 +151,12 @@ TEST_F(SsdCopierTest, TheMostRequestedComeFirstWhereTheBudgetEnds) {
 TEST_F(SsdCopierTest, WhatWasRemovedOrReplacedMeanwhileIsNotFound) {
   open();
   put(1);
-  const Ref<const Object> old = ram_.find(hash_of_key(key_of(1)), key_of(1));
-  EXPECT_TRUE(ram_.holds_instance(*old));
+  const Ref<const Object> old = ram_.find(hash_cache_key(key_of(1)), key_of(1));
+  EXPECT_TRUE(ram_.contains_same_object(*old));
   put(1);
-  EXPECT_FALSE(ram_.holds_instance(*old));
+  EXPECT_FALSE(ram_.contains_same_object(*old));
   put(2);
-  cold_.recent_removals().record_removal(hash_of_key(key_of(2)), loop_->wall_ms() / 1000 + 1);
+  cold_.recent_removals().record_removal(hash_cache_key(key_of(2)), loop_->wall_ms() / 1000 + 1);
   EXPECT_EQ(drain().written, 1U);
   EXPECT_TRUE(is_on_ssd(1));
   EXPECT_FALSE(is_on_ssd(2));

@@ -18,7 +18,7 @@ class SsdKeeping : public ::testing::Test {
   std::unique_ptr<SsdTierController> keep() {
     auto keeper = std::make_unique<SsdTierController>(*loop_, cold_, config_, [this] { ++opened_; });
     keeper->set_logger([this](const std::string& what) { said_.push_back(what); });
-    keeper->open();
+    keeper->start_opening_tier();
     return keeper;
   }
   template <class Done>
@@ -41,11 +41,11 @@ class SsdKeeping : public ::testing::Test {
 
 TEST_F(SsdKeeping, OpensItWithoutHoldingUpAnybody) {
   const auto keeper = keep();
-  EXPECT_EQ(keeper->state(), "recovering");
+  EXPECT_EQ(keeper->status_text(), "recovering");
   EXPECT_TRUE(keeper->is_recovering());
   EXPECT_EQ(cold_.ssd(), nullptr);
   run_until([&] { return opened_ == 1; });
-  EXPECT_EQ(keeper->state(), "ok");
+  EXPECT_EQ(keeper->status_text(), "ok");
   EXPECT_FALSE(keeper->is_recovering());
   EXPECT_NE(cold_.ssd(), nullptr);
   EXPECT_TRUE(said_.empty()) << "nothing is wrong";
@@ -56,7 +56,7 @@ TEST_F(SsdKeeping, WaitsForAPredecessor) {
   const auto keeper = keep();
   run_until([&] { return !said_.empty(); });
   EXPECT_NE(said_.back().find("cache.ssd is off: another process uses"), std::string::npos) << said_.back();
-  EXPECT_EQ(keeper->state().substr(0, 5), "off: ");
+  EXPECT_EQ(keeper->status_text().substr(0, 5), "off: ");
   ::close(fd);
   run_until([&] { return opened_ == 1; });
   EXPECT_EQ(said_.back(), "cache.ssd is ok");
@@ -73,7 +73,7 @@ TEST_F(SsdKeeping, BeginsEmptyWhenTooMuchWasRemovedMeanwhile) {
   for (std::size_t i = 0; i <= ColdTiers::kMaxMissedRemovals; ++i) cold_.remove_from_ssd(i);
   const auto keeper = keep();
   run_until([&] { return opened_ == 1; });
-  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("key")));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_cache_key("key")));
   ASSERT_FALSE(said_.empty());
   EXPECT_NE(said_.front().find("starts empty"), std::string::npos);
 }
@@ -86,7 +86,7 @@ TEST_F(SsdKeeping, StopsTrying) {
   ::close(fd);
   for (int i = 0; i < 5; ++i) loop_->run_once();
   EXPECT_EQ(opened_, 0);
-  EXPECT_EQ(keeper->state().substr(0, 5), "off: ");
+  EXPECT_EQ(keeper->status_text().substr(0, 5), "off: ");
 }
 
 }  // namespace

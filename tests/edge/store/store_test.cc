@@ -37,7 +37,7 @@ class StoreTest : public testing::Test {
       EXPECT_TRUE(opened);
       cold.mark_ssd_as_configured();
       EXPECT_TRUE(cold.set_ssd(std::move(*opened)));
-      store = std::make_unique<Store>(ram, nullptr, cold, *loop, *resolver);
+      store = std::make_unique<TieredStore>(ram, nullptr, cold, *loop, *resolver);
       store->attach_ssd_tier();
     }
     SsdTier& ssd() { return *cold.ssd(); }
@@ -57,7 +57,7 @@ class StoreTest : public testing::Test {
     Ref<const Object> recall(std::string_view key) {
       bool called = false;
       Ref<const Object> found;
-      store->lookup_cold_tiers(hash_of_key(key), key, [&](Ref<const Object> object) {
+      store->lookup_cold_tiers(hash_cache_key(key), key, [&](Ref<const Object> object) {
         called = true;
         found = std::move(object);
       });
@@ -70,7 +70,7 @@ class StoreTest : public testing::Test {
                    cold.on_ram_eviction(ram, evicted);
                  }}};
     ColdTiers cold;
-    std::unique_ptr<Store> store;
+    std::unique_ptr<TieredStore> store;
   };
   void start() { run_ = std::make_unique<Run>(folder_.path()); }
   void restart() {
@@ -93,7 +93,7 @@ class StoreTest : public testing::Test {
   // As OriginFetch does it after a 304. The head that is found behind RAM afterwards.
   Ref<const Object> validate(const Object& stale, std::uint32_t lifetime_s) {
     const Ref<const Object> fresh = run_->store->with_updated_head(stale, fresh_meta(lifetime_s), "new head");
-    run_->store->replace(stale, fresh, always);
+    run_->store->replace_revalidated(stale, fresh, always);
     return fresh;
   }
   std::string head_on_ssd() {
@@ -110,7 +110,7 @@ TEST_F(StoreTest, AFreshenedHeadIsFoundBehindRamAndAfterARestart) {
   const Ref<const Object> stale = run_->recall("key");
   ASSERT_TRUE(stale);
   validate(*stale, 3600);
-  EXPECT_EQ(run_->store->find(hash_of_key("key"), "key")->head(), "new head");
+  EXPECT_EQ(run_->store->find(hash_cache_key("key"), "key")->head(), "new head");
   EXPECT_EQ(head_on_ssd(), "new head");
   restart();
   EXPECT_EQ(head_on_ssd(), "new head");
@@ -124,7 +124,7 @@ TEST_F(StoreTest, A304OrARemovalReachesAResponseThatWasPackedMeanwhile) {
     set_body_encoding_info({.plain_bytes = 10'000, .coding = coding::Coding::kBrotli}, head, meta);
     run_->store->put(Object::from_fetched_body("key", meta, head, meridian::test::slices_of("packed")));
   };
-  const auto held = [&] { return run_->store->find(hash_of_key("key"), "key"); };
+  const auto held = [&] { return run_->store->find(hash_cache_key("key"), "key"); };
   put_packed("old head");
   validate(*stale, 3600);
   EXPECT_EQ(held()->head(), "new head");
@@ -147,7 +147,7 @@ TEST_F(StoreTest, AHeadThatIsFreshForSecondsIsWrittenWhenRamLetsGoOfIt) {
   EXPECT_EQ(run_->ssd().counters().put_bytes.load(), put_bytes) << "not a body for five seconds";
   EXPECT_EQ(head_on_ssd(), "old head");
   run_->ram.set_capacity(4096);
-  ASSERT_FALSE(run_->store->find(hash_of_key("key"), "key"));
+  ASSERT_FALSE(run_->store->find(hash_cache_key("key"), "key"));
   EXPECT_EQ(head_on_ssd(), "new head");
 }
 
@@ -171,10 +171,10 @@ TEST_F(StoreTest, AFreshenedHeadOfALargeBodyRefersToItsChunks) {
   EXPECT_EQ(found->meta().lifetime_s, 5U);
   EXPECT_TRUE(run_->store->has_whole_body_on_ssd(*found));
   std::string whole;
-  for (std::uint64_t i = 0; i < Store::get_ssd_object(*found).chunk_count(); ++i) {
+  for (std::uint64_t i = 0; i < TieredStore::get_ssd_object(*found).chunk_count(); ++i) {
     bool called = false;
     const SsdReadHandle read =
-        run_->store->read_body_chunk(Store::get_ssd_object(*found), i, [&](const SharedBytes& bytes) {
+        run_->store->read_body_chunk(TieredStore::get_ssd_object(*found), i, [&](const SharedBytes& bytes) {
           called = true;
           whole.append(bytes.view());
         });
@@ -189,8 +189,8 @@ TEST_F(StoreTest, WhatIsInvalidatedMeanwhileIsNotFreshened) {
   const Ref<const Object> stale = run_->recall("key");
   run_->store->remove("key");
   const Ref<const Object> fresh = run_->store->with_updated_head(*stale, fresh_meta(3600), "new head");
-  run_->store->replace(*stale, fresh, [] { return false; });
-  EXPECT_FALSE(run_->store->find(hash_of_key("key"), "key"));
+  run_->store->replace_revalidated(*stale, fresh, [] { return false; });
+  EXPECT_FALSE(run_->store->find(hash_cache_key("key"), "key"));
   EXPECT_EQ(head_on_ssd(), "none");
 }
 
@@ -210,10 +210,10 @@ TEST_F(StoreTest, WhatIsRemovedIsGoneFromAllTiersAlsoAfterAValidation) {
   run_->ssd().put(small_object());
   run_->flush();
   const Ref<const Object> fresh = validate(*run_->recall("key"), 5);
-  EXPECT_FALSE(fresh->has_cold_copy());
+  EXPECT_FALSE(fresh->is_stored_in_cold_tier());
   // What RAM has is a copy of this.
-  run_->store->remove_if_current(*run_->store->find(hash_of_key("key"), "key"));
-  EXPECT_FALSE(run_->store->find(hash_of_key("key"), "key"));
+  run_->store->remove_if_current(*run_->store->find(hash_cache_key("key"), "key"));
+  EXPECT_FALSE(run_->store->find(hash_cache_key("key"), "key"));
   EXPECT_EQ(head_on_ssd(), "none");
 }
 
@@ -221,16 +221,16 @@ TEST_F(StoreTest, ARemovalSparesWhatIsNewer) {
   run_->ssd().put(small_object());
   run_->flush();
   const Ref<const Object> stale = run_->recall("key");
-  ASSERT_TRUE(stale->has_cold_copy());
-  EXPECT_TRUE(run_->store->put_if(small_object(), always));
+  ASSERT_TRUE(stale->is_stored_in_cold_tier());
+  EXPECT_TRUE(run_->store->put_if_still_valid(small_object(), always));
   run_->store->remove_if_current(*stale);
-  EXPECT_TRUE(run_->store->find(hash_of_key("key"), "key"));
+  EXPECT_TRUE(run_->store->find(hash_cache_key("key"), "key"));
 }
 
 TEST_F(StoreTest, AnEvictionThatIsOvertakenLeavesNothingOldBehind) {
   const Ref<const Object> old_one = small_object();
   // RAM has let go of it, and before SSD hears of it a newer one is stored.
-  EXPECT_TRUE(run_->store->put_if(small_object(), always));
+  EXPECT_TRUE(run_->store->put_if_still_valid(small_object(), always));
   run_->cold.on_ram_eviction(run_->ram, {old_one, true});
   EXPECT_EQ(head_on_ssd(), "none");
 }
@@ -250,7 +250,7 @@ TEST_F(StoreTest, AValidationThatIsOvertakenLeavesWhatIsNewer) {
   put_body(2, "newer head");
   const Ref<const Object> newer = run_->recall("key");
   const Ref<const Object> fresh = run_->store->with_updated_head(*stale, fresh_meta(3600), "new head");
-  run_->store->replace(*stale, fresh, [&] {
+  run_->store->replace_revalidated(*stale, fresh, [&] {
     run_->ram.put(newer);
     return true;
   });
@@ -266,7 +266,7 @@ TEST_F(StoreTest, AValidationThatIsOvertakenWhileItIsWrittenLeavesNothingOldBehi
   run_->ram.put(stale);
   const Ref<const Object> fresh = run_->store->with_updated_head(*stale, fresh_meta(3600), "new head");
   int asked = 0;
-  run_->store->replace(*stale, fresh, [&] {
+  run_->store->replace_revalidated(*stale, fresh, [&] {
     if (++asked == 2) run_->ram.put(small_object());
     return true;
   });
@@ -285,7 +285,7 @@ TEST_F(StoreTest, ASlicedBodyThatIsOvertakenLeavesNothingOldBehind) {
   EXPECT_TRUE(run_->store->begin_sliced_object("key", fresh_meta(3600), "head", 4 * kMiB, kChunk, nullptr,
                                                overtaken));
   EXPECT_GE(asked, 2);
-  EXPECT_EQ(run_->store->find(hash_of_key("key"), "key")->head(), "old head") << "that of the newer one";
+  EXPECT_EQ(run_->store->find(hash_cache_key("key"), "key")->head(), "old head") << "that of the newer one";
   EXPECT_EQ(head_on_ssd(), "none");
   restart();
   EXPECT_EQ(head_on_ssd(), "none");
@@ -299,7 +299,7 @@ TEST_F(StoreTest, ALargeBodyThatComesAgainIsPromotedUnderTheHeadThatWasConfirmed
   ASSERT_EQ(fill->commit(always), SsdFill::WriteResult::kDone);
   const Ref<const Object> stale = run_->recall("key");
   validate(*stale, 3600);
-  const Ref<const Object> far = run_->store->find(hash_of_key("key"), "key");
+  const Ref<const Object> far = run_->store->find(hash_cache_key("key"), "key");
   ASSERT_TRUE(far && far->detached_body() != nullptr);
   // A newer fill of the same key is on its way: its body is not to come under this head.
   auto newer = run_->store->begin_ssd_fill("key", fresh_meta(1), "newer head", body.size());
@@ -309,9 +309,9 @@ TEST_F(StoreTest, ALargeBodyThatComesAgainIsPromotedUnderTheHeadThatWasConfirmed
   }
   ASSERT_EQ(newer->commit(always), SsdFill::WriteResult::kDone);
   run_->flush();
-  run_->store->record_detached_hit(far);
-  run_->store->record_detached_hit(far);
-  const auto in_ram = [&] { return run_->store->find(hash_of_key("key"), "key"); };
+  run_->store->record_hit_on_ssd_body(far);
+  run_->store->record_hit_on_ssd_body(far);
+  const auto in_ram = [&] { return run_->store->find(hash_cache_key("key"), "key"); };
   run_->run_until([&] { return in_ram()->detached_body() == nullptr; });
   EXPECT_EQ(in_ram()->head(), "new head");
   std::string whole;

@@ -20,7 +20,7 @@ struct StoredObjectTest : testing::Test {
     http::FieldList request;
     if (!accept_language.empty()) request.add(http::FieldId::kAcceptLanguage, accept_language);
     variant.clear();
-    return lookup_response(store_, {}, kKey, hash_of_key(kKey), request, policy, now_s, variant);
+    return lookup_cached_response(store_, {}, kKey, hash_cache_key(kKey), request, policy, now_s, variant);
   }
   void store(std::string_view accept_language, std::string_view names, std::size_t max = 64) {
     http::FieldList request;
@@ -34,7 +34,7 @@ struct StoredObjectTest : testing::Test {
   }
   static constexpr std::string_view kKey = "http://www.example.test/page";
   RamTier tier;
-  Store store_{tier};
+  TieredStore store_{tier};
   http::VaryPolicy policy;
   std::string variant;
   std::size_t dropped = 0;
@@ -109,7 +109,7 @@ TEST_F(StoredObjectTest, AHitAmongManyVariantsDoesNotReadTheirListEachTime) {
   for (int i = 0; i < kVariants; ++i) store("v" + std::to_string(i), "accept-language", kVariants);
   find("v0");
   find("v1");
-  const std::uint64_t reads = store_.variant_lists().full_scan_count();
+  const std::uint64_t reads = store_.variant_list_cache().full_scan_count();
   for (int i = 0; i < kVariants; ++i) {
     const std::string name = "v" + std::to_string(i);
     const CacheLookupResult found = find(name);
@@ -117,13 +117,13 @@ TEST_F(StoredObjectTest, AHitAmongManyVariantsDoesNotReadTheirListEachTime) {
     EXPECT_EQ(found.object->head(), name);
   }
   EXPECT_FALSE(find("none").object);
-  EXPECT_EQ(store_.variant_lists().full_scan_count(), reads);
+  EXPECT_EQ(store_.variant_list_cache().full_scan_count(), reads);
   // One that is dropped from the list is not found any more, also where it is still in memory.
   http::FieldList request;
   request.add(http::FieldId::kAcceptLanguage, "v0");
   std::string oldest(kKey);
   http::append_variant_key("accept-language", request, policy, oldest);
-  const Ref<const Object> kept = tier.find(hash_of_key(oldest), oldest);
+  const Ref<const Object> kept = tier.find(hash_cache_key(oldest), oldest);
   store("new", "accept-language", kVariants);
   tier.put(kept);
   EXPECT_FALSE(find("v0").object);

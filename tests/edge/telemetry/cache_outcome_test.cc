@@ -25,7 +25,7 @@ TEST(CacheOutcome, ARevalidatedBodyKeepsItsTier) {
   outcome.record_forwarded(stats::CacheResult::kMiss);
   outcome.record_revalidated({304, false}, stats::Tier::kSsd);
   EXPECT_EQ(outcome.result(), stats::CacheResult::kRevalidated);
-  EXPECT_EQ(outcome.tier(), stats::Tier::kSsd);
+  EXPECT_EQ(outcome.serving_tier(), stats::Tier::kSsd);
   EXPECT_EQ(cache_status_of(outcome), "edge; fwd=stale; fwd-status=304; stored");
 }
 

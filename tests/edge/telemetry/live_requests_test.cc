@@ -11,7 +11,7 @@ class LiveRequestsTest : public testing::Test {
  protected:
   static std::shared_ptr<const meridian::live::ActiveQuery> question(
       std::string id, std::optional<meridian::live::TopBy> top,
-      std::vector<meridian::live::RawFilter> filter) {
+      std::vector<meridian::live::UnparsedRequestFilter> filter) {
     auto made = meridian::live::RequestFilter::compile(filter).value();
     return std::make_shared<const meridian::live::ActiveQuery>(
         meridian::live::ActiveQuery{{std::move(id), top, std::move(filter), 10}, std::move(made)});
@@ -48,7 +48,7 @@ TEST_F(LiveRequestsTest, ShowsWhatEachQuestionIsAbout) {
   ASSERT_EQ(lines.size(), 2U);
   EXPECT_NE(lines[0].json.find(R"("path":"/a?token=2")"), std::string::npos) << lines[0].json;
   EXPECT_NE(lines[0].json.find(R"("edge":"fra-1")"), std::string::npos) << lines[0].json;
-  EXPECT_EQ(parts[1].lines.requests(), 0U);
+  EXPECT_EQ(parts[1].lines.request_count(), 0U);
   EXPECT_EQ(parts[2].requests, 3U);
   EXPECT_EQ(parts[2].top, (std::vector<meridian::live::KeyCount>{{"/a", 2}, {"/b", 1}}));
 }
@@ -59,15 +59,15 @@ TEST_F(LiveRequestsTest, GoesOnWithQuestionsThatStay) {
   const auto urls = question("urls", meridian::live::TopBy::kError, {});
   live_.set_queries({errors, urls});
   end("/a", 502);
-  EXPECT_EQ(live_.take_results()[0].lines.requests(), 1U);
+  EXPECT_EQ(live_.take_results()[0].lines.request_count(), 1U);
   live_.set_queries({urls, question("new", std::nullopt, {})});
   end("/a", 502);
   end("/a", 404);
   const std::vector<meridian::live::PartialQueryResult> parts = live_.take_results();
   ASSERT_EQ(parts.size(), 2U);
   EXPECT_EQ(parts[0].top, (std::vector<meridian::live::KeyCount>{{"502 /a", 2}}));
-  EXPECT_EQ(parts[1].lines.requests(), 2U);
-  EXPECT_EQ(live_.take_results()[1].lines.requests(), 0U);
+  EXPECT_EQ(parts[1].lines.request_count(), 2U);
+  EXPECT_EQ(live_.take_results()[1].lines.request_count(), 0U);
 }
 
 TEST_F(LiveRequestsTest, CountsMissesAndClients) {

@@ -132,7 +132,7 @@ TEST_F(SpanSenderTest, SendsWhatIsLeftAtTheEnd) {
   begin({kTaken});
   queue_.add("1");
   bool is_done = false;
-  sender_->finish([&] { is_done = true; });
+  sender_->flush_and_shut_down([&] { is_done = true; });
   run_until([&] { return is_done; });
   EXPECT_EQ(queue_.sent_spans(), 1U);
 }
@@ -143,7 +143,7 @@ TEST_F(SpanSenderTest, DoesNotEndLaterForACollectorThatHangs) {
   pass(SpanSender::kBatchDelayMs + 20);
   run_until([&] { return server_->requests.size() == 1; });
   bool is_done = false;
-  sender_->finish([&] { is_done = true; });
+  sender_->flush_and_shut_down([&] { is_done = true; });
   pass(SpanSender::kFinishMs - 20);
   EXPECT_FALSE(is_done);
   pass(40);

@@ -50,7 +50,7 @@ TEST_F(Upgrading, ASuccessorThatEndsBeforeItServes) { EXPECT_FALSE(serves("exit 
 TEST_F(Upgrading, ASuccessorThatIsAbandonedHasEnded) {
   BinaryUpgrade upgrade(*loop_, "/bin/sleep", {"sleep", "600"}, nullptr);
   ASSERT_TRUE(upgrade.start({}, 0, [](bool) { FAIL() << "nobody is to be told"; }));
-  upgrade.abandon();
+  upgrade.abort_upgrade();
   EXPECT_FALSE(upgrade.is_in_progress());
   // It is a child of this process's parent, which may not have collected it yet.
   std::ifstream status("/proc/" + std::to_string(upgrade.successor_pid()) + "/stat");
@@ -167,17 +167,17 @@ class HandingOver : public ::testing::Test {
 TEST_F(HandingOver, CopiesMemoryFirstAndGoesOnWhenItIsTakenBack) {
   put("http://a.test/");
   EXPECT_TRUE(release());
-  EXPECT_TRUE(cold_.ssd()->may_contain(hash_of_key("http://a.test/")));
+  EXPECT_TRUE(cold_.ssd()->may_contain(hash_cache_key("http://a.test/")));
   EXPECT_FALSE(handover_.owns_tier());
-  EXPECT_EQ(cold_.ssd()->state(), ssd::DiskHealth::State::kReadOnly);
+  EXPECT_EQ(cold_.ssd()->health_state(), ssd::DiskHealth::State::kReadOnly);
   bool is_back = false;
   handover_.reclaim_tier([&] { is_back = true; });
   run_until(*loop_, [&] { return is_back; });
   EXPECT_TRUE(handover_.owns_tier());
-  EXPECT_EQ(cold_.ssd()->state(), ssd::DiskHealth::State::kOk);
+  EXPECT_EQ(cold_.ssd()->health_state(), ssd::DiskHealth::State::kOk);
   put("http://b.test/");
   EXPECT_TRUE(release());
-  EXPECT_TRUE(cold_.ssd()->may_contain(hash_of_key("http://b.test/")));
+  EXPECT_TRUE(cold_.ssd()->may_contain(hash_cache_key("http://b.test/")));
 }
 
 TEST_F(HandingOver, ASuccessorThatEndsWhileTheDiskWritesIsFollowedByAnother) {
@@ -193,13 +193,13 @@ TEST_F(HandingOver, ASuccessorThatEndsWhileTheDiskWritesIsFollowedByAnother) {
 TEST_F(HandingOver, TellsWhatIsRemovedMeanwhile) {
   int calls = 0;
   handover_.set_removals_callback([&] { ++calls; });
-  cold_.invalidate_on_ssd(hash_of_key("before"), "before");
+  cold_.invalidate_on_ssd(hash_cache_key("before"), "before");
   EXPECT_TRUE(release());
-  cold_.invalidate_on_ssd(hash_of_key("one"), "one");
-  cold_.invalidate_on_ssd(hash_of_key("two"), "two");
+  cold_.invalidate_on_ssd(hash_cache_key("one"), "one");
+  cold_.invalidate_on_ssd(hash_cache_key("two"), "two");
   run_until(*loop_, [&] { return calls == 1; });
   EXPECT_EQ(handover_.removed_key_feed().take_queued_keys(), (std::vector<std::string>{"one", "two"}));
-  for (std::size_t i = 0; i <= RemovalFeed::kMaxQueuedKeys; ++i) cold_.removal_feed().add("x");
+  for (std::size_t i = 0; i <= RemovedKeyQueue::kMaxQueuedKeys; ++i) cold_.removal_feed().add("x");
   EXPECT_FALSE(handover_.removed_key_feed().take_queued_keys());
 }
 

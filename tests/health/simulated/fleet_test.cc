@@ -286,7 +286,7 @@ TEST(Fleet, IsWellWhenAllFaultsHaveEnded) {
 }
 
 TEST(Verdict, IsReadAsItWasWritten) {
-  const wire::Verdict verdict{
+  const wire::RegionHealthVerdict verdict{
       "eu-west", RegionHealthState::kIll, {"us"}, 3, {{"us", RegionHealthState::kDead, "us-1: x"}}};
   EXPECT_EQ(*wire::parse_verdict(*wire::Json::parse(serialize(verdict))), verdict);
   for (const char* const broken :
@@ -298,7 +298,7 @@ TEST(Verdict, IsReadAsItWasWritten) {
 }
 
 TEST(Sight, IsReadAsItWasWritten) {
-  wire::HealthView sight{
+  wire::ObserverHealthReport sight{
       1000,
       2,
       false,

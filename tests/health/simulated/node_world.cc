@@ -41,14 +41,14 @@ void NodeWorld::revive(const std::string& region) {
 }
 
 void NodeWorld::restart(std::size_t node) {
-  const std::vector<wire::Verdict> kept = nodes_[node].verdicts.local_verdicts();
+  const std::vector<wire::RegionHealthVerdict> kept = nodes_[node].verdicts.local_verdicts();
   nodes_[node].verdicts = control::LocalHealthVerdicts();
   nodes_[node].verdicts.import_verdicts(kept, now_ms_);
   begin(nodes_[node]);
 }
 
-wire::HealthView NodeWorld::sight_of(const Node& node) const {
-  wire::HealthView sight;
+wire::ObserverHealthReport NodeWorld::sight_of(const Node& node) const {
+  wire::ObserverHealthReport sight;
   sight.next_report_within_ms = kTellMs;
   sight.nodes = 1;
   for (const auto& [from, heard] : node.heard) {
@@ -64,7 +64,7 @@ wire::HealthView NodeWorld::sight_of(const Node& node) const {
 
 void NodeWorld::tell(std::size_t index) {
   nodes_[index].tell_ms = now_ms_ + kTellMs;
-  wire::HealthView sight = sight_of(nodes_[index]);
+  wire::ObserverHealthReport sight = sight_of(nodes_[index]);
   if (lies(members_[index])) {
     for (wire::HealthObservation& each : sight.regions)
       each.state = each.state == RegionHealthState::kUp ? RegionHealthState::kDead : RegionHealthState::kUp;
@@ -90,7 +90,8 @@ void NodeWorld::deliver() {
 
 void NodeWorld::count(Node& node) {
   std::vector<control::ObserverReport> witnesses;
-  const auto add = [&](const ObserverCandidate& member, const wire::HealthView& sight, std::int64_t age_ms) {
+  const auto add = [&](const HealthObserverCandidate& member, const wire::ObserverHealthReport& sight,
+                       std::int64_t age_ms) {
     auto witness = control::make_observer_report(member.name, member.region, sight, age_ms);
     if (!witness) return;
     witness->is_edge = false;
@@ -124,7 +125,7 @@ void NodeWorld::pass(std::int64_t ms) {
 
 std::set<std::string> NodeWorld::dead_to(std::size_t node) const {
   std::set<std::string> dead;
-  for (const wire::Verdict& verdict : nodes_[node].verdicts.merge_with_leader_verdicts({}, false))
+  for (const wire::RegionHealthVerdict& verdict : nodes_[node].verdicts.merge_with_leader_verdicts({}, false))
     dead.insert(verdict.region);
   return dead;
 }

@@ -24,15 +24,13 @@ class NodeWorld {
   NodeWorld(std::uint64_t seed, int regions, const std::vector<int>& places);
 
   // Whether a node reaches a region. If not, its probes time out.
-  std::function<bool(const ObserverCandidate& node, const std::string& region)> reaches = [](auto&, auto&) {
-    return true;
-  };
-  std::function<bool(const ObserverCandidate& from, const ObserverCandidate& to)> hears = [](auto&, auto&) {
-    return true;
-  };
-  std::function<bool(const ObserverCandidate& node)> reaches_origin = [](auto&) { return true; };
+  std::function<bool(const HealthObserverCandidate& node, const std::string& region)> reaches =
+      [](auto&, auto&) { return true; };
+  std::function<bool(const HealthObserverCandidate& from, const HealthObserverCandidate& to)> hears =
+      [](auto&, auto&) { return true; };
+  std::function<bool(const HealthObserverCandidate& node)> reaches_origin = [](auto&) { return true; };
   // Nodes that tell others the opposite of what they find.
-  std::function<bool(const ObserverCandidate& node)> lies = [](auto&) { return false; };
+  std::function<bool(const HealthObserverCandidate& node)> lies = [](auto&) { return false; };
 
   // The edges of a region, and its nodes too if they are to die with it.
   void kill(const std::string& region, bool with_nodes);
@@ -44,16 +42,16 @@ class NodeWorld {
   std::int64_t until(const std::set<std::string>& dead, std::int64_t most_ms);
 
   std::set<std::string> dead_to(std::size_t node) const;
-  const std::vector<ObserverCandidate>& nodes() const { return members_; }
+  const std::vector<HealthObserverCandidate>& nodes() const { return members_; }
   const HealthCheckRules& rules() const { return rules_; }
 
  private:
   struct Heard {
-    wire::HealthView sight;
+    wire::ObserverHealthReport sight;
     std::int64_t at_ms = 0;
   };
   struct Node {
-    ObserverCandidate member;
+    HealthObserverCandidate member;
     std::vector<Watching> targets;
     std::map<std::size_t, Heard> heard;
     control::LocalHealthVerdicts verdicts;
@@ -63,10 +61,10 @@ class NodeWorld {
   struct OnTheWay {
     std::int64_t at_ms;
     std::size_t from, to;
-    wire::HealthView sight;
+    wire::ObserverHealthReport sight;
   };
   void begin(Node& node);
-  wire::HealthView sight_of(const Node& node) const;
+  wire::ObserverHealthReport sight_of(const Node& node) const;
   void tell(std::size_t index);
   void deliver();
   void count(Node& node);
@@ -76,7 +74,7 @@ class NodeWorld {
   std::int64_t now_ms_ = 1'000'000;
   std::vector<std::string> regions_;
   std::set<std::string> dead_;
-  std::vector<ObserverCandidate> members_;
+  std::vector<HealthObserverCandidate> members_;
   std::vector<Node> nodes_;
   std::vector<OnTheWay> on_the_way_;
 };

@@ -39,13 +39,13 @@ TEST(Nodes, ARegionThatIsCutOffTakesThreeTimeoutsMore) {
     const int regions = static_cast<int>(dice.between(2, 5));
     NodeWorld world(seed, regions, some_places(dice, regions));
     world.pass(10'000 + dice.between(0, 1000));
-    world.reaches = [](const ObserverCandidate& node, const std::string& region) {
+    world.reaches = [](const HealthObserverCandidate& node, const std::string& region) {
       return (node.region == "r1") == (region == "r1");
     };
-    world.hears = [](const ObserverCandidate& a, const ObserverCandidate& b) {
+    world.hears = [](const HealthObserverCandidate& a, const HealthObserverCandidate& b) {
       return (a.region == "r1") == (b.region == "r1");
     };
-    world.reaches_origin = [](const ObserverCandidate& node) { return node.region != "r1"; };
+    world.reaches_origin = [](const HealthObserverCandidate& node) { return node.region != "r1"; };
     const HealthCheckRules& rules = world.rules();
     const std::int64_t most_ms = rules.interval_ms * 3 / 2 + 3 * rules.timeout_ms + 600;
     world.pass(most_ms);
@@ -63,11 +63,11 @@ TEST(Nodes, OneOfThreeThatIsCutOffChangesNothing) {
     NodeWorld world(seed, 3, {1, 2, 3});
     const bool is_heard = dice.percent(50);
     world.pass(5000);
-    world.reaches = [](const ObserverCandidate& node, const std::string&) { return node.name != "n2"; };
-    world.hears = [&](const ObserverCandidate& a, const ObserverCandidate& b) {
+    world.reaches = [](const HealthObserverCandidate& node, const std::string&) { return node.name != "n2"; };
+    world.hears = [&](const HealthObserverCandidate& a, const HealthObserverCandidate& b) {
       return is_heard || (a.name != "n2" && b.name != "n2");
     };
-    world.reaches_origin = [&](const ObserverCandidate& node) { return is_heard || node.name != "n2"; };
+    world.reaches_origin = [&](const HealthObserverCandidate& node) { return is_heard || node.name != "n2"; };
     for (int i = 0; i < 600; ++i) {
       world.pass(100);
       ASSERT_EQ(world.until({}, 1), 0) << "seed " << seed << " after " << i;
@@ -84,12 +84,12 @@ TEST(Nodes, TwoRegionsThatLoseOnlyEachOtherStay) {
     const auto is_cut = [](const std::string& a, const std::string& b) {
       return Dead{a, b} == Dead{"r1", "r2"};
     };
-    world.reaches = [&](const ObserverCandidate& node, const std::string& region) {
+    world.reaches = [&](const HealthObserverCandidate& node, const std::string& region) {
       return !is_cut(node.region, region);
     };
     // With two regions alone, somebody must tell the cut from a death.
     if (regions > 2)
-      world.hears = [&](const ObserverCandidate& a, const ObserverCandidate& b) {
+      world.hears = [&](const HealthObserverCandidate& a, const HealthObserverCandidate& b) {
         return !is_cut(a.region, b.region);
       };
     for (int i = 0; i < 300; ++i) {
@@ -118,7 +118,7 @@ TEST(Nodes, ARestartBringsNobodyBack) {
 TEST(Nodes, ALiarDecidesNothing) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     NodeWorld world(seed, 5, {1, 2, 3, 4, 5});
-    world.lies = [](const ObserverCandidate& node) { return node.name == "n2"; };
+    world.lies = [](const HealthObserverCandidate& node) { return node.name == "n2"; };
     world.pass(30'000);
     EXPECT_EQ(world.until({}, 1), 0) << "seed " << seed;
     world.kill("r1", true);
@@ -130,7 +130,7 @@ TEST(Nodes, ALiarDecidesNothing) {
 TEST(Nodes, ALoneOneDecidesWhileItReachesAnOrigin) {
   for (const bool reaches_origin : {true, false}) {
     NodeWorld world(1, 3, {1});
-    world.reaches_origin = [=](const ObserverCandidate&) { return reaches_origin; };
+    world.reaches_origin = [=](const HealthObserverCandidate&) { return reaches_origin; };
     world.pass(10'000);
     world.kill("r2", false);
     world.pass(5000);
@@ -141,7 +141,7 @@ TEST(Nodes, ALoneOneDecidesWhileItReachesAnOrigin) {
 // A firewall may stand between a node and the regions.
 TEST(Nodes, WhoHasNeverReachedARegionSaysNothingOfIt) {
   NodeWorld world(1, 3, {1, 2});
-  world.reaches = [](const ObserverCandidate& node, const std::string&) { return node.name == "n1"; };
+  world.reaches = [](const HealthObserverCandidate& node, const std::string&) { return node.name == "n1"; };
   world.pass(60'000);
   EXPECT_EQ(world.until({}, 1), 0);
 }
@@ -161,7 +161,7 @@ TEST(Nodes, AllDieAndReturn) {
 
 TEST(OwnVerdicts, AreJoinedWithThoseOfTheLeader) {
   using wire::RegionHealthState;
-  const wire::Verdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
+  const wire::RegionHealthVerdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
       ill{"us", RegionHealthState::kIll, {}, 0, {}};
   control::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead, ill}, 0);
@@ -180,7 +180,7 @@ TEST(OwnVerdicts, AreJoinedWithThoseOfTheLeader) {
 
 TEST(OwnVerdicts, WhereNobodyVotesTheLeadersLastWordStays) {
   using wire::RegionHealthState;
-  const wire::Verdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
+  const wire::RegionHealthVerdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
       up{"eu", RegionHealthState::kUp, {}, 0, {}};
   control::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead}, 0);
@@ -202,7 +202,7 @@ TEST(OwnVerdicts, WhereNobodyVotesTheLeadersLastWordStays) {
 // A node starts that was away while a region returned.
 TEST(OwnVerdicts, VotesThatAgreeWithTheLeaderTakeNothingBack) {
   using wire::RegionHealthState;
-  const wire::Verdict dead{"eu", RegionHealthState::kDead, {}, 3, {}},
+  const wire::RegionHealthVerdict dead{"eu", RegionHealthState::kDead, {}, 3, {}},
       up{"eu", RegionHealthState::kUp, {}, 3, {}};
   control::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead}, 0);

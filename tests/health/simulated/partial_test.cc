@@ -40,7 +40,8 @@ std::string check_answers(const PartialWorld& world, const Faults& faults, std::
           continue;
         std::string text = site + " near region " + std::to_string(near) + " gets";
         for (const Address& address : answer) text.append(" ").append(address.text());
-        for (const wire::Verdict& verdict : world.verdicts()) text.append("\n").append(serialize(verdict));
+        for (const wire::RegionHealthVerdict& verdict : world.verdicts())
+          text.append("\n").append(serialize(verdict));
         return text;
       }
     }

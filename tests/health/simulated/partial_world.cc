@@ -54,7 +54,7 @@ std::string Address::text() const {
                    : "10.1.0." + std::to_string(last);
 }
 
-class PartialWorld::Edge final : private http::ConnectionHost {
+class PartialWorld::Edge final : private http::ServerConnectionOwner {
  public:
   Edge(PartialWorld& world, Address at)
       : address(at),
@@ -84,11 +84,11 @@ class PartialWorld::Edge final : private http::ConnectionHost {
     http::OutgoingResponseHead start;
     std::string fields;
     if (exchange.request().authority == probe::kHealthProbeHost) {
-      wire::EdgeCondition condition{faults.draining.contains(address), {}};
+      wire::EdgeHealthHeader condition{faults.draining.contains(address), {}};
       if (is_failing || faults.origin_error_percent > 0)
         condition.failing_sites = {
             config::site_host_hash(world_.document_->fleet.sites.front().hosts.front())};
-      http::append_field(fields, wire::EdgeCondition::kField, serialize(condition));
+      http::append_field(fields, wire::EdgeHealthHeader::kField, serialize(condition));
     } else {
       ++world_.site_requests_;
       if (is_failing || machine.dice().percent(faults.origin_error_percent)) start.status = 502;
@@ -115,14 +115,14 @@ struct PartialWorld::Node {
                                              name_of_region(region), "10.2.0." + std::to_string(region + 1))),
         network(world.internet_, machine),
         loop(machine, network),
-        observer(*probe::RegionObserver::create(
+        observer(*probe::RegionHealthObserver::create(
             {*loop, "meridian-dns", machine.name(), nullptr, [] {}, [](const std::string&) {}})) {
     world.internet_.add(machine);
   }
   sim::Machine& machine;
   sim::SimNetwork network;
   sim::SteppedLoop loop;
-  std::unique_ptr<probe::RegionObserver> observer;
+  std::unique_ptr<probe::RegionHealthObserver> observer;
 };
 
 PartialWorld::PartialWorld(std::uint64_t seed, std::size_t regions)
@@ -146,8 +146,8 @@ PartialWorld::PartialWorld(std::uint64_t seed, std::size_t regions)
   };
   zones_ = std::make_unique<name_server::ZoneUpdater>(*nodes_.front()->loop, take,
                                                       name_server::ZoneUpdater::BuildMode::kLoop);
-  zones_->update_input(failover::places());
-  zones_->update_input(document_);
+  zones_->set_input_and_rebuild(failover::places());
+  zones_->set_input_and_rebuild(document_);
   zones_->build_first_zone();
   world_.after(0, [this] { count(); });
 }
@@ -182,14 +182,16 @@ void PartialWorld::count() {
                          probe::extract_observations(node->observer->region_statuses()), false});
     regions.push_back(machine.region());
   }
-  if (verdicts_.count_votes(witnesses, regions, world_.now_us() / 1000)) zones_->update_input(verdicts());
+  if (verdicts_.count_votes(witnesses, regions, world_.now_us() / 1000))
+    zones_->set_input_and_rebuild(verdicts());
 }
 
 std::set<Address> PartialWorld::answer(const std::string& site, std::size_t near, bool is_ipv6) const {
-  const name_server::SteeredAddresses& steered =
-      *zone_->find(dns::Name::parse(site + ".cdn.test")->wire_format())->steered;
+  const name_server::GeoDnsAnswers& steered =
+      *zone_->find_exact_name(dns::DomainName::parse(site + ".cdn.test")->wire_format())->steered;
   const name_server::AddressFamilyAnswers& family = is_ipv6 ? steered.v6 : steered.v4;
-  const std::uint16_t chosen = family.clients->find(failover::all_clients()[2 * near].address).answer;
+  const std::uint16_t chosen =
+      family.clients->find_answer_index(failover::all_clients()[2 * near].address).answer;
   const std::string& records = family.answers[chosen].records;
   const std::size_t record_bytes = is_ipv6 ? 28 : 16;
   std::set<Address> addresses;

@@ -48,7 +48,9 @@ class PartialWorld {
 
   // Returns the addresses that DNS gives to clients near a region.
   std::set<Address> answer(const std::string& site, std::size_t near, bool is_ipv6) const;
-  std::vector<wire::Verdict> verdicts() const { return verdicts_.merge_with_leader_verdicts({}, false); }
+  std::vector<wire::RegionHealthVerdict> verdicts() const {
+    return verdicts_.merge_with_leader_verdicts({}, false);
+  }
   // The requests for sites that observers have sent so far.
   std::uint64_t site_requests() const { return site_requests_; }
   // The zones that were made so far.

@@ -67,7 +67,7 @@ class RestartingServers {
  private:
   struct Server {
     std::vector<Watching> targets;
-    UnreachedRegionPolicy unreached;
+    UnreachedRegionReportFilter unreached;
     StartupHealthCheck startup;
     control::LocalHealthVerdicts verdicts;
     std::vector<wire::HealthObservation> reported;
@@ -76,7 +76,7 @@ class RestartingServers {
 
   static Regions left_out_by(const Server& server) {
     Regions regions = server.startup.excluded_regions();
-    for (const wire::Verdict& verdict : server.verdicts.merge_with_leader_verdicts({}, false)) {
+    for (const wire::RegionHealthVerdict& verdict : server.verdicts.merge_with_leader_verdicts({}, false)) {
       if (verdict.state == wire::RegionHealthState::kDead) regions.insert(verdict.region);
     }
     return regions;
@@ -111,7 +111,8 @@ class RestartingServers {
       if (!servers_[i].is_dead) witnesses.push_back({name, name, true, false, servers_[i].reported, false});
     }
     self.verdicts.count_votes(witnesses, regions_, now_ms_);
-    self.startup.update(observations, self.verdicts.merge_with_leader_verdicts({}, false), now_ms_);
+    self.startup.apply_health_results(observations, self.verdicts.merge_with_leader_verdicts({}, false),
+                                      now_ms_);
   }
 
   const HealthCheckRules rules_;

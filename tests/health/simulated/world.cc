@@ -22,7 +22,7 @@ World::World(std::uint64_t seed, const std::vector<int>& shape)
     for (int e = 1; e <= shape[r]; ++e) members_.push_back({region + "-e" + std::to_string(e), region});
   }
   const ObserverAssignment observers(members_);
-  for (const ObserverCandidate& member : members_) {
+  for (const HealthObserverCandidate& member : members_) {
     Edge& edge = edges_.emplace_back();
     edge.member = member;
     edge.report_ms = now_ms_ + dice_.between(0, kReportMs);
@@ -76,7 +76,7 @@ void World::report(std::size_t index) {
   Edge& edge = edges_[index];
   edge.report_ms = now_ms_ + kReportMs;
   if (!reports(edge.member.name)) return;
-  wire::HealthView sight;
+  wire::ObserverHealthReport sight;
   sight.next_report_within_ms = kReportMs;
   sight.nodes = 1;
   sight.reaches_origin = reaches_origin(edge.member.name);
@@ -93,7 +93,7 @@ void World::report(std::size_t index) {
 void World::judge() {
   std::vector<control::ObserverReport> witnesses;
   for (const auto& [index, heard] : heard_) {
-    const ObserverCandidate& member = edges_[index].member;
+    const HealthObserverCandidate& member = edges_[index].member;
     auto witness =
         control::make_observer_report(member.name, member.region, heard.sight, now_ms_ - heard.at_ms);
     if (witness) witnesses.push_back(*std::move(witness));
@@ -146,9 +146,9 @@ std::int64_t World::until(const std::string& region, RegionHealthState state, st
   return now_ms_ - began_ms;
 }
 
-wire::Verdict World::verdict(const std::string& region) const {
+wire::RegionHealthVerdict World::verdict(const std::string& region) const {
   const auto found = verdicts_.find(region);
-  return found == verdicts_.end() ? wire::Verdict() : found->second;
+  return found == verdicts_.end() ? wire::RegionHealthVerdict() : found->second;
 }
 
 std::size_t World::changes(const std::string& region) const {

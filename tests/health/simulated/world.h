@@ -51,29 +51,29 @@ class World {
   // Another node leads from now on. It has heard the same reports.
   void change_leader();
 
-  wire::Verdict verdict(const std::string& region) const;
+  wire::RegionHealthVerdict verdict(const std::string& region) const;
   std::size_t changes() const { return log_.size(); }
   std::size_t changes(const std::string& region) const;
   std::string story() const;
   const HealthCheckRules& rules() const { return rules_; }
   std::int64_t now_ms() const { return now_ms_; }
-  const std::vector<ObserverCandidate>& edges() const { return members_; }
+  const std::vector<HealthObserverCandidate>& edges() const { return members_; }
 
  private:
   struct Edge {
-    ObserverCandidate member;
+    HealthObserverCandidate member;
     std::vector<Watching> targets;
     std::int64_t report_ms = 0;
     bool is_dead = false;
   };
   struct Heard {
-    wire::HealthView sight;
+    wire::ObserverHealthReport sight;
     std::int64_t at_ms = 0;
   };
   struct OnTheWay {
     std::int64_t at_ms;
     std::size_t edge;
-    wire::HealthView sight;
+    wire::ObserverHealthReport sight;
   };
   void set_dead(const std::string& region, bool is_dead);
   void observe(Edge& edge);
@@ -84,17 +84,17 @@ class World {
   const HealthCheckRules rules_;
   sim::Dice dice_;
   std::int64_t now_ms_ = 1'000'000;
-  std::vector<ObserverCandidate> members_;
+  std::vector<HealthObserverCandidate> members_;
   std::vector<Edge> edges_;
   std::map<std::string, bool> dead_;
   std::vector<OnTheWay> on_the_way_;
   std::map<std::size_t, Heard> heard_;
   std::unique_ptr<control::HealthHysteresis> judge_;
-  std::map<std::string, wire::Verdict> verdicts_;
+  std::map<std::string, wire::RegionHealthVerdict> verdicts_;
   std::map<std::string, std::int64_t> verdicts_ms_;
   struct Change {
     std::int64_t at_ms;
-    wire::Verdict verdict;
+    wire::RegionHealthVerdict verdict;
   };
   std::vector<Change> log_;
 };

@@ -9,7 +9,7 @@ namespace meridian::http::h2 {
 namespace {
 
 using testing::ElementsAre;
-using Silent = ConnectionHost::TimeoutKind;
+using Silent = ServerConnectionOwner::TimeoutKind;
 
 void answer_at_length(Seen& seen) { seen.answer(std::string(500'000, 'x')); }
 
@@ -189,7 +189,7 @@ TEST(H2Timeouts, TheLastBytesOfAWebSocketDoNotWaitForEver) {
   Exchange& exchange = *c.h.last().exchange;
   const std::string key(exchange.request().fields.find(kWebSocketKeyField)->value);
   const std::string block =
-      "Sec-WebSocket-Accept: " + base64(sha1(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11")) + "\r\n";
+      "Sec-WebSocket-Accept: " + to_base64(sha1(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11")) + "\r\n";
   const std::string_view blocks[] = {block};
   std::unique_ptr<Stream> tunnel = exchange.upgrade({.status = 101, .reason = {}, .blocks = blocks}).stream;
   char byte = 'x';
@@ -201,7 +201,7 @@ TEST(H2Timeouts, TheLastBytesOfAWebSocketDoNotWaitForEver) {
   tunnel.reset();
   for (int second = 0; second < 62; ++second) c.h.pass_ms(1000);
   EXPECT_THAT(c.h.silent_, ElementsAre(Silent::kWrite));
-  EXPECT_TRUE(c.h.connection_->idle());
+  EXPECT_TRUE(c.h.connection_->is_idle());
 }
 
 TEST(H2Timeouts, AShutConnectionWindowEndsTheConnection) {
@@ -250,13 +250,13 @@ TEST(H2Timeouts, HeadsBodiesAndIdleConnections) {
   FrameClient c;
   c.h.on_request_ = [](Seen& seen) { seen.exchange->read_body(); };
   c.h.send(c.request(1, "/", {}, "POST"));
-  EXPECT_FALSE(c.h.connection_->idle());
+  EXPECT_FALSE(c.h.connection_->is_idle());
   c.h.pass_ms(30'100);
   EXPECT_EQ(c.read(NGHTTP2_HEADERS).at(0).fields.at(":status"), "408");
   EXPECT_TRUE(c.h.last().closed);
   c.h.pass_ms(1100);
   c.read();
-  EXPECT_TRUE(c.h.connection_->idle());
+  EXPECT_TRUE(c.h.connection_->is_idle());
   c.h.pass_ms(70'000);
   c.h.send(frame(NGHTTP2_PING, 0, 0, "12345678"));
   c.h.pass_ms(5100);

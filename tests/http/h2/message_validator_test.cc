@@ -21,14 +21,14 @@ class RecordingSession final : private SessionListener {
   RecordingSession(Session::Side side, Session::MessageValidationMode validation)
       : session_(side, *this, 16384, validation) {
     const nghttp2_settings_entry connect{NGHTTP2_SETTINGS_ENABLE_CONNECT_PROTOCOL, 1};
-    nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, &connect, 1);
+    nghttp2_submit_settings(session_.native_handle(), NGHTTP2_FLAG_NONE, &connect, 1);
     receive(std::string(side == Session::Side::kServer ? kPreface : "") + frame(NGHTTP2_SETTINGS, 0, 0));
   }
 
   void send_request(std::string_view method) {
     HeaderNvList fields;
     fields.add(":method", method);
-    nghttp2_submit_request(session_.get(), nullptr, fields.data(), fields.size(), nullptr, nullptr);
+    nghttp2_submit_request(session_.native_handle(), nullptr, fields.data(), fields.size(), nullptr, nullptr);
     session_.serialize_frames(0);
   }
   void receive(const std::string& bytes) {
@@ -52,7 +52,7 @@ class RecordingSession final : private SessionListener {
     return is_finished() ? "connection closed" : outcome_;
   }
   void cancel(std::int32_t id) {
-    nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
+    nghttp2_submit_rst_stream(session_.native_handle(), NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
     session_.serialize_frames(0);
   }
   bool is_finished() const { return session_.is_finished(); }

@@ -24,7 +24,7 @@ struct MemcachedHarness {
 
   Tier& tier() { return *owned; }
   void settle() {
-    const auto idle = [&] { return owned->idle(); };
+    const auto idle = [&] { return owned->is_idle(); };
     EXPECT_TRUE(test::drive(*loop, idle));
     owned->refresh_server_stats();
     EXPECT_TRUE(test::drive(*loop, idle));

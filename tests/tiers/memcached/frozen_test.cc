@@ -102,7 +102,7 @@ TEST_F(MemcachedOutage, WhatWaitsForAFrozenServerIsBounded) {
   EXPECT_LE(bed_.pool->server(0).waiting_bytes, bed_.pool->options().write_queue_bytes);
   EXPECT_GT(bed_.writes(WriteResult::kShed), 100U);
   bed_.pass_ms(60);
-  EXPECT_TRUE(bed_.tier->idle());
+  EXPECT_TRUE(bed_.tier->is_idle());
   EXPECT_EQ(bed_.pool->server(0).waiting_bytes, 0U);
   EXPECT_EQ(bed_.pool->server(0).waiting, 0U);
   bed_.tier->put(test::object_of(keys[0][0], 2, 50'000));

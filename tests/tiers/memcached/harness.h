@@ -13,7 +13,7 @@ namespace meridian::test {
 
 // How a lookup went: not at all yet, or a miss, or an object.
 struct Asked {
-  std::unique_ptr<Operation> running;
+  std::unique_ptr<AsyncOperation> running;
   int calls = 0;
   Ref<const Object> object;
   bool refused = false;
@@ -24,10 +24,10 @@ struct Asked {
 class Bed {
  public:
   Bed() = default;
-  Bed(std::vector<memcached::ServerAddress> servers, memcached::Options options) {
+  Bed(std::vector<memcached::ServerAddress> servers, memcached::ServerPoolOptions options) {
     open(std::move(servers), std::move(options));
   }
-  void open(std::vector<memcached::ServerAddress> servers, memcached::Options options = {}) {
+  void open(std::vector<memcached::ServerAddress> servers, memcached::ServerPoolOptions options = {}) {
     options.servers = std::move(servers);
     pool = memcached::ServerPool::create(std::move(options)).value();
     tier = std::make_unique<MemcachedTier>(*loop, *resolver, *pool);
@@ -44,7 +44,7 @@ class Bed {
   }
   // Waits for the servers, with time standing still.
   [[nodiscard]] bool settle() {
-    return drive(*loop, [&] { return tier->idle(); });
+    return drive(*loop, [&] { return tier->is_idle(); });
   }
   Ref<const Object> get(const std::string& key) {
     const auto asked = ask(key);

@@ -15,40 +15,40 @@ std::uint64_t hash_of(unsigned i) { return hash_bytes("object " + std::to_string
 
 TEST(HotObjects, AnObjectIsWrittenOnceAfterItsHits) {
   HotObjectTracker hot(1000, 3);
-  EXPECT_FALSE(hot.on_store(hash_of(1), 100));
-  EXPECT_FALSE(hot.on_hit(hash_of(1), 100));
-  EXPECT_FALSE(hot.on_hit(hash_of(1), 100));
-  EXPECT_TRUE(hot.on_hit(hash_of(1), 100));
-  for (int i = 0; i < 100'000; ++i) EXPECT_FALSE(hot.on_hit(hash_of(1), 100));
+  EXPECT_FALSE(hot.reset_hits_and_check_hot(hash_of(1), 100));
+  EXPECT_FALSE(hot.count_hit_and_check_hot(hash_of(1), 100));
+  EXPECT_FALSE(hot.count_hit_and_check_hot(hash_of(1), 100));
+  EXPECT_TRUE(hot.count_hit_and_check_hot(hash_of(1), 100));
+  for (int i = 0; i < 100'000; ++i) EXPECT_FALSE(hot.count_hit_and_check_hot(hash_of(1), 100));
 }
 
 TEST(HotObjects, ANewVersionIsWrittenAgain) {
   HotObjectTracker hot(1000, 1);
-  EXPECT_TRUE(hot.on_hit(hash_of(1), 100));
-  EXPECT_FALSE(hot.on_store(hash_of(1), 100));
-  EXPECT_TRUE(hot.on_hit(hash_of(1), 100));
+  EXPECT_TRUE(hot.count_hit_and_check_hot(hash_of(1), 100));
+  EXPECT_FALSE(hot.reset_hits_and_check_hot(hash_of(1), 100));
+  EXPECT_TRUE(hot.count_hit_and_check_hot(hash_of(1), 100));
 }
 
 TEST(HotObjects, LargeOnesAreNeverWritten) {
   HotObjectTracker hot(1000, 1), at_once(1000, 0);
-  for (int i = 0; i < 10; ++i) EXPECT_FALSE(hot.on_hit(hash_of(1), 1001));
-  EXPECT_FALSE(at_once.on_store(hash_of(1), 1001));
-  EXPECT_TRUE(hot.on_hit(hash_of(1), 1000));
+  for (int i = 0; i < 10; ++i) EXPECT_FALSE(hot.count_hit_and_check_hot(hash_of(1), 1001));
+  EXPECT_FALSE(at_once.reset_hits_and_check_hot(hash_of(1), 1001));
+  EXPECT_TRUE(hot.count_hit_and_check_hot(hash_of(1), 1000));
 }
 
 TEST(HotObjects, WithoutHitsEverySmallOneIsWrittenWhenItIsStored) {
   HotObjectTracker hot(1000, 0);
   for (unsigned i = 0; i < 100; ++i) {
-    EXPECT_TRUE(hot.on_store(hash_of(i), 1000));
-    EXPECT_FALSE(hot.on_hit(hash_of(i), 1000));
-    EXPECT_TRUE(hot.on_store(hash_of(i), 1000));
+    EXPECT_TRUE(hot.reset_hits_and_check_hot(hash_of(i), 1000));
+    EXPECT_FALSE(hot.count_hit_and_check_hot(hash_of(i), 1000));
+    EXPECT_TRUE(hot.reset_hits_and_check_hot(hash_of(i), 1000));
   }
 }
 
 TEST(HotObjects, WhatCameFromMemcachedDoesNotGoThereAgain) {
   HotObjectTracker hot(1000, 1);
   hot.on_memcached_hit(hash_of(1));
-  for (int i = 0; i < 10; ++i) EXPECT_FALSE(hot.on_hit(hash_of(1), 100));
+  for (int i = 0; i < 10; ++i) EXPECT_FALSE(hot.count_hit_and_check_hot(hash_of(1), 100));
 }
 
 // A million objects that are hit once each do not push out the few that are hit all the time.
@@ -56,9 +56,9 @@ TEST(HotObjects, TheHotOnesAreWrittenOnceAmongManyThatAreNot) {
   HotObjectTracker hot(1000, 2);
   std::map<unsigned, unsigned> written;
   for (unsigned i = 0; i < 1'000'000; ++i) {
-    hot.on_hit(hash_of(1000 + i), 100);
+    hot.count_hit_and_check_hot(hash_of(1000 + i), 100);
     const unsigned popular = i % 50;
-    if (hot.on_hit(hash_of(popular), 100)) ++written[popular];
+    if (hot.count_hit_and_check_hot(hash_of(popular), 100)) ++written[popular];
   }
   EXPECT_EQ(written.size(), 50U);
   for (const auto& [object, times] : written) EXPECT_LE(times, 2U) << object;
@@ -70,7 +70,8 @@ TEST(HotObjects, ThreadsMayShareIt) {
   std::vector<std::thread> threads;
   for (unsigned t = 0; t < 4; ++t) {
     threads.emplace_back([&] {
-      for (unsigned i = 0; i < 20'000; ++i) written += hot.on_hit(hash_of(i % 100), 100) ? 1U : 0U;
+      for (unsigned i = 0; i < 20'000; ++i)
+        written += hot.count_hit_and_check_hot(hash_of(i % 100), 100) ? 1U : 0U;
     });
   }
   for (std::thread& thread : threads) thread.join();
@@ -81,12 +82,12 @@ TEST(HotObjects, ThreadsMayShareIt) {
 TEST(HotObjects, KnowsWhatIsShared) {
   HotObjectTracker hot(1000, 2), at_once(1000, 0);
   EXPECT_FALSE(hot.is_in_memcached(1, 10));
-  hot.on_hit(1, 10);
+  hot.count_hit_and_check_hot(1, 10);
   EXPECT_FALSE(hot.is_in_memcached(1, 10)) << "not yet";
-  hot.on_hit(1, 10);
+  hot.count_hit_and_check_hot(1, 10);
   EXPECT_TRUE(hot.is_in_memcached(1, 10));
   EXPECT_FALSE(hot.is_in_memcached(1, 2000)) << "this version is too large";
-  hot.on_store(1, 10);
+  hot.reset_hits_and_check_hot(1, 10);
   EXPECT_FALSE(hot.is_in_memcached(1, 10)) << "a new version has to earn it anew";
   hot.on_memcached_hit(2);
   EXPECT_TRUE(hot.is_in_memcached(2, 10));

@@ -127,7 +127,7 @@ TEST_F(LyingMemcached, SlowBytesCostTheBudgetAndThenTheConnection) {
     server_.release(1);
     bed_.pass_ms(1);
     if (asked->calls == 1 && steps_to_answer == 0) steps_to_answer = step;
-    if (bed_.tier->idle()) steps_to_end = step;
+    if (bed_.tier->is_idle()) steps_to_end = step;
   }
   EXPECT_LE(steps_to_answer, 20 + 10) << "the budget, and the resolution of a timer";
   EXPECT_LE(steps_to_end, 50 + 10);

@@ -11,7 +11,7 @@ std::string said(std::string_view bytes, std::size_t step, std::size_t max_value
   std::string all;
   const auto drain = [&] {
     for (;;) {
-      const Reply reply = reader.next();
+      const Reply reply = reader.parse_next_reply();
       using Kind = Reply::Kind;
       switch (reply.kind) {
         case Kind::kNeedMoreData:
@@ -120,7 +120,7 @@ TEST(MemcachedReply, AnAnnouncedLengthTakesNoMemory) {
   ReplyReader reader(100);
   const std::string_view line = "VALUE k 0 1000000000\r\n";
   reader.commit_received_bytes(line.copy(reader.receive_buffer().data(), line.size()));
-  EXPECT_EQ(reader.next().kind, Reply::Kind::kNeedMoreData);
+  EXPECT_EQ(reader.parse_next_reply().kind, Reply::Kind::kNeedMoreData);
   EXPECT_LE(reader.receive_buffer().size(), ReplyReader::kBufferBytes);
 }
 

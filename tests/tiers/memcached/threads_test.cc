@@ -32,7 +32,7 @@ void work(memcached::ServerPool& pool, int worker, std::uint64_t& wrong) {
     if (i % 50 == 0) tier.refresh_server_stats();
     loop->run_once();
   }
-  EXPECT_TRUE(test::drive(*loop, [&] { return tier.idle(); }));
+  EXPECT_TRUE(test::drive(*loop, [&] { return tier.is_idle(); }));
 }
 
 TEST(MemcachedThreads, WorkersShareAFleet) {

@@ -14,7 +14,9 @@ using test::FakeServer;
 
 // One fake server, on the loop of the tier.
 struct Pair {
-  explicit Pair(memcached::Options options = {}) { bed.open({server.address()}, std::move(options)); }
+  explicit Pair(memcached::ServerPoolOptions options = {}) {
+    bed.open({server.address()}, std::move(options));
+  }
   Bed bed;
   FakeServer server{*bed.loop};
 };
@@ -109,7 +111,7 @@ TEST(MemcachedTier, AFailureMayEndTheTierAndMayAskAgain) {
     Pair t;
     t.server.hold = true;
     int calls = 0;
-    std::vector<std::unique_ptr<Operation>> again;
+    std::vector<std::unique_ptr<AsyncOperation>> again;
     const auto on_answer = [&](Ref<const Object>) {
       ++calls;
       if (ends)
@@ -131,7 +133,7 @@ TEST(MemcachedTier, AFailureMayEndTheTierAndThenTheOtherLookups) {
   Pair t;
   t.server.hold = true;
   int calls = 0;
-  std::unique_ptr<Operation> first, second;
+  std::unique_ptr<AsyncOperation> first, second;
   const auto end_all = [&](Ref<const Object>) {
     ++calls;
     t.bed.tier.reset();
@@ -174,9 +176,9 @@ TEST(MemcachedTier, NumbersReachTheRegistry) {
   t.bed.tier->refresh_server_stats();
   ASSERT_TRUE(t.bed.settle());
   EXPECT_EQ(t.bed.tier->stats().objects, 1U);
-  const auto registry = stats::Registry::create(stats::Program::kEdge, "0");
-  const auto source = registry->add_source(
-      [&](stats::MetricSink& scrape) { t.bed.pool->report(scrape, t.bed.clock.mono_ms()); });
+  const auto registry = stats::MetricsRegistry::create(stats::Program::kEdge, "0");
+  const auto source = registry->add_scrape_callback(
+      [&](stats::MetricSink& scrape) { t.bed.pool->report_metrics(scrape, t.bed.clock.mono_ms()); });
   const std::string text = registry->scrape_as_text();
   const std::string server = t.server.address().name();
   for (const std::string& line : {"gets_total{server=\"" + server + "\",result=\"hit\"} 1",

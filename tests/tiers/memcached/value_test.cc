@@ -14,7 +14,7 @@ std::string joined(const EncodedValue& value) {
   return value.front + std::string(value.body.view()) +
          std::string(value.checksum.data(), value.checksum.size());
 }
-DecodeResult decoded(const std::string& bytes, std::string_view key) {
+ObjectDecodeResult decoded(const std::string& bytes, std::string_view key) {
   return decode_object(SharedBytes::copy_of(bytes), key);
 }
 
@@ -27,7 +27,7 @@ TEST(MemcachedValue, ComesBackAsItWas) {
       const Ref<Object> object = test::object_of(key, 7, size);
       const EncodedValue value = encode_object(*object);
       EXPECT_EQ(value.size(), object_content_bytes(*object) + kFixedBytes);
-      const DecodeResult back = decoded(joined(value), key);
+      const ObjectDecodeResult back = decoded(joined(value), key);
       ASSERT_EQ(back.reject, RejectReason::kNone) << size;
       EXPECT_TRUE(test::is_whole(*back.object, key)) << size;
       EXPECT_EQ(back.object->body_size(), size);
@@ -42,7 +42,7 @@ TEST(MemcachedValue, TheExtremesOfEveryFieldSurvive) {
   meta.initial_age_s = meta.lifetime_s = meta.stale_revalidate_s = meta.stale_error_s = meta.site =
       0xFFFFFFFFU;
   meta.status = meta.flags = 0xFFFF;
-  const DecodeResult back = decoded(joined(encode_object(*Object::make("k", meta, "head", {}))), "k");
+  const ObjectDecodeResult back = decoded(joined(encode_object(*Object::make("k", meta, "head", {}))), "k");
   ASSERT_TRUE(back.object);
   EXPECT_EQ(back.object->meta(), meta);
 }

@@ -14,7 +14,7 @@ DrillSchedule trial_pace(const LabDeployment& setup, const DrillOptions& plan, F
   // The fault outlasts the recovery limit by this margin, to distinguish a late recovery from no recovery.
   constexpr std::int64_t kMarginMs = 6000;
   constexpr std::uint64_t kRate = 5;
-  std::int64_t for_ms = recovery_limit_ms(setup, fault, plan.timeout_ms) + kMarginMs;
+  std::int64_t for_ms = max_failover_time_ms(setup, fault, plan.timeout_ms) + kMarginMs;
   // The name servers restart halfway through this fault. If they then answer wrongly, clients notice only
   // when their cached answers expire. Run one TTL longer to catch that.
   if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
@@ -45,7 +45,7 @@ bool is_worth_trying(const LabDeployment& setup, const LabDeployment::Region& re
   // separate "overload" trial already reports this lack of capacity.
   if (fault == Fault::kDrain && region.excess > 0) return false;
   if ((region.may_serve && region.load > 0) || region.name == setup.shield) return true;
-  return fault == Fault::kKill || fault == Fault::kPartition || !affects_local_clients(fault);
+  return fault == Fault::kKill || fault == Fault::kPartition || !affects_region_edges(fault);
 }
 
 std::vector<FailureTrial> all_trials(const LabDeployment& setup, const DrillOptions& plan) {
@@ -60,10 +60,10 @@ std::vector<FailureTrial> all_trials(const LabDeployment& setup, const DrillOpti
   if (setup.regions.size() < 2) return trials;
   for (const LabDeployment::Region& region : setup.regions) {
     if (!setup.has_capacities || region.load <= 0) continue;
-    trials.push_back(computed_trial("overload", region.name, find_capacity_flaw(setup, region.name),
+    trials.push_back(computed_trial("overload", region.name, detect_failover_capacity_gap(setup, region.name),
                                     region.excess / setup.total_load()));
   }
-  trials.push_back(computed_trial("link-cut", "", find_observer_flaw(setup), 0));
+  trials.push_back(computed_trial("link-cut", "", detect_too_few_health_observers(setup), 0));
   return trials;
 }
 
@@ -107,7 +107,7 @@ void grade_trial(const LabDeployment& setup, std::string_view report, bool has_b
   };
   const Result<wire::Json> json = wire::Json::parse(report);
   const wire::Json* const found = json ? json->find("diagnosis") : nullptr;
-  std::optional<Diagnosis> diagnosis = found == nullptr ? std::nullopt : parse_diagnosis(*found);
+  std::optional<DrillDiagnosis> diagnosis = found == nullptr ? std::nullopt : parse_diagnosis(*found);
   if (!diagnosis) return mark_inconclusive("the drill wrote no readable report");
   trial.diagnosis = *std::move(diagnosis);
   const FaultEvidence& seen = trial.diagnosis.evidence;
@@ -131,7 +131,7 @@ void grade_trial(const LabDeployment& setup, std::string_view report, bool has_b
   if (trial.grade == TrialGrade::kFailed) return;
   if (!seen.has_recovered) return mark_inconclusive("the fault ended before a failover was due: raise --for");
   const LabDeployment::Region* const region = setup.find_region(trial.region);
-  const bool needs_clients = trial.fault && affects_local_clients(*trial.fault) && region != nullptr &&
+  const bool needs_clients = trial.fault && affects_region_edges(*trial.fault) && region != nullptr &&
                              region->may_serve && region->load > 0;
   if (needs_clients && !seen.had_clients)
     mark_inconclusive("no client of the lab uses " + trial.region +

@@ -27,7 +27,7 @@ struct FailureTrial {
   DrillSchedule schedule = {};
 
   TrialGrade grade = TrialGrade::kNotRun;
-  Diagnosis diagnosis = {};
+  DrillDiagnosis diagnosis = {};
   std::vector<std::string> reasons = {};  // reasons for the grade; empty if the trial passed
 
   std::string name() const { return region.empty() ? kind : kind + ":" + region; }

@@ -17,7 +17,7 @@ namespace {
 // lab reveals this.
 Result<LabDeployment> inspect_lab_deployment(const LabOptions& options) {
   if (Result<void> checked = check_geo_files(options); !checked) return Failure(checked.error());
-  ProgressPrinter().print_message("Starting a lab for " + options.description_file() +
+  ProgressPrinter().print_message("Starting a lab for " + options.lab_config_file() +
                                   ", to list its failures.");
   const Result<std::unique_ptr<LabProcess>> lab = LabProcess::start(options);
   if (!lab) return Failure(lab.error());
@@ -57,7 +57,7 @@ void announce_trials(const std::vector<FailureTrial>& trials, std::size_t jobs) 
 }  // namespace
 
 Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
-  if (plan.own_lab.description_file().empty())
+  if (plan.own_lab.lab_config_file().empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "drill all needs --fleet FILE or --world FILE");
   if (!plan.budget_file.empty()) {
     if (const auto budget = config::load_drill_budget(plan.budget_file); !budget)
@@ -68,7 +68,7 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
   Result<std::vector<FailureTrial>> trials = list_failure_trials(*setup, plan);
   if (!trials) return Failure(trials.error());
   if (plan.only_lists) return format_trial_list(*trials);
-  TrialSummary overview{plan.own_lab.description_file(), *std::move(setup), plan.budget_file, plan.timeout_ms,
+  TrialSummary overview{plan.own_lab.lab_config_file(), *std::move(setup), plan.budget_file, plan.timeout_ms,
                         *std::move(trials)};
   // By default, run two labs per core and at most 16: a lab is mostly idle, but needs a few hundred MiB of
   // memory.
@@ -81,7 +81,8 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
     if (trial.grade == TrialGrade::kFailed)
       outcome.exceeded_limits.push_back(trial.name() + ": " + trial.reasons.front());
   }
-  outcome.inconclusive = overview.count(TrialGrade::kInconclusive) + overview.count(TrialGrade::kNotRun);
+  outcome.inconclusive = overview.count_trials_with_grade(TrialGrade::kInconclusive) +
+                         overview.count_trials_with_grade(TrialGrade::kNotRun);
   return outcome;
 }
 

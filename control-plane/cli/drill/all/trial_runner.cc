@@ -147,7 +147,7 @@ void TrialRunner::run_trial(FailureTrial& trial) {
 
 Result<std::string> TrialRunner::run_drill_process(const std::string& lab, const FailureTrial& trial) {
   constexpr int kOverBudget = 6;
-  const CapturedOutput output, errors;
+  const ChildOutputCapture output, errors;
   pid_t pid = -1;
   {
     const MutexLock lock(mutex_);

@@ -16,15 +16,16 @@ std::string hurt_time_text(std::int64_t hurt_us, const FaultEvidence& seen) {
 }
 
 template <class Same>
-void add_advice(std::vector<CauseGroup>& all, const FailureCause& cause, const FailureTrial& trial,
-                Same is_same) {
+void add_advice(std::vector<FailureCauseWithTrials>& all, const FailureCause& cause,
+                const FailureTrial& trial, Same is_same) {
   const auto found = std::find_if(all.begin(), all.end(), is_same);
-  (found == all.end() ? all.emplace_back(CauseGroup{cause, {}}) : *found).trials.push_back(trial.name());
+  (found == all.end() ? all.emplace_back(FailureCauseWithTrials{cause, {}}) : *found)
+      .trials.push_back(trial.name());
 }
 
 }  // namespace
 
-std::size_t TrialSummary::count(TrialGrade grade) const {
+std::size_t TrialSummary::count_trials_with_grade(TrialGrade grade) const {
   return static_cast<std::size_t>(std::count_if(
       trials.begin(), trials.end(), [&](const FailureTrial& each) { return each.grade == grade; }));
 }
@@ -46,8 +47,8 @@ std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial
           causes.empty() ? "-" : causes.front().setting};
 }
 
-std::vector<CauseGroup> failure_cause_groups(const TrialSummary& summary) {
-  std::vector<CauseGroup> all;
+std::vector<FailureCauseWithTrials> failure_cause_groups(const TrialSummary& summary) {
+  std::vector<FailureCauseWithTrials> all;
   for (const FailureTrial* trial : trials_by_severity(summary)) {
     if (trial->grade != TrialGrade::kFailed && trial->grade != TrialGrade::kInconclusive) continue;
     std::vector<FailureCause> causes;
@@ -65,27 +66,29 @@ std::vector<CauseGroup> failure_cause_groups(const TrialSummary& summary) {
       why.insert(0, reasons.append(why.empty() ? "." : ". "));
     }
     for (const FailureCause& cause : causes)
-      add_advice(all, cause, *trial, [&](const CauseGroup& each) { return each.cause == cause; });
+      add_advice(all, cause, *trial, [&](const FailureCauseWithTrials& each) { return each.cause == cause; });
   }
   return all;
 }
 
-std::vector<CauseGroup> improvement_suggestions(const TrialSummary& summary) {
-  std::vector<CauseGroup> all;
+std::vector<FailureCauseWithTrials> improvement_suggestions(const TrialSummary& summary) {
+  std::vector<FailureCauseWithTrials> all;
   for (const FailureTrial& trial : summary.trials) {
     if (trial.grade != TrialGrade::kPassed) continue;
     for (const FailureCause& cause : trial.diagnosis.causes)
-      add_advice(all, cause, trial, [&](const CauseGroup& each) { return each.cause.label == cause.label; });
+      add_advice(all, cause, trial,
+                 [&](const FailureCauseWithTrials& each) { return each.cause.label == cause.label; });
   }
   return all;
 }
 
 std::string summary_headline(const TrialSummary& summary) {
-  const std::size_t passed = summary.count(TrialGrade::kPassed);
+  const std::size_t passed = summary.count_trials_with_grade(TrialGrade::kPassed);
   std::string text = summary.source + " survives " + format_count(passed) + " of " +
                      format_count_with_noun(summary.trials.size(), "single failure") + ".";
   const auto add = [&](TrialGrade grade, const char* words) {
-    if (summary.count(grade) > 0) text += std::string(" ") + words + format_count(summary.count(grade)) + ".";
+    if (summary.count_trials_with_grade(grade) > 0)
+      text += std::string(" ") + words + format_count(summary.count_trials_with_grade(grade)) + ".";
   };
   add(TrialGrade::kFailed, "Over budget: ");
   add(TrialGrade::kInconclusive, "Not judged: ");
@@ -99,7 +102,7 @@ std::vector<std::string> summary_notes(const TrialSummary& summary) {
   if (summary.budget_file.empty()) {
     notes.push_back(
         "Default budget: clients that honour the TTL recover within " +
-        format_duration_us(recovery_limit_ms(setup, Fault::kKill, summary.timeout_ms) * 1000) +
+        format_duration_us(max_failover_time_ms(setup, Fault::kKill, summary.timeout_ms) * 1000) +
         " (detection, propagation, TTL and one request timeout). Brownouts, flaps and faults of a site or an "
         "origin get longer. Clients that ignore the TTL are shown, but not judged.");
   } else {
@@ -144,7 +147,7 @@ std::string to_json(const TrialSummary& summary) {
     to.key("measured").boolean(trial.fault.has_value()).key("reasons").begin_array();
     for (const std::string& reason : trial.reasons) to.string(reason);
     to.end_array();
-    if (trial.is_conclusive()) write(trial.diagnosis, to.key("diagnosis"));
+    if (trial.is_conclusive()) write_json(trial.diagnosis, to.key("diagnosis"));
     to.end_object();
   }
   to.end_array().key("notes").begin_array();

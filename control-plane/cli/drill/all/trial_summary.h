@@ -15,7 +15,7 @@ struct TrialSummary {
   std::int64_t timeout_ms = 0;
   std::vector<FailureTrial> trials;
 
-  std::size_t count(TrialGrade grade) const;
+  std::size_t count_trials_with_grade(TrialGrade grade) const;
 };
 
 // Column headings of the result table. trial_row_cells() returns a trial's row in the same order.
@@ -24,15 +24,15 @@ inline constexpr std::array<std::string_view, 7> kTrialColumns = {
 std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial& trial);
 
 // A diagnosed cause, with the names of the trials in which it was found.
-struct CauseGroup {
+struct FailureCauseWithTrials {
   FailureCause cause;
   std::vector<std::string> trials;
 };
 // Returns the causes of the failed trials, then the reasons why trials were inconclusive.
-std::vector<CauseGroup> failure_cause_groups(const TrialSummary& overview);
+std::vector<FailureCauseWithTrials> failure_cause_groups(const TrialSummary& overview);
 // Returns the causes of user impact in the trials that passed, grouped by label, as suggestions for
 // improvement.
-std::vector<CauseGroup> improvement_suggestions(const TrialSummary& overview);
+std::vector<FailureCauseWithTrials> improvement_suggestions(const TrialSummary& overview);
 
 std::string summary_headline(const TrialSummary& overview);
 std::vector<std::string> summary_notes(const TrialSummary& overview);

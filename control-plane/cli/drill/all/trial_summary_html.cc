@@ -13,7 +13,7 @@ constexpr std::string_view kOverviewStyle = R"(h3{font-size:15px;margin:14px 0 0
 
 std::string problem_section(const TrialSummary& overview) {
   std::string content;
-  for (const CauseGroup& advice : failure_cause_groups(overview)) {
+  for (const FailureCauseWithTrials& advice : failure_cause_groups(overview)) {
     std::string trials;
     for (const std::string& name : advice.trials) trials.append(trials.empty() ? "" : ", ").append(name);
     content += html::render_element("h3", "bad", advice.cause.label);
@@ -40,7 +40,7 @@ ReportTable failure_table(const TrialSummary& overview) {
 
 std::string to_html(const TrialSummary& overview) {
   std::vector<std::string> improvements;
-  for (const CauseGroup& advice : improvement_suggestions(overview))
+  for (const FailureCauseWithTrials& advice : improvement_suggestions(overview))
     improvements.push_back(advice.cause.label + ": " + advice.cause.fix);
   std::string body = html::render_element("p", "faint", "Meridian drill of the site " + overview.setup.site);
   body += html::render_element("h1", "", summary_headline(overview)) + problem_section(overview);

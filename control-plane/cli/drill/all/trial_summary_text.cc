@@ -58,10 +58,10 @@ std::string trial_table(const TrialSummary& overview, bool has_colours) {
 
 std::string to_text(const TrialSummary& overview, bool has_colours) {
   std::string text = summary_headline(overview) + "\n\n" + trial_table(overview, has_colours);
-  const std::vector<CauseGroup> problems = failure_cause_groups(overview),
-                                improvements = improvement_suggestions(overview);
+  const std::vector<FailureCauseWithTrials> problems = failure_cause_groups(overview),
+                                            improvements = improvement_suggestions(overview);
   if (!problems.empty()) text += "\nProblems\n";
-  for (const CauseGroup& advice : problems) {
+  for (const FailureCauseWithTrials& advice : problems) {
     std::string head = advice.cause.label;
     for (std::size_t i = 0; i < advice.trials.size(); ++i)
       head.append(i == 0 ? ": " : ", ").append(advice.trials[i]);
@@ -69,7 +69,7 @@ std::string to_text(const TrialSummary& overview, bool has_colours) {
     if (!advice.cause.fix.empty()) text += wrap_paragraph("    Fix: ", advice.cause.fix);
   }
   if (!improvements.empty()) text += "\nWithin the budget, but could be shorter\n";
-  for (const CauseGroup& advice : improvements)
+  for (const FailureCauseWithTrials& advice : improvements)
     text += wrap_paragraph("  - ", advice.cause.label + ": " + advice.cause.fix);
   text += "\nNotes\n";
   for (const std::string& note : summary_notes(overview)) text += wrap_paragraph("  - ", note);

@@ -8,8 +8,8 @@
 namespace meridian::doctor {
 
 // An edge of two workers on a machine that has enough of everything.
-inline CheckContext sound() {
-  CheckContext subject;
+inline DiagnosticContext sound() {
+  DiagnosticContext subject;
   subject.file = "edge.yaml";
   subject.edge.emplace();
   subject.edge->workers = 2;
@@ -19,11 +19,12 @@ inline CheckContext sound() {
 }
 
 // What a check finds, as "wrong: ..." or "warning: ..." a line.
-inline std::string found_by(void (*check)(const CheckContext&, Findings&), const CheckContext& subject) {
-  Findings findings;
+inline std::string found_by(void (*check)(const DiagnosticContext&, DiagnosticFindings&),
+                            const DiagnosticContext& subject) {
+  DiagnosticFindings findings;
   check(subject, findings);
   std::string text;
-  for (const Finding& each : findings.all())
+  for (const DiagnosticFinding& each : findings.all())
     text += (each.level == Severity::kError     ? "wrong: "
              : each.level == Severity::kWarning ? "warning: "
                                                 : "unknown: ") +

@@ -7,30 +7,30 @@ namespace meridian::doctor {
 namespace {
 
 TEST(Findings, AreToldWorstFirst) {
-  Findings findings;
+  DiagnosticFindings findings;
   EXPECT_EQ(to_text(findings, true), "");
-  EXPECT_EQ(summary_line(findings, {"a.yaml", "b.yaml", "the fleet"}, false),
+  EXPECT_EQ(format_findings_summary(findings, {"a.yaml", "b.yaml", "the fleet"}, false),
             "nothing is wrong with a.yaml, b.yaml and the fleet");
-  findings.begin_check("one", "a.yaml");
+  findings.set_current_check("one", "a.yaml");
   findings.add_warning("an odd thing", "It may fail.", "Look.");
   findings.add_inconclusive("nobody knows");
-  findings.begin_check("two", "b.yaml");
+  findings.set_current_check("two", "b.yaml");
   findings.add_error("two lines:\nhere", "It fails.", "Mend it.\nThen wait.");
   const std::string text =
       "wrong: b.yaml: two lines:\n  here\n  It fails.\n  Next: Mend it.\n        Then wait.\n"
       "warning: a.yaml: an odd thing\n  It may fail.\n  Next: Look.\n";
   EXPECT_EQ(to_text(findings, false), text);
   EXPECT_EQ(to_text(findings, true), text + "unknown: a.yaml: nobody knows\n");
-  EXPECT_EQ(summary_line(findings, {"a.yaml"}, false),
+  EXPECT_EQ(format_findings_summary(findings, {"a.yaml"}, false),
             "1 thing is wrong, 1 warning; 1 thing could not be checked: see --verbose");
-  EXPECT_EQ(summary_line(findings, {"a.yaml"}, true), "1 thing is wrong, 1 warning");
+  EXPECT_EQ(format_findings_summary(findings, {"a.yaml"}, true), "1 thing is wrong, 1 warning");
 }
 
 std::string told(const std::vector<ClockReading>& clocks) {
-  Findings findings;
+  DiagnosticFindings findings;
   report_clock_skew(clocks, findings);
   std::string text;
-  for (const Finding& each : findings.all()) text += each.what + "\n";
+  for (const DiagnosticFinding& each : findings.all()) text += each.what + "\n";
   return text;
 }
 

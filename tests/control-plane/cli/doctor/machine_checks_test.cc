@@ -15,7 +15,7 @@ TEST(MachineChecks, AreSilentAboutASoundMachine) {
 }
 
 TEST(MachineChecks, SayNothingOfWhatIsNotKnown) {
-  CheckContext subject = sound();
+  DiagnosticContext subject = sound();
   subject.limits = {};
   subject.kernel = {};
   subject.edge->limits.connections = 1'000'000;
@@ -25,7 +25,7 @@ TEST(MachineChecks, SayNothingOfWhatIsNotKnown) {
 }
 
 TEST(MachineChecks, CountWhatALargeCacheNeeds) {
-  CheckContext subject = sound();
+  DiagnosticContext subject = sound();
   subject.limits.memory_bytes = UINT64_MAX;
   subject.edge->cache.ram_bytes = 16 * config::kTiB;
   EXPECT_THAT(found_by(check_max_map_count, subject), HasSubstr("needs about 66536"));
@@ -38,7 +38,7 @@ TEST(MachineChecks, KnowWhichKernelsLockWhatIoUringNeeds) {
     EXPECT_TRUE(io_uring_needs_memlock(release)) << release;
   for (const auto* const release : {"5.4.0", "5.12.1", "5.19", "6.8.0", "4.9.0", "15.8.1", "", "5."})
     EXPECT_FALSE(io_uring_needs_memlock(release)) << release;
-  CheckContext subject = sound();
+  DiagnosticContext subject = sound();
   subject.kernel.io_uring_locks_memory = true;
   subject.limits.locked_bytes = 64 * config::kKiB;
   EXPECT_EQ(found_by(check_locked_memory, subject), "");
@@ -47,7 +47,7 @@ TEST(MachineChecks, KnowWhichKernelsLockWhatIoUringNeeds) {
 }
 
 TEST(MachineChecks, TellACacheThatIsMadeSmallerFromOneThatIsKilled) {
-  CheckContext subject = sound();
+  DiagnosticContext subject = sound();
   subject.edge->cache.ram_bytes = 16 * config::kGiB;
   EXPECT_THAT(found_by(check_memory_limit, subject), StartsWith("wrong: `cache.ram` is 16GiB"));
   subject.edge->cache.ram_bytes = 8 * config::kGiB;

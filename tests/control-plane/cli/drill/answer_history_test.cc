@@ -24,10 +24,10 @@ DrillTopology world_with_name_server() {
 }
 
 // Berlin's region dies at `fault_us`, and leaves the answers 2 s later. The TTL is 20 s.
-DrillRecord simulated_failover(const DrillTopology& world, std::int64_t fault_us) {
+DrillMeasurements simulated_failover(const DrillTopology& world, std::int64_t fault_us) {
   const auto home = answer_with({"127.0.0.2"});
   const auto other = answer_with({"127.0.0.3"});
-  DrillRecord record;
+  DrillMeasurements record;
   record.clients = make_drill_clients(world);
   record.interval_us = 100'000;
   record.warm_us = fault_us / 3;
@@ -36,7 +36,7 @@ DrillRecord simulated_failover(const DrillTopology& world, std::int64_t fault_us
   DnsAnswerHistory history(record.warm_us);
   std::vector<std::size_t> cursors(record.clients.size());
   for (std::int64_t at_us = 0; at_us < record.end_us; at_us += record.interval_us) {
-    history.add(at_us, at_us < fault_us + 2 * kSecondUs ? home : other, 20'000);
+    history.record_answer(at_us, at_us < fault_us + 2 * kSecondUs ? home : other, 20'000);
     for (std::uint32_t i = 0; i < record.clients.size(); ++i) {
       const SimulatedClient& client = record.clients[i];
       const bool is_home = client.place == 0 && history.cached_addresses(client, at_us, cursors[i]) == home;
@@ -52,8 +52,8 @@ DrillRecord simulated_failover(const DrillTopology& world, std::int64_t fault_us
 TEST(DrillAnswerHistory, HarmDoesNotDependOnWhenTheFaultBegins) {
   const DrillTopology world = world_with_name_server();
   for (const std::int64_t before_s : {3, 19, 26, 33}) {
-    const DrillRecord record = simulated_failover(world, before_s * kSecondUs);
-    const ReportData report = make_drill_report(world, record, {});
+    const DrillMeasurements record = simulated_failover(world, before_s * kSecondUs);
+    const DrillReportData report = make_drill_report(world, record, {});
     EXPECT_NEAR(report.harm.users, 0.25, 1e-9) << before_s;
     EXPECT_EQ(report.harm.median_us, 12 * kSecondUs) << before_s;
     EXPECT_EQ(report.harm.worst_us, 22 * kSecondUs) << before_s;
@@ -64,8 +64,8 @@ TEST(DrillAnswerHistory, HarmDoesNotDependOnWhenTheFaultBegins) {
 
 TEST(DrillAnswerHistory, AnswersReplacedDuringWarmUpAreNotCached) {
   DnsAnswerHistory history(5 * kSecondUs);
-  history.add(0, answer_with({"127.0.0.2"}), 30'000);
-  history.add(kSecondUs, answer_with({"127.0.0.3"}), 30'000);
+  history.record_answer(0, answer_with({"127.0.0.2"}), 30'000);
+  history.record_answer(kSecondUs, answer_with({"127.0.0.3"}), 30'000);
   std::size_t cursor = 0;
   EXPECT_EQ(history.cached_addresses({0, ClientKind::kStaleDns, "plain"}, kSecondUs, cursor),
             answer_with({"127.0.0.3"}));
@@ -75,11 +75,11 @@ TEST(DrillAnswerHistory, CacheBridgesFailedLookupsUntilItExpires) {
   const SimulatedClient client{0, ClientKind::kNewConnection, "plain", false, 0.5};
   DnsAnswerHistory history(0);
   std::size_t cursor = 0;
-  history.add(0, answer_with({"127.0.0.2"}), 10'000);
-  history.add(kSecondUs, {}, 0);
+  history.record_answer(0, answer_with({"127.0.0.2"}), 10'000);
+  history.record_answer(kSecondUs, {}, 0);
   EXPECT_FALSE(history.cached_addresses(client, 6 * kSecondUs - 1, cursor).empty());
   EXPECT_TRUE(history.cached_addresses(client, 6 * kSecondUs, cursor).empty());
-  history.add(7 * kSecondUs, answer_with({"127.0.0.3"}), 10'000);
+  history.record_answer(7 * kSecondUs, answer_with({"127.0.0.3"}), 10'000);
   EXPECT_EQ(history.cached_addresses(client, 7 * kSecondUs, cursor), answer_with({"127.0.0.3"}));
 }
 
@@ -116,7 +116,7 @@ TEST(DrillHarm, DeadEdgeOfTwoHurtsHalfOfItsUsersForTheWholeOutage) {
   drill.change(0, 10'000'000, 16'000'000, [](RequestSample& sample) {
     if (sample.planned_us % 200'000 == 0) sample.outcome = RequestOutcome::kNoConnection;
   });
-  const UserImpact harm = DrillAnalyzer(drill.record).user_impact([](std::size_t) { return true; });
+  const UserOutageStats harm = DrillAnalyzer(drill.record).user_impact([](std::size_t) { return true; });
   EXPECT_NEAR(harm.users, 0.25, 0.01);
   EXPECT_EQ(harm.worst_us, 5'900'000);
 }

@@ -7,16 +7,16 @@
 namespace meridian::drill {
 namespace {
 
-std::vector<BudgetCheck> judged(const DrillRecord& record, std::string_view budget) {
+std::vector<DrillLimitResult> judged(const DrillMeasurements& record, std::string_view budget) {
   const Result<config::FailureDrillBudget> read = config::parse_drill_budget(budget, "budget.yaml");
   EXPECT_TRUE(read) << read.error().context;
   return check_budget(read.value_or(config::FailureDrillBudget()), DrillAnalyzer(record));
 }
 
 // "limit: what was found", with "!" in front of what is broken and "?" of what is unproven.
-std::vector<std::string> lines(const std::vector<BudgetCheck>& findings) {
+std::vector<std::string> lines(const std::vector<DrillLimitResult>& findings) {
   std::vector<std::string> lines;
-  for (const BudgetCheck& finding : findings) {
+  for (const DrillLimitResult& finding : findings) {
     const std::string mark = finding.is_exceeded ? "!" : finding.is_unproven ? "?" : "";
     lines.push_back(mark + finding.limit_key + ": " + finding.result_text);
   }

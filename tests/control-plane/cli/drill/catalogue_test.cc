@@ -23,8 +23,8 @@ std::string trial_names(const LabDeployment& setup, std::vector<std::string> onl
   return text;
 }
 
-Diagnosis recovery_after(std::int64_t seconds) {
-  Diagnosis diagnosis;
+DrillDiagnosis recovery_after(std::int64_t seconds) {
+  DrillDiagnosis diagnosis;
   diagnosis.evidence.fault_us = 22 * kSecondUs;
   diagnosis.evidence.limit_us = 16 * kSecondUs;
   diagnosis.evidence.last_failure_us = seconds * kSecondUs;
@@ -33,10 +33,10 @@ Diagnosis recovery_after(std::int64_t seconds) {
   return diagnosis;
 }
 
-FailureTrial graded_trial(const Diagnosis& diagnosis, const std::string& findings = "") {
+FailureTrial graded_trial(const DrillDiagnosis& diagnosis, const std::string& findings = "") {
   std::string report = "{\"budget\":[" + findings + "],\"diagnosis\":";
   wire::JsonWriter json(report);
-  write(diagnosis, json);
+  write_json(diagnosis, json);
   FailureTrial trial{"kill", "eu", Fault::kKill};
   grade_trial(sound_setup(), report + "}", !findings.empty(), trial);
   return trial;
@@ -66,14 +66,14 @@ TEST(DrillCatalogue, FlapEndsWithAWholeCutAfterItsLimit) {
   for (setup.ttl_ms = 1000; setup.ttl_ms < 12'000; setup.ttl_ms += 1000) {
     const std::int64_t for_ms = list_failure_trials(setup, plan).value().front().schedule.for_ms;
     EXPECT_EQ(for_ms % 10'000, 5000);
-    EXPECT_GT(for_ms - 5000, recovery_limit_ms(setup, Fault::kFlap, plan.timeout_ms));
+    EXPECT_GT(for_ms - 5000, max_failover_time_ms(setup, Fault::kFlap, plan.timeout_ms));
   }
 }
 
 TEST(DrillCatalogue, DefaultBudgetLimitsTheTimeToRecover) {
   EXPECT_EQ(graded_trial(recovery_after(16)).grade, TrialGrade::kPassed);
   EXPECT_EQ(graded_trial(recovery_after(17)).grade, TrialGrade::kFailed);
-  Diagnosis flawed = recovery_after(0);
+  DrillDiagnosis flawed = recovery_after(0);
   flawed.causes = {{"single origin region", "Why.", "origins", "Fix.", true}};
   EXPECT_EQ(graded_trial(flawed).grade, TrialGrade::kFailed);
 }
@@ -87,10 +87,10 @@ TEST(DrillCatalogue, UsersBudgetReplacesTheDefaultButRequiresRecovery) {
 }
 
 TEST(DrillCatalogue, RunThatProvesNothingDoesNotPass) {
-  Diagnosis idle = recovery_after(0);
+  DrillDiagnosis idle = recovery_after(0);
   idle.evidence.had_clients = false;
   EXPECT_EQ(graded_trial(idle).grade, TrialGrade::kInconclusive);
-  Diagnosis brief = recovery_after(5);
+  DrillDiagnosis brief = recovery_after(5);
   brief.evidence.fault_us = 5 * kSecondUs;
   brief.evidence.has_recovered = false;
   EXPECT_EQ(graded_trial(brief).grade, TrialGrade::kInconclusive);
@@ -102,7 +102,7 @@ TEST(DrillCatalogue, RunThatProvesNothingDoesNotPass) {
 }
 
 TEST(DrillOverview, ListsASharedCauseOnceAndEscapesIt) {
-  Diagnosis flawed = recovery_after(22);
+  DrillDiagnosis flawed = recovery_after(22);
   flawed.causes = {{"single origin region", "All in <eu>.", "origins", "Add one to `origins`.", true}};
   TrialSummary overview{"fleet.yaml",
                         sound_setup(),

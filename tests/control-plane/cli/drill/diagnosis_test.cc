@@ -38,8 +38,8 @@ std::string cause_labels(const LabDeployment& setup, const FaultEvidence& seen) 
 
 TEST(DrillDiagnosis, HarmlessFaultsInASoundFleetHaveNoCause) {
   for (const Fault fault : kFaults) EXPECT_EQ(cause_labels(sound_setup(), harmless_fault(fault)), "");
-  EXPECT_FALSE(find_observer_flaw(sound_setup()));
-  EXPECT_FALSE(find_capacity_flaw(sound_setup(), "eu"));
+  EXPECT_FALSE(detect_too_few_health_observers(sound_setup()));
+  EXPECT_FALSE(detect_failover_capacity_gap(sound_setup(), "eu"));
 }
 
 TEST(DrillDiagnosis, SingleOriginRegionIsAFlawEvenIfCachesHideIt) {
@@ -77,7 +77,7 @@ TEST(DrillDiagnosis, NamesTheFirstMissingStepOfAFailover) {
   FaultEvidence seen = lasting_errors();
   seen.verdict.reset();
   EXPECT_EQ(cause_labels(setup, seen), "control plane lost");
-  wire::Verdict verdict;
+  wire::RegionHealthVerdict verdict;
   verdict.votes = {{"us", wire::RegionHealthState::kUp, ""}, {"ap", wire::RegionHealthState::kUp, ""}};
   seen.verdict = verdict;
   EXPECT_EQ(cause_labels(setup, seen), "fault not detected");
@@ -111,7 +111,7 @@ TEST(DrillDiagnosis, RecoveryIsAttributedToTheLongerOfDetectionAndTtl) {
 TEST(DrillDiagnosis, IllRegionIsBlamedOnCapacityOnlyIfThatIsShort) {
   auto setup = sound_setup();
   FaultEvidence seen = lasting_errors(Fault::kBrownout);
-  wire::Verdict verdict;
+  wire::RegionHealthVerdict verdict;
   verdict.state = wire::RegionHealthState::kIll;
   seen.verdict = verdict;
   seen.verdict_us = 3 * kSecondUs;
@@ -163,12 +163,12 @@ LabDeployment setup_with_load(const std::string& load) {
 }
 
 TEST(DrillSetup, ComputesExcessLoadFromTheSteeringPlan) {
-  EXPECT_FALSE(find_capacity_flaw(setup_with_load("900"), "eu"));
+  EXPECT_FALSE(detect_failover_capacity_gap(setup_with_load("900"), "eu"));
   const auto setup = setup_with_load("1500");
   EXPECT_NEAR(setup.regions[0].excess, 500, 1);
-  EXPECT_TRUE(find_capacity_flaw(setup, "eu"));
-  EXPECT_TRUE(find_observer_flaw(setup));
-  EXPECT_EQ(recovery_limit_ms(setup, Fault::kKill, 3000), 6100 + 2000 + 5000 + 3000);
+  EXPECT_TRUE(detect_failover_capacity_gap(setup, "eu"));
+  EXPECT_TRUE(detect_too_few_health_observers(setup));
+  EXPECT_EQ(max_failover_time_ms(setup, Fault::kKill, 3000), 6100 + 2000 + 5000 + 3000);
 }
 
 }  // namespace

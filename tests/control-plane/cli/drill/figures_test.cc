@@ -11,7 +11,7 @@ bool berlin(std::size_t client) { return client == 0; }
 
 TEST(DrillFigures, NothingHappens) {
   const SmallDrill drill;
-  const ImpactStats figures = DrillAnalyzer(drill.record).impact_stats(all);
+  const ClientImpactStats figures = DrillAnalyzer(drill.record).impact_stats(all);
   EXPECT_EQ(figures.clients, 2U);
   // From the fault on.
   EXPECT_EQ(figures.requests, 400U);
@@ -27,7 +27,7 @@ TEST(DrillFigures, ABlackoutLastsFromTheFirstFailureToTheNextGoodAnswer) {
   SmallDrill drill;
   drill.fail_all(0, 10'000'000, 12'000'000, RequestOutcome::kNoConnection);
   drill.fail_all(0, 13'000'000, 13'500'000, RequestOutcome::kTimedOut);
-  const ImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
+  const ClientImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
   EXPECT_EQ(figures.blackout_us, 2'000'000);
   EXPECT_EQ(figures.failed_requests(), 25U);
   EXPECT_EQ(figures.outcome_counts[static_cast<std::size_t>(RequestOutcome::kNoConnection)], 20U);
@@ -46,7 +46,7 @@ TEST(DrillFigures, ARequestUnderWayHasFeltTheFault) {
     sample.outcome = RequestOutcome::kBroken;
     sample.latency_us = 150'000;
   });
-  const ImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
+  const ClientImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
   EXPECT_EQ(figures.requests, 201U);
   EXPECT_EQ(figures.failed_requests(), 1U);
 }
@@ -57,11 +57,11 @@ TEST(DrillFigures, ClientsThatMoveNeedAReason) {
     return [region](RequestSample& sample) { sample.served_by = region; };
   };
   drill.change(0, 12'000'000, 25'000'000, moves_to(kOther));
-  const ImpactStats needed = DrillAnalyzer(drill.record).impact_stats(all);
+  const ClientImpactStats needed = DrillAnalyzer(drill.record).impact_stats(all);
   EXPECT_EQ(needed.moved, 1U);
   EXPECT_EQ(needed.moved_without_need, 0U);
   drill.change(1, 12'000'000, 12'100'000, moves_to(kHome));
-  const ImpactStats needless = DrillAnalyzer(drill.record).impact_stats(all);
+  const ClientImpactStats needless = DrillAnalyzer(drill.record).impact_stats(all);
   EXPECT_EQ(needless.moved, 2U);
   EXPECT_EQ(needless.moved_without_need, 1U);
   // Nobody knows where a client was that had no answer before.
@@ -74,7 +74,7 @@ TEST(DrillFigures, FewAnswersHaveNo99thPercentile) {
   drill.change(0, 20'000'000, 30'000'000, [](RequestSample& sample) { sample.latency_us = 40'000; });
   drill.change(0, 29'900'000, 30'000'000, [](RequestSample& sample) { sample.latency_us = 900'000; });
   drill.fail_all(0, 10'000'000, 10'100'000, RequestOutcome::kTimedOut);
-  const ImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
+  const ClientImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
   EXPECT_EQ(figures.latency[1].response_count, 99U);
   EXPECT_FALSE(figures.latency[1].p99_us);
   EXPECT_EQ(figures.latency[1].p50_us, 20'000);

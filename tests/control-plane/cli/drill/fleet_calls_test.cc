@@ -89,18 +89,18 @@ TEST_F(FleetCalls, OnlyItsOwnDrainIsEnded) {
 }
 
 TEST_F(FleetCalls, AFleetIsKnownByItsAddressesAndNames) {
-  std::vector<Region> regions(2);
+  std::vector<DrillRegion> regions(2);
   regions[0].name = "eu";
   regions[1].name = "us";
   const SocketAddress shared = SocketAddress::from_ip("192.0.2.9", 0).value();
-  for (Region& each : regions) each.edges = {{"", shared, ""}};
+  for (DrillRegion& each : regions) each.edges = {{"", shared, ""}};
   const std::vector<wire::Json> edges = fetch_edges(api_.ask()).value();
   const Result<DrillTopology> world = topology_from_fleet(regions, edges, {"192.0.2.53", "127.0.0.1:5353"});
   ASSERT_TRUE(world) << world.error().context;
   EXPECT_EQ(world->find_edge_by_ip("192.0.2.1")->region, 0U);
   EXPECT_EQ(world->find_edge_by_ip("192.0.2.1")->port, 0);
   EXPECT_FALSE(world->find_edge_by_ip("192.0.2.9")) << "both regions announce it";
-  EXPECT_EQ(world->region_of_edge("eu-2"), 0U) << "it has no IP address, and answers by its name";
+  EXPECT_EQ(world->find_region_index_by_edge("eu-2"), 0U) << "it has no IP address, and answers by its name";
   EXPECT_EQ(world->places[0].resolvers[0].address, "192.0.2.53:53");
   EXPECT_EQ(world->places[0].resolvers[1].address, "127.0.0.1:5353");
   EXPECT_EQ(topology_from_fleet(regions, edges, {})->places[0].resolvers[0].address, "");

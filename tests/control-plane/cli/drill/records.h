@@ -50,7 +50,7 @@ class SmallDrill {
            [&](RequestSample& sample) { sample.outcome = end, sample.served_by = kNoRegion; });
   }
 
-  DrillRecord record;
+  DrillMeasurements record;
 };
 
 }  // namespace meridian::drill

@@ -7,7 +7,7 @@ namespace meridian::drill {
 namespace {
 
 // Two regions; the clients of the first one go to the other, whose caches are cold for a while.
-DrillRecord drained() {
+DrillMeasurements drained() {
   SmallDrill drill;
   const auto add = [&](std::int64_t at_s, double home, double other, double hits) {
     drill.record.loads.push_back({kHome, at_s * kSecondUs, home, 0, home * hits});
@@ -23,7 +23,7 @@ DrillRecord drained() {
 }
 
 TEST(DrillRegionCourse, ClientsGoFromOneRegionToTheOther) {
-  const std::vector<RegionTraffic> courses = traffic_by_region(drained(), 2);
+  const std::vector<RegionTrafficByPhase> courses = traffic_by_region(drained(), 2);
   using Course = std::array<std::optional<double>, kPhases>;
   EXPECT_EQ(courses[kHome].requests_per_s, (Course{100, 0, 20}));
   EXPECT_EQ(courses[kOther].requests_per_s, (Course{50, 150, 130}));
@@ -33,7 +33,7 @@ TEST(DrillRegionCourse, ClientsGoFromOneRegionToTheOther) {
 }
 
 TEST(DrillRegionCourse, TheWarmthOfAFleetIsThatOfItsReports) {
-  const DrillRecord record = drained();
+  const DrillMeasurements record = drained();
   const CacheEffectiveness warmth = DrillAnalyzer(record).cache_effectiveness();
   EXPECT_DOUBLE_EQ(*warmth.hit_share[0], 0.9);
   EXPECT_NEAR(*warmth.hit_share[1], 0.733, 0.001);

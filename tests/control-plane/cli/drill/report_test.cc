@@ -20,11 +20,11 @@ class DrillReport : public testing::Test {
     telling_.events = {{10'000'000, "fault", "eu-west was killed"},
                        {11'520'000, "verdict", "eu-west is dead"}};
   }
-  ReportData report() const { return make_drill_report(world_, drill_.record, telling_); }
+  DrillReportData report() const { return make_drill_report(world_, drill_.record, telling_); }
 
   const DrillTopology world_ = small_world();
   SmallDrill drill_;
-  ReportInputs telling_;
+  DrillReportInputs telling_;
 };
 
 TEST_F(DrillReport, ForATerminal) {
@@ -87,7 +87,7 @@ TEST_F(DrillReport, NothingFeltIsSaidInOneLine) {
 
 TEST_F(DrillReport, ARealFleetTellsOfItsRegions) {
   telling_.is_lab = false;
-  telling_.exceeded_limit = BudgetCheck{"errors", "5 % of 40 requests failed", true, false};
+  telling_.exceeded_limit = DrillLimitResult{"errors", "5 % of 40 requests failed", true, false};
   telling_.budget = config::parse_drill_budget("errors: 50%\n", "budget.yaml").value();
   drill_.record.fault = Fault::kDrain;
   for (const std::int64_t at_us : {5'000'000, 15'000'000, 25'000'000}) {
@@ -129,7 +129,7 @@ TEST_F(DrillReport, ManyMapsAreOneEvent) {
 TEST_F(DrillReport, SlowAnswersAreFelt) {
   SmallDrill slow;
   slow.change(1, 10'000'000, 20'000'000, [](RequestSample& sample) { sample.latency_us = 520'000; });
-  const ReportData shown = make_drill_report(world_, slow.record, {});
+  const DrillReportData shown = make_drill_report(world_, slow.record, {});
   EXPECT_FALSE(shown.rows[0].has_visible_impact());
   EXPECT_TRUE(shown.rows[1].has_visible_impact());
   slow.change(1, 10'000'000, 20'000'000, [](RequestSample& sample) { sample.latency_us = 60'000; });
@@ -200,7 +200,7 @@ TEST_F(DrillReport, RoundingDoesNotHideABrokenLimit) {
 
 TEST_F(DrillReport, FailuresNeverPrecedeTheFault) {
   drill_.record.fault_us = 10'010'000;
-  const ReportData shown = report();
+  const DrillReportData shown = report();
   EXPECT_EQ(shown.all.blackout_us, 1'990'000);
   EXPECT_EQ(shown.harm.worst_us, 1'990'000);
   EXPECT_EQ(shown.serving_intervals[0][1].from_us, 10'010'000);
@@ -209,9 +209,9 @@ TEST_F(DrillReport, FailuresNeverPrecedeTheFault) {
 
 // Berlin fails from 10 s on, and another region serves it from 12 s to 20 s.
 TEST_F(DrillReport, StretchesShowWhoServed) {
-  const std::vector<ServingInterval> berlin = report().serving_intervals[0];
+  const std::vector<ServingRegionInterval> berlin = report().serving_intervals[0];
   std::vector<std::string> lines;
-  for (const ServingInterval& stretch : berlin) {
+  for (const ServingRegionInterval& stretch : berlin) {
     lines.push_back(std::to_string(stretch.from_us / 1000) + "-" + std::to_string(stretch.to_us / 1000) +
                     " " + (stretch.region == kNoRegion ? "nobody" : std::to_string(stretch.region)) +
                     (stretch.failed > 0 ? " failed" : ""));

@@ -34,8 +34,8 @@ TEST(DrillTexts, Durations) {
   EXPECT_EQ(format_time_offset(1'540'000), "1.5 s");
   EXPECT_EQ(format_time_offset(-20'000), "0.0 s");
   EXPECT_EQ(format_time_offset(-300'000), "-0.3 s");
-  EXPECT_EQ(format_measured_time(0, 100'000), "< 100 ms");
-  EXPECT_EQ(format_measured_time(100'000, 100'000), "100 ms");
+  EXPECT_EQ(format_duration_at_resolution(0, 100'000), "< 100 ms");
+  EXPECT_EQ(format_duration_at_resolution(100'000, 100'000), "100 ms");
 }
 
 TEST(DrillTexts, CacheStatusNamesWhoHasAnswered) {

@@ -55,11 +55,11 @@ TEST(DrillLogLine, DamagedLinesNeverYieldAnUnsafeRequest) {
 TEST(DrillTrafficMix, EveryStretchHasThePopularityOfTheLog) {
   const DrillTopology world = small_world();
   TrafficReplayBuilder mix(world);
-  mix.add(logged("shop.test", "/hot", 200, 60), {0});
-  mix.add(logged("shop.test", "/gone", 404, 20), {0});
-  mix.add(logged("shop.test", "/jp", 200, 20), {1});
-  mix.add(logged("shop.test", "/broken", 500, 50), {1});
-  mix.add(logged("other.test", "/", 200, 50), {1});
+  mix.add_logged_request(logged("shop.test", "/hot", 200, 60), {0});
+  mix.add_logged_request(logged("shop.test", "/gone", 404, 20), {0});
+  mix.add_logged_request(logged("shop.test", "/jp", 200, 20), {1});
+  mix.add_logged_request(logged("shop.test", "/broken", 500, 50), {1});
+  mix.add_logged_request(logged("other.test", "/", 200, 50), {1});
   const TrafficReplay replay = mix.build_replay().value();
   EXPECT_NEAR(static_cast<double>(replay.shares[0]) / static_cast<double>(replay.shares[1]), 4, 0.001);
   for (const std::ptrdiff_t start : {0, 260, 330, 3000}) {
@@ -81,7 +81,7 @@ TEST(DrillTrafficMix, OtherHostsOfASiteKeepTheirName) {
   request.site = "shop";
   request.bytes = 1 << 30;
   TrafficReplayBuilder mix(world);
-  mix.add(request, {0});
+  mix.add_logged_request(request, {0});
   const TrafficReplay replay = mix.build_replay().value();
   EXPECT_EQ(replay.sites[0].host + " " + replay.sites[0].name, "img.test shop.cdn.test");
   EXPECT_EQ(replay.targets[1][0].fields, "Range: bytes=0-262143\r\n");
@@ -93,7 +93,7 @@ TEST(DrillTrafficMix, LabWithoutTheAppGetsGeneratedObjects) {
   world.origins = {{"origin-1", "ap", ""}};
   TrafficReplayBuilder mix(world);
   EXPECT_FALSE(mix.build_replay());
-  mix.add(logged("www.example.com", "/index.html", 200, 1), {});
+  mix.add_logged_request(logged("www.example.com", "/index.html", 200, 1), {});
   const TrafficReplay replay = mix.build_replay().value();
   EXPECT_EQ(replay.sites[0].host, "shop.test");
   EXPECT_EQ(replay.targets[0][0].path, "/_bytes/100?cache-control=max-age%3D3600&seed=0");
@@ -105,10 +105,10 @@ TEST(DrillPlaceFinder, PrefersTheCountryAndThenTheDistance) {
                                 {"boston", "", {}, 1, false, "US", geo::Coordinates{42, -71}},
                                 {"seattle", "", {}, 1, false, "US", geo::Coordinates{47, -122}}});
   const auto places_of = [&](std::string_view country, std::optional<geo::Coordinates> at) {
-    geo::Place client;
+    geo::GeoLocation client;
     client.country = geo::Country::parse(country);
     client.coordinates = at;
-    return finder.find(client);
+    return finder.find_matching_locations(client);
   };
   using Indices = std::vector<std::size_t>;
   EXPECT_EQ(places_of("FR", std::nullopt), Indices{0});

@@ -33,7 +33,7 @@ TEST(DrillWorld, IsRead) {
   EXPECT_EQ(world->sites[0].name, "shop.cdn.lab.test");
   EXPECT_EQ(world->find_region("eu-west"), 0U);
   EXPECT_FALSE(world->find_region("eu"));
-  EXPECT_EQ(world->region_of_edge("eu-west-1"), 0U);
+  EXPECT_EQ(world->find_region_index_by_edge("eu-west-1"), 0U);
   EXPECT_EQ(world->find_edge_by_ip("198.18.1.10")->port, 80);
   EXPECT_FALSE(world->find_edge_by_ip("198.18.1.11"));
   EXPECT_EQ(world->origins[0].admin, "198.18.1.4:8001");

@@ -76,15 +76,15 @@ const std::vector<Clients>& all_clients() {
   return clients;
 }
 
-const std::shared_ptr<const geo::Locator>& places() {
+const std::shared_ptr<const geo::GeoLocator>& places() {
   static const auto locator = [] {
     std::vector<geo::NetworkLocation> networks;
     for (std::size_t i = 0; i < kHomes.size(); ++i) {
-      geo::Place place;
+      geo::GeoLocation place;
       place.country = geo::Country::parse(kHomes[i]);
       networks.push_back({*Cidr::parse(network_of(i) + ".0/24"), place});
     }
-    return std::make_shared<const geo::Locator>(
+    return std::make_shared<const geo::GeoLocator>(
         std::vector<std::shared_ptr<const geo::LocationTable>>{geo::build_location_table(networks)});
   }();
   return locator;

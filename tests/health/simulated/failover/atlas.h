@@ -50,6 +50,6 @@ struct Clients {
 };
 const std::vector<Clients>& all_clients();
 // Knows where they are.
-const std::shared_ptr<const geo::Locator>& places();
+const std::shared_ptr<const geo::GeoLocator>& places();
 
 }  // namespace meridian::failover

@@ -65,13 +65,13 @@ void ControlNode::set_cut_off(bool cut_off) {
 void ControlNode::hear(const wire::EdgeStatusReport& report) {
   if (!running_) return;
   running_->loop->post([running = running_.get(), report] {
-    running->reports.add(report, "", running->loop->now_ms(), running->loop->wall_ms());
+    running->reports.record_status_report(report, "", running->loop->now_ms(), running->loop->wall_ms());
   });
 }
 
 bool ControlNode::leads() const { return running_ && running_->leadership.is_leader(); }
 
-bool ControlNode::is_current() const { return running_ && running_->log.is_current(); }
+bool ControlNode::is_current() const { return running_ && running_->log.is_up_to_date(); }
 
 std::shared_ptr<const control::ClusterState> ControlNode::state() const {
   return running_ && running_->log.has_loaded_state() ? running_->log.state() : nullptr;

@@ -5,7 +5,7 @@ namespace meridian::failover {
 void Edges::start(std::int64_t now_ms) {
   std::set<std::string> regions;
   edges_.reserve(members_.size());
-  for (const health::ObserverCandidate& member : members_) {
+  for (const health::HealthObserverCandidate& member : members_) {
     edges_.push_back({Observer(member, Observer::Kind::kEdge, dice_), now_ms + dice_.between(0, kReportMs)});
     regions.insert(member.region);
   }
@@ -15,7 +15,7 @@ void Edges::start(std::int64_t now_ms) {
 void Edges::restart(const std::set<std::string>& regions, std::int64_t now_ms) {
   const health::ObserverAssignment observers(members_);
   for (Edge& edge : edges_) {
-    const health::ObserverCandidate& self = edge.observer.self();
+    const health::HealthObserverCandidate& self = edge.observer.self();
     if (regions.contains(self.region)) edge.observer.watch(observers.regions_observed_by(self.name), now_ms);
   }
 }
@@ -30,14 +30,14 @@ void Edges::step(const Troubles& troubles, std::int64_t now_ms) {
 
 void Edges::report(Edge& edge, const Troubles& troubles, std::int64_t now_ms) {
   edge.report_ms = now_ms + kReportMs;
-  const health::ObserverCandidate& self = edge.observer.self();
+  const health::HealthObserverCandidate& self = edge.observer.self();
   wire::EdgeStatusReport report;
   report.edge = self.name;
   report.region = self.region;
   report.started_ms = 1;
   // Origins are outside of all regions.
-  report.health_view =
-      wire::HealthView{kReportMs, edge.nodes, !troubles.apart.contains(self.region), edge.observer.saw()};
+  report.health_view = wire::ObserverHealthReport{kReportMs, edge.nodes,
+                                                  !troubles.apart.contains(self.region), edge.observer.saw()};
   edge.nodes = send_(report);
 }
 

@@ -18,10 +18,10 @@ class Edges {
 
   // Sends a report to the control plane, and returns how many nodes take it.
   using Send = std::function<std::uint64_t(const wire::EdgeStatusReport& report)>;
-  Edges(std::vector<health::ObserverCandidate> members, Send send, sim::Dice& dice)
+  Edges(std::vector<health::HealthObserverCandidate> members, Send send, sim::Dice& dice)
       : members_(std::move(members)), send_(std::move(send)), dice_(dice) {}
 
-  const std::vector<health::ObserverCandidate>& members() const { return members_; }
+  const std::vector<health::HealthObserverCandidate>& members() const { return members_; }
   void start(std::int64_t now_ms);
   // Those of these regions begin anew.
   void restart(const std::set<std::string>& regions, std::int64_t now_ms);
@@ -35,7 +35,7 @@ class Edges {
   };
   void report(Edge& edge, const Troubles& troubles, std::int64_t now_ms);
 
-  const std::vector<health::ObserverCandidate> members_;
+  const std::vector<health::HealthObserverCandidate> members_;
   const Send send_;
   sim::Dice& dice_;
   std::vector<Edge> edges_;

@@ -22,8 +22,8 @@ std::vector<std::string> regions_of(const Edition& edition) {
 }
 
 // One or two edges in each region.
-std::vector<health::ObserverCandidate> edges_of(const Edition& edition, sim::Dice& dice) {
-  std::vector<health::ObserverCandidate> members;
+std::vector<health::HealthObserverCandidate> edges_of(const Edition& edition, sim::Dice& dice) {
+  std::vector<health::HealthObserverCandidate> members;
   for (const std::string& region : regions_of(edition)) {
     for (int i = dice.percent(20) ? 2 : 1; i > 0; --i)
       members.push_back({region + "-" + std::to_string(i), region});
@@ -81,7 +81,7 @@ void Fleet::add_machines() {
 
 // The edges have joined.
 void Fleet::fill_log() {
-  for (const health::ObserverCandidate& edge : edges_.members()) {
+  for (const health::HealthObserverCandidate& edge : edges_.members()) {
     control::EdgeRecord record;
     record.name = edge.name;
     record.region = edge.region;
@@ -140,7 +140,7 @@ void Fleet::serve(std::size_t index) {
 }
 
 void Fleet::tell(NameServer& from) {
-  const wire::HealthView sight = from.sight(troubles_);
+  const wire::ObserverHealthReport sight = from.sight(troubles_);
   for (const auto& to : servers_) {
     if (to.get() == &from || !troubles_.is_open(from.region(), to->region())) continue;
     world_.after(dice_.between(2, kMostWayMs) * 1000, [this, to = to.get(), self = from.self(), sight] {

@@ -21,12 +21,12 @@ void LogWatch::read(std::int64_t now_ms) {
       story_.tell(entry.payload);
       take(*wire::parse_verdict(payload), now_ms);
     }
-    if (entry.kind == wire::SteeringMapAssembler::kKind && logged_.apply(payload))
+    if (entry.kind == wire::SteeringMapAssembler::kKind && logged_.apply_chunk_entry(payload))
       take(texts_.read(*logged_.text()), now_ms);
   }
 }
 
-void LogWatch::take(const wire::Verdict& verdict, std::int64_t now_ms) {
+void LogWatch::take(const wire::RegionHealthVerdict& verdict, std::int64_t now_ms) {
   if (verdict.state == wire::RegionHealthState::kUp) {
     well_since_ms_.try_emplace(verdict.region, now_ms);
   } else {

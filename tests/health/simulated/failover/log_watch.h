@@ -36,7 +36,7 @@ class LogWatch {
   std::size_t maps() const { return maps_; }
 
  private:
-  void take(const wire::Verdict& verdict, std::int64_t now_ms);
+  void take(const wire::RegionHealthVerdict& verdict, std::int64_t now_ms);
   void take(const std::shared_ptr<const steering::SteeringMap>& map, std::int64_t now_ms);
 
   const sim::Etcd& etcd_;

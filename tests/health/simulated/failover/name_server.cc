@@ -18,7 +18,7 @@ void NameServer::start(const Edition& edition, std::span<const std::string> regi
   if (running_) return;
   regions_.assign(regions.begin(), regions.end());
   observer_.watch(regions, now_ms());
-  const std::vector<wire::Verdict> kept = own_.local_verdicts();
+  const std::vector<wire::RegionHealthVerdict> kept = own_.local_verdicts();
   own_ = control::LocalHealthVerdicts();
   own_.import_verdicts(kept, now_ms());
   own_.import_verdicts(leaders_, now_ms());
@@ -34,8 +34,8 @@ void NameServer::start(const Edition& edition, std::span<const std::string> regi
       },
       ZoneUpdater::BuildMode::kLoop);
   running.told = own_.merge_with_leader_verdicts(leaders_, hears_leader_);
-  running.zones->update_input(places());
-  running.zones->update_input(running.told);
+  running.zones->set_input_and_rebuild(places());
+  running.zones->set_input_and_rebuild(running.told);
   running.zones->set_draining_regions(draining_);
   running.zones->set_leader_steering_map(map_);
   use(edition);
@@ -49,7 +49,7 @@ void NameServer::crash() {
 
 void NameServer::use(const Edition& edition) {
   edition_ = edition;
-  running_->zones->update_input(document_of(edition).zone);
+  running_->zones->set_input_and_rebuild(document_of(edition).zone);
 }
 
 void NameServer::follow(const std::shared_ptr<const control::ClusterState>& state, bool is_current,
@@ -62,13 +62,14 @@ void NameServer::follow(const std::shared_ptr<const control::ClusterState>& stat
   followed_ = state;
   if (edition != edition_) use(edition);
   leaders_.clear();
-  for (const auto& [region, kept] : state->verdicts().regions()) leaders_.push_back(kept.verdict);
+  for (const auto& [region, kept] : state->region_health_verdicts().verdicts_by_region())
+    leaders_.push_back(kept.verdict);
   own_.import_verdicts(leaders_, now_ms());
   tell_zones();
   draining_.clear();
-  for (const auto& [region, kept] : state->steering().drains()) draining_.push_back(region);
+  for (const auto& [region, kept] : state->steering_state().drains()) draining_.push_back(region);
   running_->zones->set_draining_regions(draining_);
-  const std::shared_ptr<const std::string>& text = state->steering().map().text();
+  const std::shared_ptr<const std::string>& text = state->steering_state().steering_map_assembler().text();
   const std::shared_ptr<const steering::SteeringMap> map = text == nullptr ? nullptr : read_map_(*text);
   if (map == map_) return;
   map_ = map;
@@ -76,13 +77,13 @@ void NameServer::follow(const std::shared_ptr<const control::ClusterState>& stat
 }
 
 void NameServer::tell_zones() {
-  std::vector<wire::Verdict> verdicts = own_.merge_with_leader_verdicts(leaders_, hears_leader_);
+  std::vector<wire::RegionHealthVerdict> verdicts = own_.merge_with_leader_verdicts(leaders_, hears_leader_);
   if (verdicts == running_->told) return;
   running_->told = std::move(verdicts);
-  running_->zones->update_input(running_->told);
+  running_->zones->set_input_and_rebuild(running_->told);
 }
 
-void NameServer::hear(const health::ObserverCandidate& from, const wire::HealthView& sight) {
+void NameServer::hear(const health::HealthObserverCandidate& from, const wire::ObserverHealthReport& sight) {
   if (running_) running_->heard.insert_or_assign(from.name, Heard{from, sight, now_ms()});
 }
 
@@ -96,8 +97,8 @@ std::size_t NameServer::neighbours() const {
       }));
 }
 
-wire::HealthView NameServer::sight(const Troubles& troubles) const {
-  wire::HealthView sight;
+wire::ObserverHealthReport NameServer::sight(const Troubles& troubles) const {
+  wire::ObserverHealthReport sight;
   sight.next_report_within_ms = kTellMs;
   sight.nodes = 1 + neighbours();
   sight.regions = observer_.saw();
@@ -111,7 +112,7 @@ wire::HealthView NameServer::sight(const Troubles& troubles) const {
 
 void NameServer::count(const Troubles& troubles) {
   std::vector<control::ObserverReport> witnesses;
-  const auto add = [&](const health::ObserverCandidate& member, const wire::HealthView& sight,
+  const auto add = [&](const health::HealthObserverCandidate& member, const wire::ObserverHealthReport& sight,
                        std::int64_t age_ms) {
     auto witness = control::make_observer_report(member.name, member.region, sight, age_ms);
     if (!witness) return;

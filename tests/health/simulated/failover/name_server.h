@@ -37,14 +37,14 @@ class NameServer {
   // What a node of the control plane tells; nullptr: none is heard. `is_current`: it reaches its store.
   void follow(const std::shared_ptr<const control::ClusterState>& state, bool is_current,
               const Edition& edition);
-  void hear(const health::ObserverCandidate& from, const wire::HealthView& sight);
+  void hear(const health::HealthObserverCandidate& from, const wire::ObserverHealthReport& sight);
   // Returns whether it has found something.
   bool step(const Troubles& troubles);
   void count(const Troubles& troubles);
-  wire::HealthView sight(const Troubles& troubles) const;
+  wire::ObserverHealthReport sight(const Troubles& troubles) const;
 
   bool runs() const { return running_.has_value(); }
-  const health::ObserverCandidate& self() const { return observer_.self(); }
+  const health::HealthObserverCandidate& self() const { return observer_.self(); }
   const std::string& region() const { return machine_.region(); }
   // The zone that clients are answered from, and the document that it was made from.
   const name_server::Zone* zone() const { return zone_.get(); }
@@ -52,15 +52,15 @@ class NameServer {
 
  private:
   struct Heard {
-    health::ObserverCandidate member;
-    wire::HealthView sight;
+    health::HealthObserverCandidate member;
+    wire::ObserverHealthReport sight;
     std::int64_t at_ms = 0;
   };
   struct Running {
     std::unique_ptr<sim::SteppedLoop> loop;
     std::unique_ptr<name_server::ZoneUpdater> zones;
     std::map<std::string, Heard> heard;
-    std::vector<wire::Verdict> told;
+    std::vector<wire::RegionHealthVerdict> told;
   };
   std::int64_t now_ms() const { return machine_.clock().mono_ms(); }
   std::size_t neighbours() const;
@@ -74,7 +74,7 @@ class NameServer {
   std::vector<std::string> regions_;
   Edition edition_;
   // What is kept through a restart.
-  std::vector<wire::Verdict> leaders_;
+  std::vector<wire::RegionHealthVerdict> leaders_;
   std::vector<std::string> draining_;
   std::shared_ptr<const steering::SteeringMap> map_;
   control::LocalHealthVerdicts own_;

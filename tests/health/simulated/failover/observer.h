@@ -18,10 +18,10 @@ class Observer {
  public:
   // A name server says nothing of a region that has never answered it.
   enum class Kind : std::uint8_t { kEdge, kNameServer };
-  Observer(health::ObserverCandidate self, Kind kind, sim::Dice& dice)
+  Observer(health::HealthObserverCandidate self, Kind kind, sim::Dice& dice)
       : self_(std::move(self)), kind_(kind), dice_(dice) {}
 
-  const health::ObserverCandidate& self() const { return self_; }
+  const health::HealthObserverCandidate& self() const { return self_; }
   // Begins anew, and knows nothing.
   void watch(std::span<const std::string> regions, std::int64_t now_ms);
   // Returns whether it has changed its mind about any region.
@@ -31,7 +31,7 @@ class Observer {
  private:
   health::ProbeResult probe(const std::string& region, const Troubles& troubles);
 
-  const health::ObserverCandidate self_;
+  const health::HealthObserverCandidate self_;
   const Kind kind_;
   const health::HealthCheckRules rules_;
   sim::Dice& dice_;

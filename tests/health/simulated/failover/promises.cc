@@ -7,16 +7,16 @@
 
 namespace meridian::failover {
 
+using steering::RegionTrafficShare;
 using steering::SteeringMap;
-using steering::SteeringShare;
 
 std::vector<std::string> regions_for(const name_server::Zone& zone, const std::string& site,
                                      const Clients& clients) {
-  const dns::Name name = *dns::Name::parse(site + "." + kZone);
-  const name_server::Zone::Entry* const entry = zone.find(name.wire_format());
+  const dns::DomainName name = *dns::DomainName::parse(site + "." + kZone);
+  const name_server::Zone::Entry* const entry = zone.find_exact_name(name.wire_format());
   if (entry == nullptr || entry->steered == nullptr) return {};
-  const name_server::SteeredAddresses& steered = *entry->steered;
-  const std::uint16_t answer = steered.v4.clients->find(clients.address).answer;
+  const name_server::GeoDnsAnswers& steered = *entry->steered;
+  const std::uint16_t answer = steered.v4.clients->find_answer_index(clients.address).answer;
   if (answer >= steered.v4.answers.size()) return {};
   // Each record has 16 bytes, and its address ends with the number of the region.
   constexpr std::size_t kRecord = 16;
@@ -57,11 +57,11 @@ bool Promises::has_undisturbed(const SteeringMap& map) const {
 std::string Promises::moved(const SteeringMap& map) const {
   for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
-    const std::span<const SteeringShare> was = first_->region_shares(0, area),
-                                         now = map.region_shares(0, area);
+    const std::span<const RegionTrafficShare> was = first_->region_shares(0, area),
+                                              now = map.region_shares(0, area);
     const std::string& home = first_->regions()[was.front().region].name;
     if (was.size() > 1 || is_disturbed(home)) continue;
-    for (const SteeringShare& share : now) {
+    for (const RegionTrafficShare& share : now) {
       const std::string& region = map.regions()[share.region].name;
       if (region != home)
         return "clients in " + std::string(geo::all_areas()[i].name) + ": moved from " + home + " to " +
@@ -74,9 +74,9 @@ std::string Promises::moved(const SteeringMap& map) const {
 std::string Promises::broken_by(const std::shared_ptr<const SteeringMap>& map) {
   for (SteeringMap::ClassId of = 0; of < map->site_classes().size(); ++of) {
     for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
-      const std::span<const SteeringShare> shares = map->region_shares(of, static_cast<geo::AreaId>(i));
+      const std::span<const RegionTrafficShare> shares = map->region_shares(of, static_cast<geo::AreaId>(i));
       if (shares.empty()) return "nobody serves " + std::string(geo::all_areas()[i].name);
-      for (const SteeringShare& share : shares) {
+      for (const RegionTrafficShare& share : shares) {
         const std::string& region = map->regions()[share.region].name;
         if (!map->site_classes()[of].allows(region, {})) return region + " may not serve a site";
       }
@@ -101,7 +101,7 @@ std::string Promises::still_sent_to(const std::string& region, const name_server
 
 bool Promises::serves_any(const std::string& region, const SteeringMap& map) {
   for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
-    for (const SteeringShare& share : map.region_shares(0, static_cast<geo::AreaId>(i))) {
+    for (const RegionTrafficShare& share : map.region_shares(0, static_cast<geo::AreaId>(i))) {
       if (map.regions()[share.region].name == region) return true;
     }
   }
@@ -112,7 +112,7 @@ std::string Promises::still_sent_to(const std::string& region, const SteeringMap
   for (SteeringMap::ClassId of = 0; of < map.site_classes().size(); ++of) {
     if (map.site_classes()[of].regions == std::vector{region}) continue;
     for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
-      for (const SteeringShare& share : map.region_shares(of, static_cast<geo::AreaId>(i))) {
+      for (const RegionTrafficShare& share : map.region_shares(of, static_cast<geo::AreaId>(i))) {
         if (map.regions()[share.region].name == region)
           return "clients in " + std::string(geo::all_areas()[i].name) + ": still sent to " + region;
       }

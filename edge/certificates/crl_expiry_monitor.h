@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "lib/net/certificates.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::edge {
+
+// Expiry times of the CRLs for client certificates, read when a configuration is applied. An expired CRL
+// locks out all clients of its CA.
+class CrlExpiryMonitor {
+ public:
+  CrlExpiryMonitor() = default;
+  explicit CrlExpiryMonitor(const config::EdgeConfig& config);
+
+  // warnings() and report_metrics() cover only CRLs that expire soon
+  // (config::certificate_validity_warning()). Many CRLs have a shorter lifetime than the alert threshold for
+  // certificates, so reporting them all would trigger that alert permanently.
+  std::vector<std::string> warnings(std::int64_t now_ms) const;
+  void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
+
+ private:
+  std::map<std::string, ValidityPeriod> by_file_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,68 @@
+#include "edge/health/fleet_health_tracker.h"
+
+#include <utility>
+
+#include "edge/health/health_status.h"
+#include "lib/wire/region_drain.h"
+
+namespace meridian::edge {
+
+std::shared_ptr<const FleetState> FleetHealthTracker::state() const {
+  const MutexLock lock(mutex_);
+  return state_;
+}
+
+void FleetHealthTracker::on_snapshot(std::uint64_t, const SnapshotSections& members, bool) {
+  edges_.clear();
+  verdicts_.clear();
+  draining_ = steering::DrainingRegions();
+  for (const auto& [name, text] : members) {
+    const std::string_view kind = name == "edges"      ? "edge"
+                                  : name == "verdicts" ? "verdict"
+                                  : name == "drains"   ? wire::kRegionDrainKind
+                                                       : "";
+    if (kind.empty()) continue;
+    const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
+    if (!json) continue;
+    for (const wire::Json& record : json->items()) apply_event_record(kind, record);
+  }
+  publish_fleet_state();
+}
+
+void FleetHealthTracker::on_delta(const wire::ControlStreamEvent& delta) {
+  if (delta.kind != "edge" && delta.kind != "verdict" && delta.kind != wire::kRegionDrainKind) return;
+  const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
+  if (!json) return;
+  apply_event_record(delta.kind, *json);
+  publish_fleet_state();
+}
+
+void FleetHealthTracker::apply_event_record(std::string_view kind, const wire::Json& record) {
+  if (kind == "edge") {
+    const wire::EdgeRecordView edge = wire::parse_edge_record_view(record);
+    draining_.apply_edge_update(edge);
+    if (edge.is_removed)
+      edges_.erase(edge.name);
+    else
+      edges_.insert_or_assign(edge.name, edge);
+  } else if (kind == wire::kRegionDrainKind) {
+    draining_.apply_drain_record(record);
+  } else if (const Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(record)) {
+    verdicts_.insert_or_assign(verdict->region, *verdict);
+  }
+}
+
+void FleetHealthTracker::publish_fleet_state() {
+  auto state = std::make_shared<FleetState>();
+  for (const auto& [name, edge] : edges_) {
+    state->edge_drains[name] = edge.is_draining;
+    for (const std::string& url : edge.addresses)
+      state->regions[edge.region].edge_hosts.emplace_back(host_of_url(url));
+  }
+  for (const auto& [region, verdict] : verdicts_) state->regions[region].verdict = verdict;
+  for (const std::string& region : draining_.region_names()) state->regions[region].is_drained = true;
+  const MutexLock lock(mutex_);
+  state_ = std::move(state);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/control/control_state.h"
+#include "lib/base/mutex.h"
+#include "lib/steering/draining_regions.h"
+#include "lib/wire/edge_record_view.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::edge {
+
+// The edges, verdicts and drains of the fleet, as the control plane last reported them.
+struct FleetState {
+  struct Region {
+    std::vector<std::string> edge_hosts;  // the IP addresses or host names of its edges
+    bool is_drained = false;
+    wire::RegionHealthVerdict verdict;
+  };
+  std::map<std::string, bool, std::less<>> edge_drains;  // whether each edge is draining, by edge name
+  std::map<std::string, Region, std::less<>> regions;
+};
+
+// Builds the FleetState from the control plane's events, which arrive on the control thread. Any thread may
+// read the result.
+class FleetHealthTracker final : public ControlSubscriber {
+ public:
+  // Returns the current state; never nullptr.
+  std::shared_ptr<const FleetState> state() const EXCLUDES(mutex_);
+
+  void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
+  void on_delta(const wire::ControlStreamEvent& delta) override;
+
+ private:
+  void apply_event_record(std::string_view kind, const wire::Json& record);
+  void publish_fleet_state() EXCLUDES(mutex_);
+
+  std::map<std::string, wire::EdgeRecordView> edges_;
+  std::map<std::string, wire::RegionHealthVerdict> verdicts_;
+  steering::DrainingRegions draining_;
+  // Guards `state_`. Held only to copy or replace the pointer.
+  mutable Mutex mutex_;
+  std::shared_ptr<const FleetState> state_ GUARDED_BY(mutex_) = std::make_shared<const FleetState>();
+};
+
+}  // namespace meridian::edge

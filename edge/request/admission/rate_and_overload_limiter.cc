@@ -1,0 +1,185 @@
+#include "edge/request/admission/rate_and_overload_limiter.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "edge/limits/rate_limit_counters.h"
+
+namespace meridian::edge {
+namespace {
+
+using Stage = limits::RateLimit::Stage;
+
+}  // namespace
+
+bool RateAndOverloadLimiter::check_request_limits() {
+  if (should_shed(context_.shed_level().hits)) {
+    count_shed_request(stats::Shed::kAny);
+    reject_as_overloaded();
+    return false;
+  }
+  if (check_limits_at_stage(Stage::kRequest)) return true;
+  reject_as_rate_limited();
+  return false;
+}
+
+bool RateAndOverloadLimiter::check_token_claim_rate_limits() {
+  if (check_limits_at_stage(Stage::kVerified)) return true;
+  reject_as_rate_limited();
+  return false;
+}
+
+bool RateAndOverloadLimiter::admit_origin_fetch(bool has_stale) {
+  if (!has_fetch_limits()) return true;
+  const bool is_shed = should_shed(context_.shed_level().misses);
+  if (!is_shed && check_limits_at_stage(Stage::kFetch)) return has_fetched_ = true;
+  outcome_.cache.record_throttled(
+      limits::reason_token(is_shed ? context_.shed_level().cause : limits::ShedReason::kRateLimit));
+  if (is_shed) count_shed_request(has_stale ? stats::Shed::kStale : stats::Shed::kMiss);
+  if (has_stale) {
+    if (!is_shed) context_.counters().add(stats::kRateLimited, stats::RateLimited::kStale);
+  } else if (is_shed) {
+    reject_as_overloaded();
+  } else {
+    reject_as_rate_limited();
+  }
+  return false;
+}
+
+void RateAndOverloadLimiter::refund_origin_fetch_quota() {
+  if (applied_.empty()) return;
+  for (AppliedLimit& applied : applied_) {
+    if (applied.limit->enforcement_stage() == Stage::kFetch) refund_limit(applied);
+  }
+  build_rate_limit_headers();
+}
+
+// Refunds the quota that the request has taken from every rate limit, because a rejected request must consume
+// none.
+void RateAndOverloadLimiter::refund_all_limits() {
+  for (AppliedLimit& applied : applied_) refund_limit(applied);
+  build_rate_limit_headers();
+}
+
+void RateAndOverloadLimiter::refund_limit(AppliedLimit& applied) {
+  if (!std::exchange(applied.is_counted, false)) return;
+  limits::RateLimitTable& table = context_.rate_limit_counters()->table();
+  table.refund(applied.query, context_.loop().now_ms());
+  applied.decision = table.peek(applied.query, context_.loop().now_ms());
+}
+
+bool RateAndOverloadLimiter::should_shed(double share) {
+  constexpr std::uint64_t kSteps = 1'000'000;
+  return share > 0 && request_state_.site->config.shed &&
+         static_cast<double>(context_.random() % kSteps) < share * kSteps;
+}
+
+void RateAndOverloadLimiter::count_shed_request(stats::Shed what) {
+  const limits::ShedReason cause = context_.shed_level().cause;
+  context_.counters().add(stats::kShed, what,
+                          cause == limits::ShedReason::kLag      ? stats::OverloadCause::kLag
+                          : cause == limits::ShedReason::kMemory ? stats::OverloadCause::kMemory
+                                                                 : stats::OverloadCause::kDescriptors);
+}
+
+void RateAndOverloadLimiter::reject_as_overloaded() {
+  refund_all_limits();
+  const limits::ShedReason cause = context_.shed_level().cause;
+  rejection_.set_reason(limits::reason_token(cause));
+  rejection_.reject(limits::http_status_for(cause), {ErrorCode::kUnavailable, ErrorSource::kEdge, true,
+                                                     "the edge is overloaded; try again later"});
+}
+
+// Returns the normalized path for a rate limit key. Equivalent paths share one counter, and all ambiguous
+// paths share another.
+std::string_view RateAndOverloadLimiter::rate_limit_path(const limits::RateLimit& limit) {
+  const std::string_view target = request_state_.head().path;
+  if (!target.starts_with('/')) return {};
+  const std::string_view path = target.substr(0, target.find('?'));
+  const bool is_clear = readings_.compute_for_path(path) ||
+                        (has_unambiguous_dot_segments(path) &&
+                         http::make_cache_key("http", "host", path, {}, own_key_) == http::UriError::kNone &&
+                         readings_.compute_for_path(own_key_.path()));
+  return is_clear ? strip_cgi_path_info(readings_.most_normalized_path(), limit.paths()) : "/..";
+}
+
+void RateAndOverloadLimiter::collect_applicable_limits(Stage stage) {
+  const limits::RateLimitCounters& rates = *context_.rate_limit_counters();
+  SocketAddress client;
+  for (const limits::RateLimit& limit : request_state_.rate_limits()) {
+    if (limit.enforcement_stage() != stage) continue;
+    if (!client.is_valid()) client = caller_.client_socket_address();
+    if (limit.is_client_exempt(client)) continue;
+    // Use the original headers, because access control may have removed some since.
+    const limits::RateLimit::RequestAttributes subject{
+        client, request_state_.exchange->request().fields,
+        limit.needs_path() ? rate_limit_path(limit) : std::string_view(), request_state_.claims.get()};
+    const bool is_shared = limit.is_regional() && rates.has_peers();
+    applied_.push_back({&limit,
+                        {limit.compute_key(subject, context_.scratch_buffer()), limit.quota(),
+                         is_shared ? rates.quota_share() : 1, is_shared},
+                        {}});
+  }
+}
+
+bool RateAndOverloadLimiter::check_limits_at_stage(Stage stage) {
+  if (caller_.peer_request_header() != nullptr || context_.rate_limit_counters() == nullptr) return true;
+  const std::size_t before = applied_.size();
+  collect_applicable_limits(stage);
+  const std::span<AppliedLimit> now = std::span(applied_).subspan(before);
+  if (now.empty()) return true;
+  limits::RateLimitTable& table = context_.rate_limit_counters()->table();
+  const std::int64_t now_ms = context_.loop().now_ms();
+  const auto refuses = [](const AppliedLimit& applied) {
+    return !applied.decision.is_allowed && applied.limit->is_enforced();
+  };
+  // With several rate limits, check all before counting, so that a request rejected by one limit uses no
+  // quota of the others.
+  if (now.size() > 1) {
+    for (AppliedLimit& applied : now) applied.decision = table.peek(applied.query, now_ms);
+  }
+  if (std::none_of(now.begin(), now.end(), refuses)) {
+    for (AppliedLimit& applied : now) {
+      applied.decision = table.try_acquire(applied.query, now_ms);
+      applied.is_counted = applied.decision.is_allowed;
+      if (applied.decision.is_crowded) context_.counters().add(stats::kLimits, stats::Limit::kRateKeys);
+    }
+  }
+  build_rate_limit_headers();
+  auto beyond = std::find_if(now.begin(), now.end(), refuses);
+  const bool is_refused = beyond != now.end();
+  if (!is_refused)
+    beyond = std::find_if(now.begin(), now.end(),
+                          [](const AppliedLimit& applied) { return !applied.decision.is_allowed; });
+  if (beyond == now.end()) return true;
+  if (!is_refused && outcome_.limit.empty())
+    context_.counters().add(stats::kRateLimited, stats::RateLimited::kNotEnforced);
+  outcome_.limit = beyond->limit->name();
+  return !is_refused;
+}
+
+void RateAndOverloadLimiter::build_rate_limit_headers() {
+  header_lines_.clear();
+  for (const AppliedLimit& applied : applied_)
+    applied.limit->append_headers(applied.decision.quota_status, header_lines_);
+}
+
+// Rejects the request with Retry-After set to the longest wait of all exhausted rate limits.
+void RateAndOverloadLimiter::reject_as_rate_limited() {
+  refund_all_limits();
+  std::int64_t wait_ms = 1;
+  for (const AppliedLimit& applied : applied_) {
+    if (applied.limit->is_enforced() && applied.decision.quota_status.remaining == 0)
+      wait_ms = std::max(wait_ms, applied.decision.quota_status.wait_ms);
+  }
+  const std::string seconds = std::to_string(limits::ceil_to_seconds(wait_ms));
+  context_.counters().add(stats::kRateLimited, stats::RateLimited::kRefused);
+  http::append_field(rejection_.header_lines(), "Retry-After", seconds);
+  rejection_.set_reason(limits::reason_token(limits::ShedReason::kRateLimit));
+  rejection_.reject(
+      limits::http_status_for(limits::ShedReason::kRateLimit),
+      {ErrorCode::kRefused, ErrorSource::kClient, true, "too many requests; try again in " + seconds + " s"});
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,87 @@
+#include "edge/request/cache/first_slice_loader.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "edge/request/response/error_page.h"
+#include "edge/request/response/response_sender.h"
+#include "edge/store/stored_fields.h"
+#include "lib/base/check.h"
+
+namespace meridian::edge {
+namespace {
+
+struct SliceCount {
+  std::uint64_t stored = 0;
+  std::uint64_t needed = 0;
+};
+
+// Counts the slices that the request needs, and how many of them are cached. Stops at 1024, because the
+// counts are only used for Cache-Status and metrics.
+SliceCount count_slices(TieredStore& store, const Object& object, const SliceGrid& grid,
+                        const std::vector<ByteSpan>& wanted) {
+  constexpr std::uint64_t kMaxCounted = 1024;
+  SliceCount count;
+  for (const ByteSpan& span : wanted) {
+    for (std::uint64_t at = span.begin; at < span.end && count.needed < kMaxCounted; ++count.needed) {
+      const ByteSpan slice = grid.slice_containing(at);
+      const std::uint64_t end = std::min(slice.end, span.end);
+      if (store.has_slice_range(object, slice.begin, {at, end})) ++count.stored;
+      at = end;
+    }
+  }
+  return count;
+}
+
+}  // namespace
+
+Step FirstSliceLoader::fetch_first_slice_if_missing(const Ref<const Object>& object) {
+  const std::vector<ByteSpan> wanted = requested_byte_ranges(
+      request_state_, *object, StoredFields(*object, context_.edge_name()).field_list(), context_.now_s());
+  if (wanted.empty()) return Step::kDeliver;
+  const SliceGrid grid = slices_.slice_grid(*object);
+  const SliceCount count = count_slices(context_.store(), *object, grid, wanted);
+  if (!std::exchange(has_counted_, true)) {
+    context_.counters().add_n(stats::kSliceLookups, count.stored, stats::SliceLookup::kHit);
+    context_.counters().add_n(stats::kSliceLookups, count.needed - count.stored, stats::SliceLookup::kMiss);
+  }
+  if (count.stored == count.needed) return Step::kDeliver;
+  if (http::is_only_if_cached(request_state_.head().fields, caller_.cache_reuse_policy())) {
+    return rejection_.reject(504,
+                             {ErrorCode::kNotFound, ErrorSource::kClient, false,
+                              "only a part of the response is stored, and the request said only-if-cached"});
+  }
+  if (!limits_.admit_origin_fetch(/*has_stale=*/false)) return Step::kRefuse;
+  detail_ = std::to_string(count.stored) + " of " + std::to_string(count.needed) + " slices held";
+  outcome_.record_partial_miss(slices_.will_cache_fetched_slices(*object), detail_);
+  const ByteSpan& first = wanted.front();
+  const ByteSpan slice = grid.slice_containing(first.begin);
+  if (context_.store().has_slice_range(*object, slice.begin, {first.begin, std::min(slice.end, first.end)}))
+    return Step::kDeliver;
+  peer_service_.start_heartbeats();
+  slices_.subscribe_to_fetch(object, first);
+  return Step::kAwaitSlice;
+}
+
+Step FirstSliceLoader::await_first_slice() {
+  const Fill::Result result = fill_.fill_status().result;
+  if (result == Fill::Result::kPending) return Step::kWait;
+  if (result == Fill::Result::kFailed) {
+    Error error = fill_.fill().error();
+    fill_.leave();
+    if (error.code == ErrorCode::kCancelled && lookup_.may_restart()) return Step::kRestart;
+    // Refetch with the client's own request, so that the client gets the origin's actual response.
+    if (error.code == ErrorCode::kCancelled || error.code == ErrorCode::kNotFound) return Step::kDiscard;
+    const int status = http_status_for_error(error);
+    return rejection_.reject(status, std::move(error));
+  }
+  if (needs_unshared_fetch(fill_)) {
+    slices_.unsubscribe_from_shared_fetch();
+    return Step::kSlices;
+  }
+  outcome_.record_first_slice_fetch(fill_.fill().head().tier, !fill_.is_leader());
+  return Step::kDeliver;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,57 @@
+#include "edge/server/purge_index_manager.h"
+
+#include <utility>
+
+#include "edge/sites/purge_url_mapper.h"
+
+namespace meridian::edge {
+
+PurgeIndexManager::PurgeIndexManager(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade,
+                                     Logger logger)
+    : logger_(std::move(logger)),
+      has_control_(sites->config().control.has_value()),
+      owns_files_(!is_upgrade),
+      index_(PurgeIndex::Options{sites->config().cache.purge_records}),
+      key_rules_(has_control_ ? sites->config().control->data_folder + "/sites" : std::string()) {
+  index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
+  set_upgrade_in_progress(is_upgrade, *sites);
+}
+
+void PurgeIndexManager::record_cache_key_rules(const SiteTable& sites) {
+  index_.invalidate_sites(key_rules_.update_key_schemes(sites, index_.newest_purge_seq()));
+  save_cache_key_rules();
+}
+
+void PurgeIndexManager::set_sites(const std::shared_ptr<const SiteTable>& sites) {
+  index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
+  record_cache_key_rules(*sites);
+}
+
+// Saves the cache key rules, except during an upgrade to this process. If the upgrade failed, the previous
+// process would continue and need its own rules in the file.
+void PurgeIndexManager::save_cache_key_rules() {
+  if (!owns_files_) return;
+  if (const auto saved = key_rules_.save(); !saved)
+    logger_.error("cannot save the cache-key rules of the sites: " + saved.error().context);
+}
+
+// Without `control`, neither process learns of the other's purges, so both revalidate every response. That is
+// unnecessary if no site allows purging.
+void PurgeIndexManager::set_upgrade_in_progress(bool overlaps, const SiteTable& sites) {
+  if (has_control_) return;
+  bool may_purge = false;
+  for (std::size_t i = 0; i < sites.size(); ++i) may_purge = may_purge || sites.at(i).config.purge;
+  local_purges_.set_other_process_running(overlaps && may_purge);
+}
+
+void PurgeIndexManager::take_over_from_predecessor(const SiteTable& sites) {
+  owns_files_ = true;
+  save_cache_key_rules();
+  set_upgrade_in_progress(false, sites);
+}
+
+void PurgeIndexManager::hand_over_to_successor() {
+  if (!has_control_) local_purges_.set_other_process_running(true);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,210 @@
+#include "origin/upstream/per_worker_upstream_state.h"
+
+#include <algorithm>
+
+namespace meridian::upstream {
+namespace {
+
+// Limits on the number and size of spare request head buffers kept for reuse.
+constexpr std::size_t kHeadMemoryMax = 64;
+constexpr std::size_t kHeadMemoryBytes = 16 * 1024;
+
+}  // namespace
+
+PerWorkerUpstreamState::PerWorkerUpstreamState(EventLoop& loop, Resolver& resolver,
+                                               std::shared_ptr<SharedUpstreamGroup> shared)
+    : loop_(loop),
+      resolver_(resolver),
+      shared_(std::move(shared)),
+      balance_(make_balance_policy(shared_->options().balance)),
+      random_(static_cast<std::uint64_t>(loop.clock().mono_ns()) ^ reinterpret_cast<std::uintptr_t>(this)) {
+  for (std::size_t i = 0; i < shared_->target_count(); ++i) {
+    pools_.push_back(
+        std::make_unique<IdleConnectionPool>(options().idle_connections, options().idle_timeout_ms));
+    if (options().http2) h2_pools_.push_back(make_h2_pool(i));
+  }
+}
+
+std::unique_ptr<H2Pool> PerWorkerUpstreamState::make_h2_pool(std::size_t target) {
+  const H2Connection::Context setting{loop_, blocks_, options(), shared_->target(target)};
+  return std::make_unique<H2Pool>(setting, resolver_, shared_->tls_context());
+}
+
+void PerWorkerUpstreamState::collect_eligible_targets(Rank rank, Health health,
+                                                      const std::vector<std::size_t>& tried,
+                                                      std::uint64_t path) {
+  const std::int64_t now_ms = loop_.now_ms();
+  const auto is_eligible = [&](SharedTargetState& target) {
+    if (skips_down_targets_ && target.is_down()) return false;
+    if (path != 0 && target.failing_path_tracker().should_avoid_path(path, now_ms)) return false;
+    if (health == Health::kAny) return true;
+    if (health == Health::kBreakerOnly) return target.is_allowed_by_breaker(now_ms);
+    return target.is_usable(now_ms) && (health == Health::kHealthy || is_admitted_by_slow_start(target));
+  };
+  for (std::size_t i = 0; i < shared_->target_count(); ++i) {
+    SharedTargetState& target = shared_->target(i);
+    if (target.options().backup != (rank == Rank::kBackup)) continue;
+    if (std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
+    if (!is_eligible(target)) continue;
+    candidates_.push_back({i, std::max(target.options().weight, 1U),
+                           target.concurrency_limiter().running_request_count(),
+                           target.consistent_hash_seed()});
+  }
+}
+
+// Returns true if a target in slow start may get this request: a random number (`draw_`) must be below its
+// traffic share. All targets use the same number, so that several recovering together do not exceed that
+// share. With consistent hashing, the number depends only on the request's key.
+bool PerWorkerUpstreamState::is_admitted_by_slow_start(const SharedTargetState& target) {
+  const double share = target.slow_start_traffic_share(loop_.now_ms());
+  if (share >= 1) return true;
+  if (draw_ < 0) {
+    const bool is_by_key = options().balance == UpstreamGroupOptions::Balance::kConsistentHash;
+    const std::uint64_t bits = is_by_key ? SplitMix64Rng(hash_).next() : random_.next();
+    draw_ = static_cast<double>(bits >> 11U) * 0x1.0p-53;
+  }
+  return draw_ < share;
+}
+
+void PerWorkerUpstreamState::collect_best_candidates(const std::vector<std::size_t>& tried,
+                                                     std::uint64_t path) {
+  candidates_.clear();
+  collect_eligible_targets(Rank::kPrimary, Health::kFull, tried, path);
+  if (candidates_.empty()) collect_eligible_targets(Rank::kBackup, Health::kHealthy, tried, path);
+  if (candidates_.empty()) collect_eligible_targets(Rank::kPrimary, Health::kHealthy, tried, path);
+  // Fall back to ejected targets. Ejection is only an estimate from error rates, so it must not by itself
+  // make a request fail.
+  if (candidates_.empty()) collect_eligible_targets(Rank::kPrimary, Health::kBreakerOnly, tried);
+  if (candidates_.empty()) collect_eligible_targets(Rank::kBackup, Health::kBreakerOnly, tried);
+}
+
+void PerWorkerUpstreamState::collect_last_resort_targets(const std::vector<std::size_t>& tried) {
+  candidates_.clear();
+  collect_eligible_targets(Rank::kPrimary, Health::kAny, tried);
+  if (candidates_.empty()) collect_eligible_targets(Rank::kBackup, Health::kAny, tried);
+}
+
+// Returns the index of the selected entry in `candidates_`, which must not be empty.
+std::size_t PerWorkerUpstreamState::pick_candidate(std::uint64_t hash) {
+  return candidates_.size() == 1 ? 0 : balance_->pick(candidates_, hash, random_.next());
+}
+
+std::optional<TargetChoice> PerWorkerUpstreamState::choose_single_target() {
+  const CircuitBreaker::Admission pass = shared_->target(0).breaker().try_admit(loop_.now_ms());
+  if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{0, pass};
+  if (!options().last_resort) return std::nullopt;
+  return TargetChoice{0, CircuitBreaker::Admission::kLastResort};
+}
+
+std::optional<TargetChoice> PerWorkerUpstreamState::choose_target(const SelectionInput& input,
+                                                                  const std::vector<std::size_t>& tried) {
+  if (shared_->target_count() == 1) return choose_single_target();
+  handle_unreachable_targets();
+  skips_down_targets_ = true;
+  hash_ = input.hash;
+  draw_ = -1;
+  collect_best_candidates(tried, input.path);
+  if (candidates_.empty() && shared_->are_all_targets_down()) {
+    skips_down_targets_ = false;
+    collect_best_candidates(tried, input.path);
+  }
+  if (candidates_.empty() && input.last_unreachable && options().last_resort) {
+    // The request's last attempt went to an unreachable target. Rather than repeat it, try a target with an
+    // open circuit breaker, which may have recovered.
+    collect_last_resort_targets(tried);
+    if (!candidates_.empty())
+      return TargetChoice{candidates_[pick_candidate(input.hash)].index,
+                          CircuitBreaker::Admission::kLastResort};
+  }
+  if (candidates_.empty() && !tried.empty()) collect_best_candidates({}, input.path);
+  while (!candidates_.empty()) {
+    const std::size_t at = pick_candidate(input.hash);
+    const std::size_t index = candidates_[at].index;
+    const CircuitBreaker::Admission pass = shared_->target(index).breaker().try_admit(loop_.now_ms());
+    if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{index, pass};
+    // Drop this candidate: another worker has just claimed its circuit breaker's half-open trial.
+    candidates_.erase(candidates_.begin() + static_cast<std::ptrdiff_t>(at));
+  }
+  if (!options().last_resort) return std::nullopt;
+  // As a last resort, ignore the circuit breakers. A single failing URL can open a breaker for all URLs, so
+  // breakers must never exclude the last target.
+  collect_last_resort_targets(tried);
+  if (candidates_.empty()) collect_last_resort_targets({});
+  if (candidates_.empty()) {
+    // No candidate is left, so the last healthy server must have gone down during this call. Also consider
+    // the targets that fail health checks.
+    skips_down_targets_ = false;
+    collect_last_resort_targets({});
+  }
+  return TargetChoice{candidates_[pick_candidate(input.hash)].index, CircuitBreaker::Admission::kLastResort};
+}
+
+bool PerWorkerUpstreamState::has_untried_target(const std::vector<std::size_t>& tried,
+                                                std::size_t current) const {
+  const bool is_all_down = shared_->are_all_targets_down();
+  for (std::size_t i = 0; i < shared_->target_count(); ++i) {
+    const bool is_tried = i == current || std::find(tried.begin(), tried.end(), i) != tried.end();
+    if (!is_tried && (is_all_down || !shared_->target(i).is_down())) return true;
+  }
+  return false;
+}
+
+bool PerWorkerUpstreamState::has_healthy_untried_target(const std::vector<std::size_t>& tried,
+                                                        std::size_t current) const {
+  for (std::size_t i = 0; i < shared_->target_count(); ++i) {
+    if (i == current || std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
+    if (!shared_->target(i).is_down() && shared_->target(i).is_usable(loop_.now_ms())) return true;
+  }
+  return false;
+}
+
+void PerWorkerUpstreamState::probe_target(std::size_t target) {
+  if (closed_) return;
+  probers_.resize(shared_->target_count());
+  std::unique_ptr<TcpReachabilityProber>& prober = probers_[target];
+  if (!prober)
+    prober = std::make_unique<TcpReachabilityProber>(loop_, resolver_, shared_->target(target), options());
+  prober->start();
+}
+
+// Closes the idle connections to unreachable targets, because those connections may not survive the outage.
+// Also starts probing such a target if no worker does, as when the worker that probed it has closed its
+// group.
+void PerWorkerUpstreamState::handle_unreachable_targets() {
+  for (std::size_t i = 0; i < shared_->target_count(); ++i) {
+    if (!shared_->target(i).reachability().is_unreachable()) continue;
+    pools_[i]->clear();
+    probe_target(i);
+  }
+}
+
+void PerWorkerUpstreamState::return_to_pool(std::size_t target,
+                                            std::unique_ptr<Http1OriginConnection> connection) {
+  if (may_pool_connection(*connection)) pools_[target]->put(std::move(connection));
+}
+
+bool PerWorkerUpstreamState::may_pool_connection(Http1OriginConnection& connection) const {
+  return !closed_ && connection.stream().fd() <= max_idle_fd_;
+}
+
+void PerWorkerUpstreamState::stop_pooling_and_probing() {
+  closed_ = true;
+  probers_.clear();
+  for (auto& pool : pools_) pool->clear();
+  for (auto& pool : h2_pools_) pool->close();
+}
+
+std::string PerWorkerUpstreamState::acquire_head_buffer() {
+  if (spare_head_buffers_.empty()) return {};
+  std::string memory = std::move(spare_head_buffers_.back());
+  spare_head_buffers_.pop_back();
+  return memory;
+}
+
+void PerWorkerUpstreamState::recycle_head_buffer(std::string memory) {
+  if (spare_head_buffers_.size() < kHeadMemoryMax && memory.capacity() <= kHeadMemoryBytes) {
+    spare_head_buffers_.push_back(std::move(memory));
+  }
+}
+
+}  // namespace meridian::upstream
