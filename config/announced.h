@@ -12,8 +12,10 @@
 // The preference with which the BIRD routing daemon announces an address over BGP.
 //
 // Each preference has its own network device, and BIRD announces the addresses that it finds on those
-// devices. An edge changes the preference by moving the address to another device, so it never talks to BIRD.
-// If the edge process dies, the kernel removes its addresses, which withdraws the routes.
+// devices. To change an address's preference, the edge moves the address to another device. The edge
+// therefore never talks to BIRD.
+//
+// If the edge process dies, the kernel removes its addresses, and BIRD withdraws the routes.
 namespace meridian::config {
 
 enum class RoutePreference : std::uint8_t {

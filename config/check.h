@@ -10,10 +10,11 @@ namespace meridian::config {
 
 // Returns true if the edge gets its sites and its list of other edges from a control plane.
 bool has_control_plane(const EdgeConfig& config);
-// kIdentityFile names the file in `control.data` that holds the edge's cluster certificate and key.
+// kIdentityFile is the file in the `control.data` folder that holds the edge's cluster certificate and
+// private key.
 //
-// is_cluster_member() returns true if the edge has or will get such a certificate: it has joined its control
-// plane, or has a join token.
+// is_cluster_member() returns true if the edge has a control plane, and has either that file or a join token
+// with which to obtain the certificate.
 inline constexpr std::string_view kIdentityFile = "identity.pem";
 bool is_cluster_member(const EdgeConfig& config);
 // Returns true if the edge presents its cluster certificate to other edges, because `peers.tls` configures no

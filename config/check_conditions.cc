@@ -10,8 +10,8 @@
 namespace meridian::config {
 namespace {
 
-// Rule keys that were added after the first release. A rule that can never match is an error only if it sets
-// one of these keys. The first release accepted such rules, and its configurations must keep loading.
+// The rule keys that were added after the first release. A rule that can never match is rejected only if it
+// sets one of these keys. Other such rules must still load, because the first release accepted them.
 constexpr std::array<std::string_view, 5> kLaterKeys = {"require", "client_certificate", "limit", "compress",
                                                         "deltas"};
 
@@ -38,7 +38,8 @@ bool is_fully_excluded(const List& when, const List& unless, const Covers& cover
   });
 }
 
-// Returns the `unless` key that excludes every request that `when` matches, or "" if there is none.
+// Detects a rule whose `unless` excludes every request that its `when` matches. Returns the key in `unless`
+// that does so, such as "host", or "" if there is none.
 std::string_view contradicting_key(const SiteConfig& site, const RuleConditionConfig& when,
                                    const RuleConditionConfig& unless) {
   const std::equal_to<> same;
@@ -71,8 +72,8 @@ bool needs_bearer(const RequireConfig& require) {
   return require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty();
 }
 
-// Returns true if a requirement for the paths `wide` fully covers at least one of the paths `narrow`. An
-// empty list means all paths.
+// Returns true if `require`, which is configured for the path patterns `wide`, applies to all of at least one
+// pattern in `narrow`. An empty list means all paths.
 bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
               const PathPatterns::Value& narrow) {
   const auto matches = [](const PathPatterns::Value& patterns, std::string_view path) {
@@ -85,8 +86,9 @@ bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
   });
 }
 
-// Returns true if the rule requires Basic authentication while an enclosing requirement needs a bearer token,
-// or vice versa. Both use the Authorization header, so no request could satisfy both.
+// Returns true if the rule's requirement `own` conflicts with a wider requirement of the site: one needs
+// Basic authentication and the other a bearer token. Both use the Authorization header, so no request could
+// satisfy both.
 bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, const RequireConfig& own) {
   if (!own.login && !needs_bearer(own)) return false;
   const auto competes = [&](const std::optional<RequireConfig>& other, const PathPatterns::Value& paths) {

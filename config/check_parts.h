@@ -10,7 +10,7 @@
 #include "config/diagnostics.h"
 #include "config/edge_config.h"
 
-// The individual checks behind config/check.h.
+// Declares the individual validation functions that the checks in config/check.h call.
 namespace meridian::config {
 
 inline std::string config_path_with_index(std::string_view list, std::size_t index) {
@@ -48,9 +48,10 @@ void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, co
 // (and are not checked).
 enum class FileLocation : std::uint8_t { kThisMachine, kOtherMachine };
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
-// Validates a site, either as configured or with one rule applied. `stars` is the number of "*" wildcards
-// that every path pattern of the rule has at least. A redirect can insert the text that a wildcard matched,
-// so it may refer to at most `stars` wildcards.
+// Validates a site, either as configured or with one rule applied.
+//
+// `stars` is the smallest number of "*" wildcards in any of the rule's path patterns, or 0 without a rule. A
+// redirect target refers to the matched texts as {1}, {2} and so on, and may go up to {`stars`}.
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
                 std::size_t stars, Diagnostics& problems);
 // Checks the site's `https` and `client_certificate` settings.
@@ -68,7 +69,8 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
 // Reports rule conditions that no request to the site can satisfy.
 void check_rule_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                           Diagnostics& problems);
-// Reports the errors in a rule's conditions that make the configuration invalid.
+// Validates the `when` and `unless` conditions of a rule. Reports rules that can never match, and `require`
+// blocks that could be bypassed or never satisfied.
 void check_rule_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                            Diagnostics& problems);
 void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,

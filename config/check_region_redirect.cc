@@ -22,8 +22,9 @@ bool is_well_formed(std::string_view host) {
   return !host.empty() && host.find_first_of("{}") == std::string_view::npos;
 }
 
-// Checks the suffix `tail` of a per-region host name. No other host may use the same suffix, and every region
-// name followed by the suffix must be a valid host name.
+// Validates `tail`, the text that follows the region name in a per-region host name (".shop.test" in
+// "eu.shop.test"). No other host may use the same `tail`, and each region's name plus `tail` must be a valid
+// host name.
 void check_host_suffix(const FleetConfig& config, const std::string& tail, const std::string& path,
                        std::map<std::string, std::string>& tails, Diagnostics& problems) {
   const auto [first, is_new] = tails.emplace(tail, path);

@@ -69,8 +69,8 @@ void check_edge_listener(const EdgeConfig& config, Diagnostics& problems) {
   }
 }
 
-// If the edge's own region is listed in `regions`, it must agree with `peers`. Otherwise two edges could pick
-// different owners for one key.
+// Checks that each edge that `regions` lists for this edge's own region is also in `peers.members`, with the
+// same weight. Otherwise two edges could pick different owners for one cache key.
 void check_own_region(const EdgeConfig& config, const RegionConfig& own, const std::string& path,
                       Diagnostics& problems) {
   if (!config.peers) return;

@@ -93,8 +93,8 @@ std::size_t min_wildcard_count(const RuleConfig& rule) {
   return min_count;
 }
 
-// Rejects keys that a rule may not set. Conditional rules cannot change the cache key, because purges
-// identify objects by URL alone.
+// Rejects the settings that a rule may not override. A rule with `when` or `unless` also may not change the
+// cache key, because purges identify objects by URL alone.
 void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnostics& problems) {
   if (rule.settings->overrides_key("serve_from")) {
     problems.add_error(

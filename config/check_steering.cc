@@ -96,8 +96,8 @@ bool has_family(const FleetRegionConfig& region, int family) {
                      [&](const SocketAddress& address) { return address.family() == family; });
 }
 
-// Checks that all regions have the same address families (IPv4, IPv6), because resolvers cache a negative
-// answer for all their clients.
+// Checks that if one region has an IPv4 (or IPv6) address, all regions have one. Otherwise some DNS queries
+// would get a negative answer, which a resolver caches for all its clients.
 void check_families(const FleetConfig& config, Diagnostics& problems) {
   for (const auto& [family, name] : {std::pair(AF_INET, "IPv4"), std::pair(AF_INET6, "IPv6")}) {
     const auto has_one = [of = family](const FleetRegionConfig& region) { return has_family(region, of); };

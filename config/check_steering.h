@@ -5,7 +5,7 @@
 
 namespace meridian::config {
 
-// The maximum number of distinct region constraints (`serve_from`) among the sites.
+// The maximum number of different `serve_from` settings that the sites of a fleet may have.
 inline constexpr std::size_t kMaxRegionConstraints = 64;
 
 // Checks the steering settings of the fleet configuration, above all that every site has a region to serve

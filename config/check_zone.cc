@@ -42,11 +42,12 @@ class ZoneLayoutBuilder {
  private:
   // The configuration paths that define records for one DNS name; each is empty if there is none.
   struct NameDefinitions {
-    // Configuration path of the site or name server whose addresses this name resolves to.
+    // The configuration path, such as "sites[0]", of the site or name server that supplies this name's
+    // addresses.
     std::string addresses;
     std::string address_record;  // configuration path of an A or AAAA record, such as "steering.records[2]"
     std::string alias;
-    std::string record;  // path of a record other than a CNAME
+    std::string record;  // configuration path of a record of any type except CNAME
     const SiteConfig* site = nullptr;
   };
   struct OwnedRecord {
@@ -165,7 +166,7 @@ class ZoneLayoutBuilder {
     }
   }
 
-  // Records that the site or name server at configuration path `path` supplies the addresses of `name`.
+  // Records that `name` resolves to the addresses of the site or name server at configuration path `path`.
   // Reports an error if the name is delegated or already has addresses.
   void claim_addresses(const dns::DomainName& name, const std::string& path) {
     const std::string name_path = path + ".name";
@@ -252,15 +253,15 @@ class ZoneLayoutBuilder {
     }
   }
 
-  // Adds a site's host to the names that get steered DNS answers, unless the fleet configuration defines
-  // other records for that name.
+  // Makes the name server answer queries for `host` with the addresses of the site's regions. Does nothing if
+  // the host is outside the zones, or if other configured records take precedence.
   void add_host(const std::string& host, std::size_t site, const std::string& region,
                 const std::string& path) {
     const Result<dns::DomainName> name = dns::DomainName::parse_owner_name(host, dns::DomainName());
     if (!name || find_enclosing_zone(name->wire_format()).empty()) return;
     const NameDefinitions& uses = definitions_for(*name);
-    // Skip the host if DNS already answers it with the region addresses of this site. Also skip it if it has
-    // a CNAME, which usually points to the site's own name in `steering.zone`.
+    // Skip the host if it was already added for this site. Also skip it if it has a CNAME record, which
+    // usually points to the site's own name in `steering.zone`.
     if (uses.site == &config_.sites[site] || !uses.alias.empty()) return;
     std::string winner = find_delegation_path(name->wire_format());
     if (winner.empty()) winner = uses.addresses.empty() ? uses.address_record : uses.addresses;
@@ -269,9 +270,11 @@ class ZoneLayoutBuilder {
                              " takes precedence");
   }
 
-  // Returns true if a record's target, such as "shop.challenges.test", must be treated as an absolute name. A
-  // name without a final dot is normally relative to the zone. But earlier releases read it as absolute in
-  // CNAME and HTTPS records of `steering.records`, and those configurations must keep working.
+  // Returns true if a record's target, such as "shop.challenges.test", must be read as an absolute name
+  // although it has no final dot.
+  //
+  // Such a name is normally relative to the zone. But older releases read it as absolute in the CNAME and
+  // HTTPS records of `steering.records`, and those configurations must keep working.
   bool is_absolute_without_dot(const OwnedRecord& record, std::string_view text) const {
     const bool is_released_form = record.path.starts_with("steering.records") &&
                                   (record.type == dns::Type::kCname || record.type == dns::Type::kHttps);

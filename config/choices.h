@@ -67,7 +67,8 @@ constexpr auto names_of(LogAddressMode) {
   return std::array<std::string_view, 3>{"whole", "shortened", "none"};
 }
 
-// These enums mirror AdmissionKind and SsdIo in edge/tiers, which this module may not include.
+// SsdAdmission and SsdIoKind duplicate the enums AdmissionKind and SsdIo of edge/tiers, because config/ may
+// not include headers from edge/.
 enum class SsdAdmission : std::uint8_t { kAll, kSecondHit, kFrequency, kSizeAware };
 constexpr auto names_of(SsdAdmission) {
   return std::array<std::string_view, 4>{"all", "second-hit", "frequency", "size-aware"};

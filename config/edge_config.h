@@ -136,8 +136,8 @@ struct ErrorPagesConfig {
 };
 struct PeerConfig {
 #include "config/params/peer.def"
-  // When the peer started and stopped owning keys (see wire::RendezvousMember). Set only by the control
-  // plane.
+  // The Unix times at which the peer started and stopped owning a share of the cache keys (see
+  // wire::RendezvousMember). Set only by the control plane.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
 };
@@ -149,8 +149,8 @@ struct PeersPolicyConfig {
 };
 struct PeersConfig {
 #include "config/params/peers.def"
-  // The draining edges of this region, each with the time at which it stopped owning keys. Set only by the
-  // control plane.
+  // The draining edges of this region. Their `until_ms` is the time at which they stopped owning cache keys.
+  // Set only by the control plane.
   std::vector<PeerConfig> draining_peers;
 };
 struct ControlLinkConfig {
@@ -237,12 +237,13 @@ struct EdgeConfig {
   std::map<std::string, std::vector<std::string>> region_host_names;
   // The sites covered by health checks (config/probed_sites.h); nullptr without `health`.
   std::shared_ptr<const std::vector<health::SiteProbeSettings>> probed_sites;
-  // The number of edges in the fleet that the configuration lists, including this edge.
+  // The total number of edges, including this one. Counts the fleet's members, or without a fleet the edges
+  // in `peers` and `regions`.
   std::size_t edges = 1;
   // The country of every region in the fleet configuration.
   std::map<std::string, geo::Country, std::less<>> fleet_regions;
-  // The regions whose addresses this edge takes over by BGP while they are dead, with those addresses. Set
-  // only by the fleet configuration.
+  // Maps each region for which this edge is a stand-in to that region's addresses. While such a region is
+  // dead, this edge announces its addresses over BGP. Set only by the fleet configuration.
   std::map<std::string, std::vector<SocketAddress>> stands_in_for;
   std::string version;  // hash of the file's text as 16 hex digits; shown in metrics and logs
 };

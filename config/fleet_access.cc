@@ -61,7 +61,8 @@ class SitesByHost {
   std::map<std::string, std::size_t> sites_;
 };
 
-// Maps a pair of site indexes (in `own` and in `wanted`) to the hosts that both sites serve.
+// The hosts that two site lists have in common, keyed by (index of the site in `own`, index of the site in
+// `wanted`).
 using SharedHosts = std::map<std::pair<std::size_t, std::size_t>, std::vector<HostPattern>>;
 SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<SiteConfig>& wanted) {
   const SitesByHost own_sites(own), wanted_sites(wanted);
@@ -77,9 +78,11 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
   return shared;
 }
 
-// Replaces a JWT requirement that fetches its keys by URL with a requirement that denies every client. Used
-// when a fleet requirement is copied to a site of the edge's own file. Such sites have no outbound address
-// restrictions, so the fleet's key URL could otherwise reach internal addresses (SSRF).
+// If the rule's JWT requirement fetches its keys by URL, replaces it with a requirement that denies every
+// client.
+//
+// Used when a fleet requirement is copied to a site from the edge's own file. Such sites have no outbound
+// address restrictions, so the fleet's key URL could otherwise reach internal addresses (SSRF).
 void deny_instead_of_key_fetch(RuleConfig& rule) {
   auto settings = std::make_shared<SiteOverrides>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;

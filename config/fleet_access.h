@@ -9,9 +9,9 @@
 // Applies the fleet configuration's access requirements (`require`) on one edge.
 namespace meridian::config {
 
-// Checks that the key and user files that the sites name exist on this machine, which
-// build_effective_edge_config() does not check. `config` must have been built from `document`; errors give
-// the position in it.
+// Checks that the key and user files in the sites' `require` blocks are readable on this machine.
+// build_effective_edge_config() does not check these files. `config` must have been built from
+// `fleet_config_text`, to which the error positions refer.
 [[nodiscard]] Result<void> check_access_files(const EdgeConfig& config, std::string_view fleet_config_text,
                                               const std::string& name);
 

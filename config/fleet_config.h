@@ -65,16 +65,19 @@ struct FleetMember {
   bool operator==(const FleetMember&) const = default;
 };
 
-// Builds the configuration that an edge runs: its own file, plus sites and policy from the fleet
-// configuration `document`, plus peers and regions from `members`. `local` must already be validated.
-// Validates the result, including files; errors give the position in `document`.
+// Builds and validates the configuration that an edge runs, from:
+// - `local`, the edge's own file, which must already be validated
+// - the sites and policy in `fleet_config_text`
+// - the peers and regions in `members`
+// Validation includes the referenced files. Error positions refer to `fleet_config_text`.
 [[nodiscard]] Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local,
                                                              std::string_view fleet_config_text,
                                                              const std::string& name, const std::string& self,
                                                              const std::vector<FleetMember>& members);
-// Returns each region's client-facing addresses, which health probes test in addition to the region's edges.
+// Returns each region's client-facing addresses for health probes.
+//
 // Omits regions that set `stand_in`. While such a region is dead, another region announces its addresses over
-// BGP and would answer the probes.
+// BGP. That region would answer the probes and make the dead region look healthy.
 std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet);
 // Returns, for each region, the entries of its `addresses` setting that are host names instead of IP
 // addresses. Health probes test these names too.

@@ -105,8 +105,8 @@ bool changes_affect_edges(const std::vector<FleetConfigChange>& changes) {
 
 bool changes_affect_region(const std::vector<FleetConfigChange>& changes, const std::string& region) {
   return std::any_of(changes.begin(), changes.end(), [&](const FleetConfigChange& change) {
-    // Adding or removing a region affects all regions, which may fetch from it. Changing its settings affects
-    // only that region.
+    // Changing a region's settings affects only that region. Adding or removing a region affects all regions,
+    // because they may fetch from it.
     const bool is_its_own = change.part == "region" && change.kind == ChangeKind::kChanged;
     return is_its_own ? change.name == region : change.part != "rollout";
   });

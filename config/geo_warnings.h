@@ -27,9 +27,11 @@ std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig
                                                     const std::vector<PlaceConfig>& places,
                                                     const geo::GeoFieldCoverage& files);
 
-// Returns a warning for each country that has several regions but no GeoIP coordinates to choose between
-// them. `files` is nullptr if the caller does not know which GeoIP databases are installed. The warning then
-// only says that a city database is needed.
+// Returns a warning for each country that has several regions, if the GeoIP data lacks the coordinates needed
+// to choose between them.
+//
+// Pass nullptr as `files` if the installed GeoIP databases are unknown. The warning then only says that a
+// city database is needed.
 std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet,
                                                    const geo::GeoFieldCoverage* files);
 

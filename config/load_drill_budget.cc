@@ -15,8 +15,8 @@ std::optional<double> parse_number_with_unit(std::string_view unit, std::string_
 
 }  // namespace
 
-// Parses a limit in a failure drill's budget file. Returns nullopt if the text is invalid. The Value type is
-// itself an optional, in which empty means no limit.
+// The parse() overloads read one limit from a failure drill's budget file, and return nullopt if the text is
+// invalid. The result is a nested optional, because an empty Value means no limit.
 std::optional<MaxDuration::Value> parse(MaxDuration, std::string_view text) {
   const std::optional<std::int64_t> ms = parse(Milliseconds{}, text);
   if (!ms) return std::nullopt;

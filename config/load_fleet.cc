@@ -212,7 +212,8 @@ Result<void> check_access_files(const EdgeConfig& config, std::string_view fleet
   Diagnostics found(name);
   check_files_of_sites(config.sites, found);
   if (found.empty()) return {};
-  // Parse the fleet configuration again, only to get source positions for the errors.
+  // Some files are unreadable. Parse the fleet configuration again and repeat the check, so that the errors
+  // get line and column numbers.
   Diagnostics placed(name);
   FleetConfig fleet;
   read_fleet(fleet_config_text, placed, fleet);
@@ -293,9 +294,9 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
       peers.draining_peers.push_back(
           {member.name, member.address, member.weight, member.since_ms, member.until_ms});
   }
-  // Remove regions without reachable edges. Keep an empty region that a site names as its shield, so that the
-  // site keeps its `shield` setting and another region can substitute for it. This needs at least one region
-  // with edges.
+  // Remove the regions that have no usable edges. Keep an empty region that a site names as its shield,
+  // provided that some other region has edges. The site then keeps its `shield` setting, and another region
+  // can substitute for the empty one.
   const bool has_any = std::any_of(local.regions.begin(), local.regions.end(),
                                    [](const RegionConfig& region) { return !region.edges.empty(); });
   std::erase_if(local.regions, [&](const RegionConfig& region) {

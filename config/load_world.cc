@@ -8,11 +8,12 @@
 namespace meridian::config {
 namespace {
 
-// Validates references to region and place names in a lab topology (LabTopologyConfig).
+// The region and place names that a lab topology (LabTopologyConfig) defines. Checks that other settings
+// refer only to these names.
 class WorldNames {
  public:
-  // Collects and validates the region and place names. If `has_fleet`, region names are only checked for
-  // duplicates, because the fleet has its own naming rules.
+  // Collects and validates the region and place names. If `has_fleet` is true, the regions come from a fleet
+  // configuration with its own naming rules, so their names are only checked for duplicates.
   WorldNames(const LabTopologyConfig& config, bool has_fleet, Diagnostics& problems) : problems_(problems) {
     DuplicateChecker names(problems);
     for (std::size_t i = 0; i < config.regions.size(); ++i) {

@@ -12,8 +12,8 @@
 namespace meridian::config {
 namespace {
 
-// If `cache.ram` exceeds the available memory, the cache gets kCacheQuarters / 4 of that memory. The rest is
-// left for the process.
+// If `cache.ram` exceeds the available memory, the cache is reduced to this many quarters of that memory. The
+// rest is left for the process.
 constexpr std::uint64_t kCacheQuarters = 3;
 
 // Reads a limit from a cgroup file. Returns UINT64_MAX (no limit) for "max" or a missing file.

@@ -8,9 +8,9 @@
 #include "config/edge_config.h"
 #include "lib/net/address_rules.h"
 
-// Restrictions on the origin addresses in a fleet configuration (lib/net/address_rules.h). An edge's own file
-// is trusted and unrestricted. A fleet configuration comes from elsewhere, and is restricted by the local
-// file of the program that reads it.
+// Restricts the origin addresses that a fleet configuration may use (lib/net/address_rules.h). A fleet
+// configuration arrives over the network, so each program restricts it by the settings in its own local file.
+// Origins in an edge's own file are trusted and unrestricted.
 namespace meridian::config {
 
 // Returns an edge's origin address rules, from its own file. An edge that listens only on loopback may also

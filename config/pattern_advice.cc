@@ -50,7 +50,8 @@ std::string advise(std::string_view pattern, std::string_view fault, std::string
   return quote_for_error_message(pattern).append(" ").append(fault).append("; ").append(remedy);
 }
 
-// Returns a "write ..." suggestion, or `otherwise` if the patterns cannot be shown in full as valid YAML.
+// Returns advice such as `write "/a/*"` that suggests `patterns`. Returns `otherwise` if there are none, or
+// if one cannot be quoted in full as valid YAML.
 std::string write_or(const TranslatedPatterns& patterns, std::string_view otherwise) {
   std::string list;
   for (const std::string& pattern : patterns) {
@@ -133,8 +134,8 @@ constexpr std::string_view kListFault = "is one pattern, not a list";
 constexpr std::string_view kTakenLiterally =
     "every other character matches only itself, so list what is meant";
 
-// Returns a warning that `pattern` looks like a regular expression, with a suggested translation. `regex` is
-// the suspicious part, between `before` and `after`.
+// Returns a warning that `pattern` looks like a regular expression, with a suggested wildcard pattern. Only
+// the part `regex` is translated; `before` and `after` are the text around it.
 std::string advice_on_regex(std::string_view pattern, std::string_view before, std::string_view regex,
                             std::string_view after) {
   TranslatedPatterns patterns = regex_to_wildcard_patterns(regex);
@@ -187,8 +188,8 @@ std::optional<PathFault> find_path_mistake(std::string_view pattern, PathPattern
   return std::nullopt;
 }
 
-// Returns a "write ..." suggestion with `patterns` if all of them would load without a warning. Returns
-// `otherwise` if not.
+// Like write_or(), but returns `otherwise` if any of the suggested path patterns would itself cause an error
+// or a warning.
 std::string write_paths_or(TranslatedPatterns patterns, PathPatternPurpose purpose,
                            std::string_view otherwise) {
   for (std::string& pattern : patterns) {
@@ -357,8 +358,8 @@ std::string lint_condition_entry(std::string_view entry, ConditionEntryKind kind
   if (std::string advice = advice_on_characters(entry); !advice.empty()) return advice;
   const std::string_view name = entry.substr(0, entry.find('='));
   if (name != entry && !name.ends_with('!')) {
-    // Skip the warning about the value if the name contains a misplaced colon. In "Cookie: a=b; c=d" the real
-    // mistake is writing ":" instead of "=", which advice_on_name() reports below.
+    // If the name contains a misplaced colon, skip the advice on the value and let advice_on_name() report
+    // the colon below. In "Cookie: a=b; c=d", the real mistake is writing ":" instead of "=".
     std::string advice = advice_on_value(entry, entry.substr(name.size() + 1), kind);
     if (!advice.empty() && !separates_by_colon(name, kind)) return advice;
   }

@@ -9,10 +9,10 @@
 // correct form if there is one, and otherwise explains how the pattern is interpreted.
 namespace meridian::config {
 
-// What a path pattern is used for. The linter needs this to judge ambiguous patterns:
-// - "/.*" is a common way to deny dotfiles (kDeny).
-// - "/index.*" is common in cache settings (kOther).
-// - In an access requirement (kAccessControl), both are probably regular expressions written by mistake.
+// The purpose of a path pattern. The linter needs this to judge patterns that contain ".*":
+// - kDeny: "/.*" is accepted as a common way to deny dotfiles.
+// - kOther: "/index.*" is accepted, as it is common in cache settings.
+// - kAccessControl: both get a warning, as they are probably regular expressions written by mistake.
 enum class PathPatternPurpose : std::uint8_t { kAccessControl, kDeny, kOther };
 // Returns a warning for a suspicious path pattern, or "". `pattern` is the text as written, before
 // normalisation.

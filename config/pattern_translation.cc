@@ -136,8 +136,8 @@ TranslatedPatterns regex_to_wildcard_patterns(std::string_view regex) {
   const bool has_end = regex.ends_with('$');
   if (has_end) regex.remove_suffix(1);
   const bool is_search = has_modifier || has_flag || has_start || has_end;
-  // A regex without "^" may match anywhere in the path, so prepend "*". Exception: a regex that starts with
-  // "/" is assumed to match from the start, unless it has nginx's regex prefix "~" or "~*".
+  // Prepend "*" if the regex has no "^", because it may then match anywhere in the path. A regex that starts
+  // with "/" is assumed to be anchored, unless it has nginx's prefix "~" or "~*".
   const bool is_open_before = is_search && !has_start && (has_modifier || !regex.starts_with('/'));
   const TranslatedPatterns all = concatenations({is_open_before ? "*" : ""}, translate_sequence(regex));
   return concatenations(all, {is_search && !has_end ? "*" : ""});
@@ -149,8 +149,8 @@ TranslatedPatterns glob_to_wildcard_patterns(std::string_view glob) {
   while (!glob.empty() && !all.empty()) {
     if (glob.starts_with("/**/")) {
       glob.remove_prefix(3);
-      // Expand "/**/" to two alternatives, "/" and "/*/". Skip this if "*" follows, as in "/**/*.js", because
-      // our "*" also matches slashes.
+      // "/**/" matches zero or more directories, so expand it to "/" and "/*/". If "*" follows, as in
+      // "/**/*.js", "/" alone is enough, because the wildcard "*" also matches slashes.
       if (!glob.starts_with("/*")) all = concatenations(all, {"", "/*"});
     } else if (consume_prefix(glob, "{")) {
       const std::size_t end = glob.find_first_of("{}");

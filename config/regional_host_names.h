@@ -42,7 +42,8 @@ class RegionalHostNames {
   };
   using StringMap = std::unordered_map<std::string, std::string, Hash, std::equal_to<>>;
 
-  // Maps a site's host to the text after the region in its per-region names: ".shop.test" for "eu.shop.test".
+  // Maps a site's host to the suffix of its regional names. If "shop.test" becomes "eu.shop.test", the suffix
+  // is ".shop.test".
   StringMap suffixes_;
   StringMap hosts_;  // the inverse of `suffixes_`: maps ".shop.test" to the site's host "shop.test"
   std::unordered_set<std::string, Hash, std::equal_to<>> regions_;

@@ -9,8 +9,8 @@
 namespace meridian::config {
 namespace {
 
-// Visits a site's keys in table order and calls member() for each key that the settings override. A list or
-// optional mapping counts as one key.
+// Base class for visiting the members of a SiteConfig that a SiteOverrides sets. Calls Derived::member() for
+// each, in the order of the parameter table. A list or an optional mapping is visited as a single member.
 template <class Derived>
 class SettingsVisitor {
  public:
@@ -47,8 +47,8 @@ class SettingsVisitor {
   std::string path_;
 };
 
-// Collects pointers to the overridden members. The class `Target` below visits the same members in the same
-// order, so it can safely cast each void* back to the member's type.
+// Collects pointers to the overridden members, from which the class Target below copies the values. Target
+// visits the same members in the same order, so it can safely cast each void* back to the member's type.
 class Source final : public SettingsVisitor<Source> {
  public:
   using SettingsVisitor::SettingsVisitor;

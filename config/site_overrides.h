@@ -16,7 +16,8 @@ struct SiteOverrides {
   bool overrides_key(std::string_view key) const;
 };
 
-// Copies the overridden values into `to`. Headers are merged by name.
+// Copies the values that `settings` overrides into the site `to`. Header lists are merged instead: a header
+// in `settings` replaces only the header with the same name.
 void apply_site_overrides(const SiteOverrides& settings, SiteConfig& to);
 
 // Returns a copy of `site` with `rules` applied in order. Pass a `site` without its own rules, because

@@ -13,8 +13,8 @@ namespace meridian::config {
 // Configuration warnings, each formatted as "warning: file:line:column: key: message".
 using Warnings = std::vector<std::string>;
 
-// Overloads of load_edge_config() and parse_fleet_config() that also set `warnings` if the configuration is
-// valid.
+// These overloads of load_edge_config() and parse_fleet_config() also report warnings. They set `warnings`
+// only if the configuration is valid.
 [[nodiscard]] Result<EdgeConfig> load_edge_config(const std::string& path, Warnings& warnings);
 [[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name,
                                                      Warnings& warnings);
@@ -31,8 +31,8 @@ using Warnings = std::vector<std::string>;
 // configured.
 void warn_unused_client_ip_headers(const EdgeConfig& config, Diagnostics& problems);
 
-// Returns the warnings already in `places`, plus warnings for rules and patterns that cannot match as
-// intended. `places` must come from an error-free load, and is consumed.
+// Returns the warnings that loading recorded in `places`, plus warnings for rules and patterns that cannot
+// match as intended. `places` must hold no errors. This call modifies it, so do not use it afterwards.
 Warnings collect_rule_warnings(const std::vector<SiteConfig>& sites, Diagnostics& places);
 
 }  // namespace meridian::config

@@ -48,8 +48,8 @@ class LookaheadGuard final : public std::streambuf {
  private:
   static constexpr std::size_t kChunkBytes = 4096;
   static constexpr std::size_t kMaxOpenBrackets = 50'000;
-  // Limit on `cost_`, a weighted count of the punctuation characters read since the last parser event.
-  // inspect() adds at most 6 per JSON value, or slightly more if the value's text contains punctuation.
+  // Maximum `cost_`, which is a weighted count of the punctuation read since the parser's last event. One
+  // JSON value costs at most 6, or slightly more if its text has punctuation, so 7 are allowed per value.
   static constexpr std::size_t kMaxCost = 7 * kMaxValues;
 
   int_type underflow() override {

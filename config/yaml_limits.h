@@ -19,8 +19,8 @@ inline constexpr std::size_t kMaxListMembers = 10'000;
 inline constexpr std::size_t kMaxKeys = 1'000;
 inline constexpr std::size_t kMaxRules = 100'000;  // maximum number of rules across all sites
 
-// Loading gives every site a copy of `site_defaults`, and validates every rule on a temporary copy of its
-// site. These constants limit the total size of each kind of copy.
+// Limits on the memory copied while loading. The first limits the copies of `site_defaults`, one per site.
+// The second limits the temporary copies of sites, one per validated rule.
 inline constexpr std::size_t kMaxExpandedDefaultsBytes = 64 * kMiB;
 inline constexpr std::size_t kMaxExpandedRulesBytes = 1024 * kMiB;
 

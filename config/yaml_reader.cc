@@ -98,7 +98,8 @@ YamlMappingReader::YamlMappingReader(ConfigReadState& state, const YAML::Node& m
 YAML::Node YamlMappingReader::find_value(std::string_view key) {
   for (const Entry& entry : entries_) {
     if (entry.key != key) continue;
-    // A null value has no useful position, so use the position of its key.
+    // Record the value's line and column for error messages. A null value has no useful position, so use its
+    // key's.
     state_.problems.record_position(full_key_path(key), entry.value.IsNull()
                                                             ? to_file_position(entry.key_node)
                                                             : to_file_position(entry.value));

@@ -36,7 +36,8 @@ struct ConfigReadState {
   Diagnostics& problems;
   std::string folder;  // base directory of relative paths
 
-  // Top-level keys that belong in another kind of file, and the error message for them.
+  // `misplaced_keys` are top-level keys that are valid only in another kind of configuration file. Using one
+  // is reported with `misplaced_message`.
   std::span<const std::string_view> misplaced_keys = {};
   std::string_view misplaced_message = {};
   // The initial value of every site, once `site_defaults` has been read.
@@ -112,7 +113,8 @@ class YamlMappingReader {
     }
   }
 
-  // Reads the site-level keys of this mapping into `to`, as the overrides of a rule or of `site_defaults`.
+  // Reads the site settings in this mapping into `to`. Used for a rule and for `site_defaults`, which both
+  // override a site's settings.
   void settings(std::shared_ptr<const SiteOverrides>& to, std::string_view);
 
   void report_unknown_keys();

@@ -22,7 +22,8 @@ void report_each(stats::SourcedMetric metric,
 void report_regions(const std::map<std::string, RegionTotals>& regions, const SteeringState::Drains& drains,
                     stats::MetricSink& scrape) {
   using stats::SourcedMetric;
-  // Values set for the same region are summed, so the 0 below does not overwrite this 1.
+  // Report 1 for each draining region. The loop below also reports 0 for every region; that does not
+  // overwrite the 1, because the sink sums samples with the same label.
   for (const auto& [region, drain] : drains)
     scrape.report_value(SourcedMetric::kControlRegionDraining, 1, {region});
   for (const auto& [region, sum] : regions) {

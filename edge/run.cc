@@ -81,7 +81,7 @@ class SignalHandler {
 
   void upgrade() {
     if (server_.is_draining()) return log_upgrade_error("upgrade refused: this process is draining");
-    // The new process claims the sockets in this order, beginning with the admin listener.
+    // List the sockets in the order in which the new process claims them: the admin listener first.
     std::vector<const ListenSocket*> sockets;
     if (admin_ != nullptr) sockets.push_back(&admin_->socket());
     for (const ListenSocket* socket : server_.listeners().sockets()) sockets.push_back(socket);
@@ -96,8 +96,8 @@ class SignalHandler {
                                      std::to_string(upgrade_.successor_pid()) +
                                      " exited before it was ready, so this one continues to serve");
           }
-          // Stop accepting connections before the handover. After it, this process may miss purges and must
-          // revalidate every response, so new clients should go to the new process.
+          // Stop accepting connections before handing over, so that new clients go to the new process. After
+          // the handover, this process may miss purges and must revalidate every cached response.
           server_.stop_listening([this] { hand_over(); });
         });
     if (started) return;

@@ -46,9 +46,11 @@ ApiToken limit_token_to_operator_role(ApiToken token);
 // been revoked.
 LogCommand make_log_command_for_caller(const ApiRequest& request, std::string kind, std::string payload);
 
-// A callback that explains why the cluster log rejected a write (a LogCommand). It returns the error response
-// that fits the given cluster state, or nullopt if none does. The cause may be a log entry that this node has
-// not read yet, so respond_to_failed_command() refreshes the log before it runs the callback.
+// A callback that builds the error response for a command that the cluster log rejected. It returns nullopt
+// if the given cluster state does not explain the rejection.
+//
+// respond_to_failed_command() refreshes the log before it runs the callback, because the cause may be a log
+// entry that this node has not read yet.
 using RejectionExplainer = std::function<std::optional<ApiResponse>(const ClusterState&)>;
 void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
                                const RejectionExplainer& refusal);

@@ -24,7 +24,7 @@ class ConfigRoutes final : public RouteHandler {
     RolloutController& rollout;
     BlockingThread* thread = nullptr;  // runs long computations; if nullptr, they run on the event loop
 
-    // The addresses that origins may have; nullptr allows any.
+    // Restricts the IP addresses that a configuration may use for origins; nullptr allows any.
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
     // Callback that returns the control node with the oldest release, as reported by edges. The callback
     // itself is nullptr if this node receives no edge reports.

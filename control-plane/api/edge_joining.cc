@@ -123,8 +123,9 @@ void EdgeRoutes::handle_status_report(const ApiRequest& request) {
   record_status_report(request, *std::move(read), false);
 }
 
-// Records an edge's status report. If the edge is ahead of this log, which happens after a restore from a
-// backup, first starts a new log era. An edge sends this report before it resumes its event stream.
+// Records an edge's status report, which the edge sends before it resumes its event stream. After a restore
+// from a backup, the edge may have applied entries that this log has lost. In that case, first starts a new
+// era (generation) of the log.
 void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatusReport report,
                                       bool refreshed) {
   const EdgeEventStreams::Position at{report.applied_seq, report.chain, report.epoch,
@@ -144,8 +145,8 @@ void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatu
                                       again();
                                     });
   }
-  // Ignore the log position of an edge that is still in another log era: it refers to entries that this log
-  // does not have.
+  // Ignore the reported log position if the edge is still in another era (generation) of the log. The
+  // position then refers to entries that this log does not have.
   if (report.era != 0 && report.era != log_.state()->era()) {
     report.applied_seq = 0;
     report.purge_hits.clear();

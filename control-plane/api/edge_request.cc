@@ -8,7 +8,7 @@ namespace {
 
 Result<wire::Json> parse_body(std::string_view body) {
   wire::JsonLimits limits;
-  limits.bytes = body.size();  // the route has already limited the body size
+  limits.bytes = body.size();  // No extra size limit is needed: the route has already limited the body size.
   limits.values = 1000;
   return wire::Json::parse(body, limits);
 }

@@ -35,7 +35,8 @@ EdgeRoutes::~EdgeRoutes() { log_.remove_observer(*this); }
 
 void EdgeRoutes::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                                     std::span<const LogEntry> entries) {
-  // Scan all edges only if an entry may revoke one: purges are frequent, and there may be thousands of edges.
+  // Scan all edges only if a new log entry may revoke access. Most entries are purges, which need no scan,
+  // and there may be thousands of edges.
   if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_state_reloaded(state);
   reports_.record_log_position(state->last_seq_sent_to_edges(), loop_.now_ms());
 }

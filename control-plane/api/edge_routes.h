@@ -102,7 +102,8 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   ClusterCa* const ca_;
   const Options limits_;
   RegionValidator regions_;
-  // Cluster log generation (new after a restore) that the reports' sequence numbers refer to.
+  // The log era (generation) that the sequence numbers in `reports_` belong to. Restoring the log from a
+  // backup starts a new era.
   std::uint64_t era_ = 0;
   Counts counts_;
 };

@@ -18,7 +18,8 @@ SharedBytes encode_event(const wire::ControlStreamEvent& event) {
   return SharedBytes::copy_of(serialize(event) + "\n");
 }
 
-// A snapshot in flight to one follower. Lives until the connection has sent all of it.
+// Keeps a state snapshot alive while it is being sent to one edge. Destroyed when the connection has sent all
+// of it.
 class SnapshotTransfer final : public RefCounted {
  public:
   explicit SnapshotTransfer(std::shared_ptr<const SharedBytes> snapshot) : snapshot_(std::move(snapshot)) {}
@@ -97,8 +98,8 @@ void EdgeEventStreams::evict_old_events() {
 }
 
 void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
-  // A follower whose next event index is below `first_number_` gets a snapshot. The + 1 makes that true even
-  // for followers that were up to date.
+  // Force a snapshot for every edge: an edge gets one if its next event index is below `first_number_`. The +
+  // 1 makes that true even for edges that were up to date.
   first_number_ += lines_.size() + 1;
   lines_.clear();
   kept_bytes_ = 0;
@@ -185,7 +186,8 @@ std::optional<std::uint64_t> EdgeEventStreams::event_index_after(std::uint64_t s
   return first_number_ + static_cast<std::uint64_t>(found - lines_.begin()) + 1;
 }
 
-// Returns the index of the first event to send to a follower at `from`, or nullopt if it needs a snapshot.
+// Returns the index of the first event to send to an edge that has read the log up to `from`. Returns nullopt
+// if the edge needs a snapshot instead.
 std::optional<std::uint64_t> EdgeEventStreams::first_event_index_for_resume(const Position& from) const {
   const ClusterState& state = *log_.state();
   if (from.wants_snapshot || from.epoch > state.leader_epoch() ||
@@ -306,12 +308,13 @@ SharedBytes EdgeEventStreams::encode_heartbeat() const {
 void EdgeEventStreams::send_heartbeats() {
   // This node can no longer read the log; disconnect the edges so that they try another node.
   if (log_.has_fatal_error()) end_all_streams();
-  // Recheck authorization on every heartbeat, because a certificate's expiry produces no log entry.
+  // Recheck each edge's authorization on every heartbeat. An edge's certificate can expire without any log
+  // entry that would trigger the check.
   end_revoked_streams(*log_.state());
   const SharedBytes bytes = encode_heartbeat();
   for (auto& [call, follower] : followers_) {
-    // A heartbeat tells an edge that it has been sent all events. So send one only to edges that are idle and
-    // have nothing pending.
+    // Send heartbeats only to idle edges with no pending events, because a heartbeat tells the edge that it
+    // is up to date.
     const bool is_idle = !follower.was_sent_to && call->queued_bytes() == 0 && !follower.wants_snapshot &&
                          follower.number == first_number_ + lines_.size();
     if (is_idle) call->send_ndjson_line(bytes);

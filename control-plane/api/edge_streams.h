@@ -55,9 +55,11 @@ class EdgeEventStreams final : private LogObserver {
     // True if the follower requests a full snapshot, because it has missed events before this position.
     bool wants_snapshot = false;
   };
-  // Returns true if an edge's `position` shows that this log has lost entries, as after a restore from a
-  // backup. That is the case if the edge is ahead of the log, has read different entries, or has read a later
-  // generation (era) of the log.
+  // Returns true if this log has lost entries that an edge has already read, as after a restore from a
+  // backup. The edge's `position` shows this in one of three ways:
+  // - The edge is ahead of the log.
+  // - The edge has read different entries.
+  // - The edge has read a later era (generation) of the log.
   //
   // Such a log reuses sequence numbers. A purge invalidates only objects cached at a lower number, so new
   // purges would miss objects that edges have cached.
@@ -81,8 +83,8 @@ class EdgeEventStreams final : private LogObserver {
   static constexpr std::size_t kMaxPositions = 100'000;
   // Maximum number of superseded snapshots that followers may still be reading.
   static constexpr std::size_t kMaxOldSnapshots = 4;
-  // Tolerated clock skew. An era (a generation of the log) is numbered by its start time. If an edge reports
-  // an era that starts more than this far in the future, that era is ignored.
+  // Maximum tolerated clock skew. Each era (generation) of the log is identified by its start time. An era
+  // reported by an edge is ignored if its start time is more than this far in the future.
   static constexpr std::int64_t kMaxClockErrorMs = 24 * 60 * 60 * 1000;
   struct EventPosition {
     std::uint64_t seq = 0;
@@ -99,8 +101,8 @@ class EdgeEventStreams final : private LogObserver {
     StreamAuthCheck may_follow;
     std::uint64_t number = 0;  // index of the next event to send, counting all events ever added
 
-    // Lowest seq that a snapshot for this follower may have; an older snapshot would look like a diverged
-    // log.
+    // Lowest log sequence number that a snapshot sent to this edge may have. An older snapshot would make the
+    // edge conclude that the log has diverged.
     std::uint64_t min_seq = 0;
     bool wants_snapshot = false;
     bool was_sent_to = false;  // true if anything was sent since the last heartbeat
@@ -136,15 +138,16 @@ class EdgeEventStreams final : private LogObserver {
   std::deque<EncodedEvent> lines_;
   std::uint64_t first_number_ = 0;  // index of the oldest retained event, counting all events ever added
   std::size_t kept_bytes_ = 0;
-  // `last_seq_` and `last_chain_` are the sequence number and chain hash of the newest event. `floor_seq_`
-  // and `floor_chain_` are those of the oldest position from which an edge can resume: the event just before
-  // lines_.front().
+  // `last_seq_` and `last_chain_` are the sequence number and running checksum of the newest event.
+  //
+  // `floor_seq_` and `floor_chain_` are the same values for the event just before lines_.front(). That is the
+  // oldest position from which an edge can resume without a snapshot.
   std::uint64_t last_seq_ = 0;
   std::uint64_t last_chain_ = 0;
   std::uint64_t floor_seq_ = 0;
   std::uint64_t floor_chain_ = 0;
   std::optional<EncodedEvent> snapshot_;
-  std::uint64_t snapshot_number_ = 0;  // value of Follower::number at which to continue after `snapshot_`
+  std::uint64_t snapshot_number_ = 0;  // index of the first event to send after `snapshot_`
   std::uint64_t snapshot_epoch_ = 0;
   std::int64_t next_encoding_ms_ = 0;
   std::vector<SharedBytes> replaced_;  // older snapshots that followers may still be reading

@@ -46,10 +46,12 @@ ProblemLabels problem_labels(const FleetProblem& problem) {
   return {};
 }
 
-// When a region's unreachable edges went silent: the earliest of their last report times.
+// Records when a region's unreachable edges stopped reporting. `since_ms` is the earliest of their last
+// report times.
 struct Silence {
   std::int64_t since_ms = INT64_MAX;
-  bool has_unheard = false;  // true if at least one unreachable edge has never reported to this node
+  // True if an unreachable edge of the region has never sent this control node a report.
+  bool has_unheard = false;
 };
 std::map<std::string, Silence> silences(const ProblemDetectionInput& view) {
   std::map<std::string, Silence> found;

@@ -33,7 +33,7 @@ class LiveRequestViewer {
   struct Options {
     live::LiveQuery query;
     LiveQueryScope scope;
-    std::size_t max_shown = 0;  // maximum number of keys in a top-N list
+    std::size_t max_shown = 0;  // maximum number of keys (such as URLs) to show in a top-N list
 
     // Deadline on the loop's clock; nullopt means until the client disconnects.
     std::optional<std::int64_t> until_ms;

@@ -177,8 +177,8 @@ void LogFollower::on_read(const Result<std::vector<LogEntry>>& entries) {
   reading_ = false;
   if (is_finished_) return;
   if (!entries && entries.error().code == ErrorCode::kNotFound) {
-    // The next entries have been compacted. End the stream; the client finds the log's new start by
-    // requesting a page.
+    // The log entries that the client needs next were removed by compaction, so end the stream. The client
+    // can find the oldest remaining entry with a paginated request.
     is_finished_ = true;
     return call_->end_ndjson_stream();
   }

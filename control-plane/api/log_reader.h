@@ -20,7 +20,7 @@ std::string serialize_redacted(const LogEntry& entry);
 struct LogFilter {
   std::string kind = {};    // comma-separated entry kinds; empty matches all
   std::string author = {};  // empty matches any author
-  ApiToken caller = {};     // a site-scoped token sees only the purges that it could have made
+  ApiToken caller = {};  // the caller's API token; a site-scoped token matches only purges of its own sites
   bool matches(const LogEntry& entry) const;
 };
 

@@ -111,8 +111,9 @@ void LogRoutes::handle_event_stream_request(const ApiRequest& request) {
 void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
                                           const std::optional<EdgeEventStreams::Position>& from,
                                           bool refreshed) {
-  // A lagging node must not roll an edge back. The edge may have received newer entries from another node, so
-  // re-read the log before concluding that the histories have diverged.
+  // If the edge is ahead of this node, re-read the log before concluding that their histories have diverged.
+  // This node may just lag behind another node from which the edge got newer entries. A lagging node must not
+  // roll the edge back.
   const ClusterState& state = *parts_.log.state();
   const bool is_ahead = from && (from->seq > state.last_seq_sent_to_edges() ||
                                  from->epoch > state.leader_epoch() || from->era.value_or(0) > state.era());

@@ -45,8 +45,8 @@ class LogRoutes final : public RouteHandler {
   void handle_get_state(const ApiRequest& request);
   void handle_get_log_entries(const ApiRequest& request);
   void handle_event_stream_request(const ApiRequest& request);
-  // Subscribes the caller to the edge event stream, starting after `from`. `refreshed` is true if the log has
-  // already been re-read for this request.
+  // Subscribes the caller to the edge event stream, starting after log position `from`. If `from` is ahead of
+  // this node's log, re-reads the log and retries once; `refreshed` is true if no re-read is needed any more.
   void subscribe_to_event_stream(const ApiRequest& request,
                                  const std::optional<EdgeEventStreams::Position>& from, bool refreshed);
   StreamAuthCheck make_stream_auth_check(const ApiRequest& request) const;

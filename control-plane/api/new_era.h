@@ -9,11 +9,12 @@
 
 namespace meridian::control {
 
-// Starts a new era (log generation) after the log has lost entries and will reuse their sequence numbers.
-// Edges add the era to sequence numbers, so later purges still apply to everything cached before.
+// Appends a log entry that starts a new era (generation) of the log. This is needed after the log has lost
+// entries, because it will reuse their sequence numbers. Edges add the era to sequence numbers, so later
+// purges still apply to everything cached before.
 //
-// The era entry is appended in the name of `author`, the edge that had read the lost entries up to `from`.
-// Calls `done` on failure, or once the era has started, even if another edge's request started it.
+// `author` identifies the edge that revealed the loss, and `from` is that edge's log position. Calls `done`
+// on failure, or once the era has started, even if another edge's request started it.
 void begin_new_log_generation(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
                               const Logger& logger, std::function<void(Result<void>)> done);
 

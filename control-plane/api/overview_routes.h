@@ -57,7 +57,8 @@ class OverviewRoutes final : public RouteHandler {
   const SiteTrafficHistory& site_history_;
   const HealthController& health_;
   BlockingThread* const thread_;
-  const std::int64_t settled_ms_;  // time by which every running edge has reported to this node
+  // End of the startup grace period, by which every running edge should have reported.
+  const std::int64_t settled_ms_;
   FleetTrafficHistory history_;
   ProblemStartTimes finding_times_;
   Timer check_timer_;

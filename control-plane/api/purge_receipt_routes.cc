@@ -66,7 +66,8 @@ PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::edge_purge_progress(const E
     const auto hits = known->purged_objects.find(seq);
     if (hits != known->purged_objects.end()) line.objects = hits->second;
   }
-  // An entry that the edge has acknowledged stays applied, even if the edge stops reporting.
+  // If the edge has acknowledged the purge, report it as applied, even if the edge has since stopped
+  // reporting.
   if (known != nullptr && known->has_applied_entry(seq)) {
     line.stage = Stage::kApplied;
   } else if (reports_.has_stopped_reporting(edge.name, now_ms)) {

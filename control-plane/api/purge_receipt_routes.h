@@ -56,8 +56,8 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
   EdgeProgress edge_purge_progress(const EdgeRecord& edge, std::uint64_t seq) const;
   void write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
                                 wire::JsonWriter& to) const;
-  // Sends an edge's progress to a streaming client if it has changed. Returns the progress as the client
-  // knows it, which is out of date if a slow client was skipped.
+  // Sends one edge's purge progress to a streaming client if it has changed. Returns the progress last sent
+  // to that client. Sends nothing to a client whose send queue is full, so the result may be out of date.
   EdgeProgress send_progress_if_changed(Follower& follower, const EdgeRecord& edge);
   void send_progress_to_client(Follower& follower);
   // Sends the totals and ends the stream if all edges have applied the entry.

@@ -89,8 +89,8 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
         writer.key(json->member_names()[i]).raw_json(json->items()[i].to_text());
     }
     writer.end_object();
-    // Limit the size by what one target may need, and not by the body's size. Re-serializing can lengthen the
-    // text: an escaped control character takes six bytes.
+    // Apply the size limit for one purge target, rather than the request body's size. The re-serialized JSON
+    // can be longer than the body, because an escaped control character takes six bytes.
     limits.bytes = kMaxTargetBytes;
     const Result<Json> rest = Json::parse(alone, limits);
     if (!rest) return Failure(rest.error());

@@ -24,9 +24,9 @@ namespace meridian::control {
 // Returns why `token` may not issue `purge`, or "" if it may.
 std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge);
 
-// Returns the idempotency key for one log entry of a split purge, from the token, the caller's key and the
-// part number. The last part is marked, so that a request with a different number of parts has different
-// keys.
+// Returns the idempotency key for one part of a purge that was split into several log entries. The result
+// combines the API token's ID, the caller's `key` and the `part` number. The last part's key has a suffix, so
+// that requests with different numbers of parts have different keys.
 std::string purge_part_idempotency_key(const ApiToken& token, std::string_view key, std::size_t part,
                                        bool is_last);
 

@@ -62,9 +62,9 @@ Expected<PurgePayloads, ApiResponse> read_purge(std::string_view body, const Api
   return payloads;
 }
 
-// `parts` are the log entries into which one purge request was split. Returns true if the idempotency key was
-// already used with different entries or a different number of entries. Checked before appending, so that a
-// rejected request leaves nothing in the log.
+// Returns true if the idempotency key `key` was already used for a different purge. `parts` are the log
+// entries into which this purge was split; a purge differs if its entries or their number differ. Call before
+// appending, so that a rejected request leaves nothing in the log.
 bool is_key_reused(const std::vector<LogCommand>& parts, const ApiToken& token, const std::string& key,
                    const ClusterState& state) {
   for (std::size_t i = 0; !key.empty() && i < parts.size(); ++i) {

@@ -20,8 +20,8 @@ class SiteTrafficHistory final : private EdgeReportObserver {
  public:
   static constexpr std::int64_t kStepMs = 30'000;
   static constexpr std::int64_t kMaxSteps = 120;
-  // Maximum delay with which edges report their requests. Intervals that ended more recently than this are
-  // still incomplete.
+  // Maximum time from a request until the edge reports it. A history interval counts as complete only this
+  // long after its end.
   static constexpr std::int64_t kLateMs = 12'000;
   // Maximum number of sites tracked separately. Further sites are aggregated under kOther, the name that
   // edges use for sites without their own metrics.
@@ -40,8 +40,7 @@ class SiteTrafficHistory final : private EdgeReportObserver {
   // Returns a site's counts for each complete interval, oldest first. All counts are zero for a site without
   // requests.
   std::vector<wire::SiteRequestCounters> counts_per_interval(std::string_view site) const;
-  // Number of 30-second intervals that for_each_recently_active_site() sums for each site with requests: one
-  // minute in total.
+  // Length of the "recent" window of for_each_recently_active_site(), in 30-second intervals: one minute.
   static constexpr std::int64_t kRecentSteps = 2;
   void for_each_recently_active_site(
       const std::function<void(const std::string&, const wire::SiteRequestCounters&)>& visit) const;

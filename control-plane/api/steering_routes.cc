@@ -63,8 +63,8 @@ void write_region(const steering::Region& region, wire::JsonWriter& to) {
 }  // namespace
 
 void SteeringRoutes::handle(RouteId route, const ApiRequest& request) {
-  // Allow ending a region's drain even if the configuration no longer has a `steering` section. A drain
-  // outlives the configuration under which it began.
+  // Handle a request to end a drain before checking that steering is enabled. A region stays drained even if
+  // the `steering` section is removed from the configuration.
   if (route == RouteId::kRestoreRegion) return undrain_region(request);
   if (!maps_.is_enabled()) return request.respond(no_steering(*log_.state()));
   if (route == RouteId::kDrainRegion) return drain_region(request);

@@ -22,10 +22,12 @@ struct RateLimitResult {
   std::int64_t retry_after_s = 0;  // if rejected, seconds until a retry can succeed
 };
 
-// A bounded table of token buckets, one per caller. When the table is full, a new caller replaces the least
-// recently used bucket, but only if that bucket has refilled completely. If it has not, the new caller uses
-// one shared overflow bucket. A client therefore cannot evade the limit by using many caller identities. The
-// current time is passed in. Not thread-safe.
+// A bounded table of token buckets for rate limiting, one per caller. Not thread-safe. Methods take the
+// current time as a parameter.
+//
+// When the table is full, a new caller evicts the least recently used bucket if that bucket has refilled
+// completely. Otherwise the new caller uses a shared overflow bucket. A client therefore cannot evade the
+// limit by using many caller identities.
 class TokenBuckets {
  public:
   TokenBuckets(const RateLimit& limit, std::size_t max_callers) : limit_(limit), max_callers_(max_callers) {}

@@ -33,7 +33,7 @@ namespace {
 
 void print_json(const wire::Json& json) { print(json.to_text() + "\n"); }
 
-// Prints the items of a paginated list as one JSON object.
+// Prints `items` as a JSON object with one array member called `name`.
 Result<void> print_list(std::string_view name, const std::vector<wire::Json>& items) {
   std::string text;
   wire::JsonWriter writer(text);

@@ -125,8 +125,8 @@ struct CliOptions {
   std::int64_t rollout_timeout_ms = 3'600'000;
   // Options of `meridian store migrate`.
   std::string from, to;
-  // Options of `meridian geo`. The first two are download sources for `geo fetch`; an empty source is
-  // skipped.
+  // Options of `meridian geo`. `releases` and `registry` are the URLs from which `geo fetch` downloads; an
+  // empty URL is skipped.
   std::string releases = "https://github.com/sapics/ip-location-db/releases/download";
   std::string registry = "https://registry.npmjs.org";
   std::string folder = ".";
@@ -162,8 +162,10 @@ struct CliOptions {
 
 // Returns the exit status for an error, as listed in `meridian --help`.
 int exit_status_for_error(const Error& error);
-// Error codes for a purge or configuration version that was committed to the log but not confirmed.
-// kNotAppliedEverywhere means that some edges did not apply it in time.
+// Error codes for a purge or configuration change that is committed to the log, but whose effect is not
+// confirmed.
+//
+// kNotAppliedEverywhere: some edges did not apply the change before the timeout.
 inline constexpr ErrorCode kNotAppliedEverywhere = ErrorCode::kCancelled;
 inline constexpr ErrorCode kNotVerified =
     ErrorCode::kNotFound;  // verification could not confirm that the change is in effect on every edge

@@ -31,8 +31,8 @@ std::string shell_quote(std::string_view text) {
   return out + "'";
 }
 
-// Returns the KIND for which the command `meridian names KIND` lists this option's possible values, such as
-// "edge" for an EDGE option. Returns "" if there is none.
+// Returns the kind of resource that this option names, such as "edge" for an EDGE option, or "" if it names
+// none. The completion script runs `meridian names KIND` to list the possible values.
 std::string kind_of_names(const OptionDescription& option) {
   for (const auto& [value, kind] : {std::pair{"EDGE", "edge"}, std::pair{"REGION", "region"},
                                     std::pair{"SITE", "site"}, std::pair{"TOKEN", "token"}}) {
@@ -84,8 +84,10 @@ std::string option_case_pattern(const CommandDescription& command, const std::st
   return (path.empty() ? "*" : shell_quote(path) + "*") + shell_quote(name);
 }
 
-// Case patterns shared by the bash and zsh scripts, to find the command before the cursor and the options
-// that take a value. In the scripts, $at holds the command path and $prev the word before the cursor.
+// Shell `case` patterns shared by the bash and zsh completion scripts. The scripts use them to find the
+// subcommand being completed, and to recognize options that take a value.
+//
+// In the scripts, $at holds the command path (such as " token make") and $prev the word before the cursor.
 struct CasePatterns {
   struct Valued {
     std::string pattern;

@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::int64_t kRolloutPollMs = 300;
 
-// Reads and validates the configuration locally, so that errors name the file.
+// Reads the configuration file, validates it and returns its text. Validation is done locally, so that error
+// messages can include the file name.
 Result<std::string> checked_document(const CliOptions& options) {
   Result<std::string> text = read_config_file(options.file);
   if (!text) return text;
@@ -234,9 +235,9 @@ Result<void> rollback(ApiSession& session, const CliOptions& options) {
   const std::string path = "/v1/config/rollback";
   const std::string named = options.version ? std::to_string(*options.version) : "";
   if (!options.key.empty()) {
-    // An earlier run with this idempotency key may have succeeded with its response lost. The server checks
-    // the key before If-Match, so it returns the earlier result if there is one. Otherwise If-Match "0"
-    // matches no existing version, and nothing changes.
+    // Check whether an earlier rollback with this idempotency key succeeded but its response was lost. The
+    // server checks the key before If-Match, so it returns that earlier result if there is one. If there is
+    // none, this request changes nothing, because If-Match "0" matches no existing version.
     const auto earlier = post_config_change(session, options, path, rollback_body(options, named), "0");
     if (earlier) return finish(session, options, *earlier);
     if (earlier.error().code != ErrorCode::kInvalid) return Failure(earlier.error());

@@ -14,8 +14,8 @@ namespace meridian::cli {
 struct DrainForecast {
   struct Region {
     std::string name;
-    double load_before = 0, load_after = 0;                // requests/s before and after the drain
-    double capacity = 0;                                   // capacity in requests/s; 0 means no known limit
+    double load_before = 0, load_after = 0;  // the region's load in requests/s, before and after the drain
+    double capacity = 0;                     // capacity in requests/s; 0 means no known limit
     std::map<std::string, double> gained_by_country = {};  // requests/s gained from the drain, by country
   };
   std::string region;

@@ -25,7 +25,7 @@ std::string region_query(const CliOptions& options) {
   return options.is_new_region ? "?new_region=true" : "";
 }
 
-// Prints the response as JSON if requested, otherwise the message `meaning`.
+// Prints the API response `answer` if JSON output was requested; otherwise prints the text `meaning`.
 Result<void> show(const CliOptions& options, const Result<wire::Json>& answer, const std::string& meaning) {
   if (!answer) return Failure(answer.error());
   print(options.json ? answer->to_text() + "\n" : meaning);

@@ -127,8 +127,8 @@ Result<void> explain_steering(const CliOptions& options) {
       map.find_site_class(control::steering::site_region_constraint(*site)).value_or(0);
   const geo::LocatedNetwork found = locator->find(*client);
   const geo::AreaId area = geo::nearest_area(found.place.country, found.place.coordinates);
-  // Use the region named in a regional host name, if that region accepts clients. Otherwise steer the client
-  // as for the site's normal host.
+  // If the URL has a region-specific host name, use that region, provided that it accepts clients. Otherwise
+  // choose the region by normal steering.
   const Region* const by_host =
       named ? find_pinned_region(now, map.site_classes()[of], named->region) : nullptr;
   const Region* const by_hand =

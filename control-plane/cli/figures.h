@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-// Number formatting for the CLI's tables.
+// Functions that format numbers for the CLI's table output.
 namespace meridian::cli {
 
 std::uint64_t round_to_uint(double number);  // rounds to the nearest non-negative integer, for JSON output

@@ -69,7 +69,8 @@ Result<FleetSteeringMap> fetch_steering_map(ApiSession& session) {
   const Result<steering::SteeringMap> read =
       steering::parse_steering_map(map == nullptr ? "" : map->to_text());
   if (!read) return not_a_map(read.error().context);
-  // Adapt the map to the current regions: the configuration may be newer than the map.
+  // Adapt the fetched steering map to the configured regions, and exclude the dead ones. The configuration
+  // may be newer than the map.
   made.map = remove_dead_regions(*read, made.snapshot);
   const wire::Json* const seq = answer->find("seq");
   const wire::Json* const since = answer->find("since_ms");

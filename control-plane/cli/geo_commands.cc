@@ -77,8 +77,8 @@ Error with_advice(Error error, const CliOptions& options) {
 
 // Prints the status of an edge's geolocation databases, from its /readyz response.
 Result<void> show_status(const CliOptions& options) {
-  // With a CA file, expect the name shared by all edges: the admin listener's cluster certificate contains no
-  // host name.
+  // If a CA file is given, verify the edge's certificate against wire::kAnyEdge, a fixed name in every edge's
+  // cluster certificate. That certificate lacks the machine's host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
   const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
   if (!session) return Failure(session.error());

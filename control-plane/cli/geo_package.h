@@ -5,8 +5,8 @@
 
 #include "lib/base/result.h"
 
-// An edition (country or city) of the DB-IP geolocation data published by sapics/ip-location-db. The
-// functions below download an edition and verify its checksums.
+// One variant (country or city) of DB-IP's geolocation database, as published by the sapics/ip-location-db
+// project. The functions below download it and verify its checksums.
 namespace meridian::cli {
 
 struct GeoDatabaseVariant {

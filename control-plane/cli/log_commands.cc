@@ -74,7 +74,7 @@ Result<std::uint64_t> entry_before(ApiSession& session, std::int64_t time_ms) {
 }
 
 Result<void> list_log(ApiSession& session, const CliOptions& options) {
-  // Without --after, the first page starts at the oldest retained entry.
+  // Without the --after option, the server starts at the oldest log entry that it still has.
   std::string after = options.after ? "after=" + std::to_string(*options.after) : "";
   std::vector<std::vector<std::string>> rows = {log_table_header()};
   for (bool has_more = true; has_more;) {

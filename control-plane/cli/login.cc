@@ -75,7 +75,7 @@ Result<void> write_login(const std::string& path, const SavedLogin& login) {
     for (std::size_t i = 1; i < login.servers.size(); ++i) writer.string(login.servers[i]);
     writer.end_array();
   }
-  // Store an absolute path, so that it works from any working directory.
+  // Save the CA file's path as an absolute path, so that it works from any working directory.
   if (!login.ca_file.empty())
     writer.key("ca").string(std::filesystem::absolute(login.ca_file, error).string());
   if (!login.pin.empty()) writer.key("pin").string(login.pin);

@@ -32,7 +32,8 @@ Result<Region*> region_named(SteeringSnapshot& now, const std::string& name) {
   return make_user_error("the document has no region '" + name + "'; it has " + names);
 }
 
-// Returns the map that would result from the hypothetical --drain and --dead options.
+// Returns the steering map that would result if the --drain regions were drained and the --dead regions were
+// down.
 Result<SteeringMap> simulate_outages(const CliOptions& options, SteeringMap map, SteeringSnapshot& now) {
   for (const std::string& name : options.drained) {
     const auto region = region_named(now, name);
@@ -75,7 +76,8 @@ std::string regions_text(const SteeringMap& map, const SteeringModel& world,
   return format_table(rows);
 }
 
-// Formats the regions that serve an area, such as "eu-west 60 % (610 km), us-east 40 % (5200 km)".
+// Formats the regions that serve a geographic area, each with its traffic share and distance, such as
+// "eu-west 60 % (610 km), us-east 40 % (5200 km)".
 std::string shares_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of,
                         geo::AreaId area) {
   std::map<std::uint16_t, unsigned> parts;

@@ -43,7 +43,8 @@ Result<MapDiffSide> make_diff_side(const CliOptions& options, FleetSteeringMap m
   return side;
 }
 
-// Distributes the fleet's total load according to the access log's clients instead of the world population.
+// Redistributes the fleet's total load over geographic areas in proportion to the requests in the access log.
+// This replaces the estimate based on population.
 void apply_logged_demand(const AccessLogClientCounts& log, MapDiffSide& side) {
   double load = 0, requests = 0;
   for (control::steering::SiteClass& each : side.snapshot.classes) {
@@ -76,8 +77,8 @@ std::string region_for(const MapDiffSide& side, const SocketAddress& client, con
 
 // The clients that would move from one region to another.
 struct Moved {
-  // With an access log: the number of clients that move. Without one: the fraction of the world population
-  // that moves, from 0 to 1.
+  // If an access log was given, the number of its clients that move. Otherwise, the fraction of the world
+  // population that moves, from 0 to 1.
   double clients = 0;
   double requests = 0;  // number of requests in the access log
   std::set<std::string> countries = {};
@@ -91,7 +92,8 @@ double all_people() {
 }
 
 Moves moves_of_people(const MapDiffSide& before, const MapDiffSide& after) {
-  // Group sites by their steering classes before and after, to evaluate each pair only once.
+  // Count the sites per pair of old and new site class (sites with the same region constraint). Each pair
+  // then needs to be evaluated only once.
   std::map<std::pair<SteeringMap::ClassId, SteeringMap::ClassId>, double> sites;
   double all_sites = 0;
   for (const config::SiteConfig& site : after.fleet.sites) {
@@ -241,8 +243,8 @@ Result<void> diff_steering_maps(const CliOptions& options) {
     log = *std::move(read);
     apply_logged_demand(*log, *before);
     apply_logged_demand(*log, *after);
-    // Recompute the old map for the demand taken from the access log. A map from the control plane is the one
-    // actually in use, so keep it as it is.
+    // If the old steering map was computed from a file, recompute it for the load in the access log. Keep a
+    // map fetched from the control plane unchanged, because it is the one actually in use.
     if (!before->seq) before->map = compute_next_steering_map(SteeringMap(), before->snapshot);
   }
   after->map =

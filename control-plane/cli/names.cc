@@ -40,7 +40,8 @@ Result<std::vector<std::string>> fetch_names(ApiSession& session, const std::str
     return names.empty() ? listed(session, "/v1/edges", "edges", "region") : names;
   }
   if (!fleet) {
-    // List the token's own sites if the fleet configuration is unreadable, as it is for a site-scoped token.
+    // The fleet configuration is unavailable, for example because the API token is limited to some sites.
+    // List the sites that the token can access instead.
     Result<std::vector<std::string>> own = listed(session, "/v1/sites", "sites", "name");
     return own ? *std::move(own) : names;
   }

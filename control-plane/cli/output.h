@@ -14,7 +14,8 @@ void print(const std::string& text);
 // Returns false once a write to standard output has failed. Streaming commands then stop, as when `head`
 // closes the pipe.
 bool is_stdout_ok();
-// Returns an error if the output did not reach its file, as on a full disk. A closed pipe is not an error.
+// Returns an error if a write to standard output failed, for example because the disk is full. A closed pipe
+// is not an error.
 [[nodiscard]] Result<void> check_stdout_errors();
 
 Failure make_user_error(std::string sentence);

@@ -10,16 +10,18 @@
 #include "lib/wire/json.h"
 #include "lib/wire/peer_headers.h"
 
-// Describes a purge that is to be verified. Verification requests the purged URLs from each edge, as a client
-// would. Each response reports its fill_seq: the last purge applied when it was fetched from the origin
-// (docs/serve/purging.md). That shows whether the response predates this purge, without relying on clocks.
+// Describes a purge to verify. Verification requests the purged URLs from each edge, as a client would.
+//
+// Each response carries a fill_seq: the sequence number of the last purge that had been applied when the
+// response was fetched from the origin (docs/serve/purging.md). Comparing it with `seq` shows whether the
+// response predates this purge, without relying on clocks.
 namespace meridian::cli {
 
 struct PurgeToVerify {
   std::uint64_t seq = 0;
   bool is_soft = false;
-  // Secret sent with each verification request. The purge's `challenge` field holds the secret's SHA-256, and
-  // an edge reveals whether a response predates the purge only if the two match.
+  // Secret sent with each verification request. An edge reveals whether a cached response predates the purge
+  // only if the SHA-256 of this secret equals the purge's `challenge` field.
   std::string verifier;
   std::vector<std::string> urls;
 };

@@ -138,9 +138,9 @@ Result<wire::Json> wait_for_purge_receipt(ApiSession& session, const CliOptions&
     if (latest && is_receipt_complete(*latest)) {
       const std::int64_t now_ms = system_clock().mono_ms();
       if (counted_by_ms == 0) counted_by_ms = now_ms + kObjectCountWaitMs;
-      // Edges report how many objects they purged. Do not wait for these counts after a soft purge, where
-      // they only grow as clients request the objects again. If the output is not a terminal, stop waiting
-      // once every edge has a nonzero count.
+      // Stop waiting for the edges' counts of purged objects in two cases:
+      // - The purge is soft. Its counts grow only as clients request the objects again.
+      // - The output is not a terminal, and every edge has reported a nonzero count.
       const bool is_enough = options.soft || (!is_terminal && have_all_counted(*latest));
       if (is_enough || now_ms >= counted_by_ms) return latest;
     }

@@ -10,17 +10,20 @@
 
 namespace meridian::cli {
 
-// The load and client statistics of one region under a steering map.
+// The load that a steering map assigns to one region, and statistics about the clients that cause it.
 struct RegionClientStats {
-  double load = 0;  // requests/s for all sites
+  double load = 0;  // the region's load in requests/s, summed over all sites
   double clients = 0;
-  double kilometres = 0;  // sum of the selected clients' distances, weighted by their load
+  // Sum of distance times load over the counted clients; divide by `clients` for the mean distance.
+  double kilometres = 0;
   std::map<std::string, double> countries;
 };
 
 // Returns the statistics of each region, in the order of world.regions(). `world` and `map` must come from
-// the same steering snapshot. `only` selects one site class (the sites with the same region constraint);
-// nullopt selects all sites.
+// the same steering snapshot.
+//
+// If `only` is set, the client statistics cover only that site class (the sites with the same region
+// constraint). Otherwise they cover all sites.
 std::vector<RegionClientStats> client_stats_by_region(const steering::SteeringMap& map,
                                                       const control::steering::SteeringModel& world,
                                                       std::optional<steering::SteeringMap::ClassId> only);

@@ -6,8 +6,8 @@
 
 namespace meridian::cli {
 
-// These functions run `meridian region list`, `region drain`, `region restore` and `meridian why REGION`, in
-// that order.
+// list_regions(), drain_region() and restore_region() run `meridian region list`, `drain` and `restore`.
+// explain_region_health() runs `meridian why REGION`.
 [[nodiscard]] Result<void> list_regions(ApiSession& session, const CliOptions& options);
 [[nodiscard]] Result<void> drain_region(ApiSession& session, const CliOptions& options);
 [[nodiscard]] Result<void> restore_region(ApiSession& session, const CliOptions& options);

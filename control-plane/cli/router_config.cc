@@ -52,8 +52,8 @@ std::string filters(const config::AnnounceConfig& announce, const std::string& i
   return text;
 }
 
-// Returns the source address for a multihop session, which BIRD needs for BFD. Returns nullptr for a direct
-// session or if there is none.
+// Returns the local address from `sources` for a multihop BGP session to `address`; BIRD needs it for BFD.
+// Returns nullptr if the router is directly connected, or if no source has the same address family.
 const SocketAddress* source_to(const BgpRouterConfig& router, const SocketAddress& address,
                                const std::vector<SocketAddress>& sources) {
   const auto found = std::find_if(sources.begin(), sources.end(), [&](const SocketAddress& source) {
@@ -93,8 +93,8 @@ std::string session(const config::AnnounceConfig& announce, const BgpRouterConfi
   return text;
 }
 
-// Combines the IP addresses and prefixes that all edges announce into one configuration. All other settings,
-// including the BGP peers, come from the first edge.
+// Merges the edges' BGP announcement settings into one configuration with the IP addresses and prefixes of
+// all edges. All other settings, including the BGP peers, come from the first edge.
 config::AnnounceConfig merged(const std::vector<config::AnnounceConfig>& edges) {
   config::AnnounceConfig all = edges.front();
   for (std::size_t i = 1; i < edges.size(); ++i) {
@@ -138,8 +138,8 @@ Result<std::vector<SocketAddress>> read_sources(const std::vector<std::string>& 
   return sources;
 }
 
-// Returns the BIRD configuration with fixed addresses, for comparing only the BGP session settings of two
-// edges.
+// Returns a BIRD configuration in which the edge's device and addresses are replaced by fixed placeholders.
+// Two edges' results are equal if their BGP session settings are equal.
 std::string bgp_session_settings(const config::AnnounceConfig& announce) {
   config::AnnounceConfig same = announce;
   same.device = "same";

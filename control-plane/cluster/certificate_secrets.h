@@ -29,7 +29,8 @@ class CertificateSecrets {
   // Every control node computes the same value locally. Nothing is stored in the log, so tickets also work in
   // a fleet without an `acme` section.
   std::string derive_session_ticket_secret(std::int64_t now_ms, std::string_view members) const;
-  // Returns a digest of the joined edges and their join tokens, so the digest changes when an edge rejoins.
+  // Returns a digest of the names and join tokens of all joined edges. The digest changes when an edge joins,
+  // is removed, or rejoins with a new token.
   static std::string membership_digest(const Membership& members);
 
  private:

@@ -33,8 +33,8 @@ bool CertificateSyncTracker::are_all_edges_synced(const ClusterState& state, std
   return std::all_of(edges.begin(), edges.end(), [&](const auto& edge) {
     if (!edge.second.has_joined()) return true;
     const auto found = followers_.find(edge.first);
-    // Stop waiting for an edge that has not reported within kSettleMs of startup: an edge without a TLS
-    // listener never reports.
+    // This edge has never reported. Wait for it only during the first kSettleMs after this node starts,
+    // because an edge without a TLS listener never reports.
     if (found == followers_.end()) return now_ms >= settled_ms_;
     const Follower& follower = found->second;
     return now_ms >= follower.silent_ms ||

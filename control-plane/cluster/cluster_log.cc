@@ -143,7 +143,8 @@ void ClusterLog::load_snapshot(ReadConsistency freshness) {
 
 void ClusterLog::on_snapshot_loaded(ReadConsistency freshness, Result<std::optional<LogSnapshot>> base) {
   if (!base) return on_store_error(base.error());
-  // A lagging etcd member may have compacted the entries but not yet have the snapshot that replaces them.
+  // Fail this poll if the store has no snapshot newer than our state. A lagging etcd member may report
+  // entries as compacted before it has the snapshot that replaces them.
   if (!*base || (*base)->seq <= state_->last_applied_seq())
     return on_store_error(make_log_error(ErrorCode::kUnavailable, "the log's base is missing"));
   Result<ClusterState> state = ClusterState::parse((*base)->state);
@@ -164,7 +165,8 @@ void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
       return on_store_error(make_log_error(ErrorCode::kUnavailable,
                                            "the store reports newer log entries, but does not return them"));
     }
-    // Update the log head only if it matches our state; a lagging etcd member may report an older head.
+    // Store the reported log head only if it is the last entry that we applied. A lagging etcd member may
+    // report an older head.
     if (head->seq == state_->last_applied_seq()) head_ = *head;
     has_loaded_state_ = true;
     if (freshness == ReadConsistency::kLatest) {
@@ -183,8 +185,9 @@ void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
       retry_.arm(kMinRetryMs);
     }
     finish_poll();
-    // Append queued commands before polling again, because constant polling of a busy log could starve them.
-    // This is safe: if another node has appended meanwhile, the store rejects our append, and we poll then.
+    // Append queued commands before polling again; otherwise constant polling of a busy log could starve
+    // them. Appending first is safe: if another node has appended meanwhile, the store rejects our append,
+    // and we then poll.
     append_next_batch();
     if (poll_again_ && !appending_) poll_store();
   });
@@ -253,8 +256,8 @@ bool ClusterLog::try_add_to_batch(Batch& batch, QueuedCommand& waiting) {
       complete_command(waiting, Failure(make_log_error(ErrorCode::kInvalid,
                                                        "this idempotency key was used for another command")));
     } else if (use->seq > state_->last_applied_seq()) {
-      // An earlier command in this batch has the same idempotency key. This duplicate completes when that
-      // command is appended.
+      // An earlier command in this batch has the same idempotency key. Add no second log entry, but keep this
+      // duplicate in the batch, so that both complete together.
       return true;
     } else {
       complete_command(waiting, AppendReceipt{use->seq, !waiting.was_tried});
@@ -303,7 +306,8 @@ bool ClusterLog::try_add_to_batch(Batch& batch, QueuedCommand& waiting) {
 
 void ClusterLog::append_next_batch() {
   if (appending_ || polling_ || !is_current_ || !fatal_error_.empty() || queue_.empty()) return;
-  // A command with a later epoch implies a leader change that this node has not read yet.
+  // If the next command's leader epoch is newer than the log head's, this node has not read the leader change
+  // yet. Poll the store first.
   if (queue_.front().command.epoch > head_.epoch) return poll_store();
   auto batch = std::make_shared<Batch>();
   batch->state = *state_;

@@ -83,7 +83,9 @@ class ClusterLog {
     std::uint64_t unavailable = 0;  // appends that failed because the store was unavailable or full
     std::uint64_t full = 0;         // commands rejected because the queue was full
     std::uint64_t expired = 0;      // commands that timed out
-    std::uint64_t resets = 0;       // state reloads from a snapshot because entries had been compacted
+
+    // Times that the state was reloaded from a snapshot because unread entries had been compacted.
+    std::uint64_t resets = 0;
   };
   using AppendCallback = std::function<void(Result<AppendReceipt>)>;
 
@@ -177,8 +179,8 @@ class ClusterLog {
   LogHead head_;
   bool has_loaded_state_ = false;
   bool is_current_ = false;
-  bool polling_ = false;            // a poll of the store is in progress
-  bool poll_again_ = false;         // poll again, as the log may have changed since the current poll began
+  bool polling_ = false;     // a poll of the store is in progress
+  bool poll_again_ = false;  // true if another poll must follow, because the log may have changed meanwhile
   bool backoff_shortened_ = false;  // the retry backoff was shortened because a command is waiting
   bool appending_ = false;
   std::size_t failures_ = 0;  // consecutive failed polls

@@ -20,9 +20,10 @@ wire::ConfigLogEntry make_config_entry(const ConfigHistory& history, std::string
 wire::ConfigLogEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
                                          std::string message);
 
-// Appends a configuration version to the log. A long text is split, and its leading parts are appended as
-// separate entries. `prototype` supplies the caller's identity, and the idempotency key of the final entry.
-// Calls `done` once, with kInvalid if another version was appended first.
+// Appends a configuration version to the log. A long text is split over several entries. Every entry copies
+// the caller's identity from `prototype`; only the last one gets its idempotency key.
+//
+// Calls `done` once. Fails with kInvalid if another version was appended first.
 void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigLogEntry entry,
                    ClusterLog::AppendCallback done);
 

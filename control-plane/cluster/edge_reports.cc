@@ -27,8 +27,8 @@ std::optional<std::int64_t> EdgeReports::EdgeStatus::entry_applied_at_ms(std::ui
   const auto found =
       std::lower_bound(progress.begin(), progress.end(), seq,
                        [](const ProgressRecord& step, std::uint64_t wanted) { return step.seq < wanted; });
-  // Return nullopt if the edge has not reached `seq`. Do the same if `progress` is full and its oldest record
-  // matches, because the true record may have been evicted.
+  // Return nullopt if the edge has not applied entry `seq` yet. Also return nullopt if the search hit the
+  // oldest record of a full `progress` history: the record for `seq` may have been evicted.
   if (found == progress.end() || (found == progress.begin() && progress.size() == kMaxSteps))
     return std::nullopt;
   return found->wall_ms;

@@ -33,8 +33,8 @@ class EdgeReports {
   };
   explicit EdgeReports(const Limits& limits) : limits_(limits) {}
 
-  // Per-edge limits: kMaxSteps on the stored progress records, kMaxHits on the stored counts of purged
-  // objects.
+  // kMaxSteps limits the size of each edge's EdgeStatus::progress history. kMaxHits limits the number of
+  // purges in its EdgeStatus::purged_objects.
   static constexpr std::size_t kMaxSteps = 512;
   static constexpr std::size_t kMaxHits = 512;
   static constexpr std::int64_t kWindowMs = 10'000;
@@ -106,8 +106,8 @@ class EdgeReports {
     std::int64_t now_ms = 0;
     std::uint64_t seq = 0;
   };
-  // History of the log's latest sequence number, oldest first. Reaches back just far enough to tell what that
-  // number was `late_ms` ago.
+  // Timestamped samples of the log's latest sequence number, oldest first. Old samples are kept only as
+  // needed to look up the number as of Limits::late_ms ago.
   std::deque<LogPosition> log_;
   std::vector<EdgeReportObserver*> observers_;
 };

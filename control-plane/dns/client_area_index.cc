@@ -95,8 +95,8 @@ ClientAreaIndex::Placement ClientAreaIndex::resolve_area_and_pinned_region(const
   Placement found{geo::nearest_area(place.country, place.coordinates)};
   if (place.region.empty()) return found;
   const auto known = std::find(pinned_regions_.begin(), pinned_regions_.end(), place.region);
-  // Ignore the pin if its index would not fit in a ClientPrefixTable. That takes more distinct region names
-  // than a fleet can have regions.
+  // Ignore the configured region if its index is too large for a ClientPrefixTable. This happens only if the
+  // configuration names more regions than a fleet can have.
   if (known - pinned_regions_.begin() + 1 >= ClientPrefixTable::kMaxAnswers) return found;
   found.pin = static_cast<std::uint16_t>(known - pinned_regions_.begin() + 1);
   if (known == pinned_regions_.end()) pinned_regions_.emplace_back(place.region);

@@ -17,8 +17,8 @@ namespace meridian::name_server {
 class ClientAreaIndex {
  public:
   struct Placement {
-    // The network's geographic area. For private addresses, such as 10.0.0.0/8, this is the placeholder
-    // private_network_area(); those clients are located by their resolver's address.
+    // The network's geographic area. Private networks, such as 10.0.0.0/8, get the placeholder
+    // private_network_area(). Their clients are located by their resolver's address instead.
     geo::AreaId area = 0;
     // The region that the configuration forces for this network, as a 1-based index into pinned_regions(). 0
     // means none.
@@ -34,11 +34,12 @@ class ClientAreaIndex {
 
   explicit ClientAreaIndex(const geo::GeoLocator& locator);
 
-  // find_area() returns the client's Placement::area in `answer`. find_pinned_region() returns its
-  // Placement::pin there.
+  // Both functions look up a client address and return the result in LookupResult::answer:
+  // - find_area() returns the client's geographic area (Placement::area).
+  // - find_pinned_region() returns the region configured for the client (Placement::pin).
   //
-  // In both results, `scope` is the prefix length of the widest network around the client that has the same
-  // `answer` throughout.
+  // LookupResult::scope is the prefix length of the widest network around the client that has the same result
+  // throughout.
   ClientPrefixTable::LookupResult find_area(const dns::IpBytes& client) const {
     return area_table_.find(client);
   }

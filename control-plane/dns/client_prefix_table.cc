@@ -72,8 +72,8 @@ void ClientPrefixTable::add_v4_network(std::uint64_t first, unsigned prefix, std
     std::fill_n(&top, count / kBlock, entry);
     return;
   }
-  // This /16 has mixed answers, so it needs a block of 256 entries, one per /24. Networks arrive in ascending
-  // order: allocate the block on reaching the start of the /16.
+  // A network smaller than a /16 needs a second-level block of 256 entries, one per /24. Networks arrive in
+  // ascending order, so allocate the block for the first network of each /16.
   if (first % kBlock == 0) {
     top = kIsBlock | static_cast<std::uint32_t>(v4_blocks_.size() / kBlock);
     v4_blocks_.resize(v4_blocks_.size() + kBlock);

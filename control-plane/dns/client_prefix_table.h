@@ -29,7 +29,7 @@ class ClientPrefixTable {
   static constexpr std::uint16_t kMaxAnswers = 2048;
   struct LookupResult {
     std::uint16_t answer = 0;
-    std::uint8_t scope = 0;  // prefix length of the network that gets this answer
+    std::uint8_t scope = 0;  // ECS scope: prefix length of the widest network that shares this answer
     bool operator==(const LookupResult&) const = default;
   };
 

@@ -51,10 +51,10 @@ ClientPrefixTable::LookupResult ClientRouter::find_in_split_area(geo::AreaId are
           std::max(scope, client.size == 4 ? steering::kV4NetworkBits : steering::kV6NetworkBits)};
 }
 
-// Routes a client subnet that has no GeoIP data, by its resolver's location.
+// Routes a client subnet that has no GeoIP data, using its resolver's location instead.
 //
-// The returned ECS scope never includes networks that do have GeoIP data. The scope is at least 1, because
-// resolvers would apply a scope of 0 to the other address family too.
+// The returned ECS scope covers only networks without GeoIP data. The scope is at least 1, because a resolver
+// would reuse an answer with scope 0 for both IPv4 and IPv6 clients.
 ClientPrefixTable::LookupResult ClientRouter::find_by_resolver(const dns::IpBytes& subnet,
                                                                const dns::IpBytes& resolver,
                                                                std::uint8_t scope) const {
@@ -69,8 +69,8 @@ void ClientRouter::widen_ecs_scopes() const {
   if (merged_prefix_table() != nullptr) return;
   std::vector<AnswerRange> v4 = merge_ranges_by_answer(areas_->ipv4_ranges());
   std::vector<AnswerRange> v6 = merge_ranges_by_answer(areas_->ipv6_ranges());
-  // If one region serves all clients, collapse the table to a single range. That includes private networks,
-  // which are normally routed by their resolver's location.
+  // If one region serves all clients, collapse the table to a single range. The range also covers private
+  // networks: routing them by their resolver's location would give the same region.
   if (const std::optional<std::uint16_t> common = answer_shared_by_all_ranges(v4);
       common && common == answer_shared_by_all_ranges(v6))
     v4 = v6 = {AnswerRange{0, *common}};

@@ -13,8 +13,8 @@
 
 namespace meridian::name_server {
 
-// Answer index 0 means "locate the client by its resolver's address". The steering map's regions are numbered
-// from 1.
+// ClientRouter lookups return an index into the DNS answers. Index 0 means "locate the client by its
+// resolver's address". The steering map's regions are numbered from 1.
 inline constexpr std::uint16_t kUseResolverLocation = 0;
 inline constexpr std::uint16_t kFirstRegion = 1;
 
@@ -27,7 +27,7 @@ class ClientRouter {
   // says, for each region of the map, whether such pins to it are honoured.
   ClientRouter(std::shared_ptr<const ClientAreaIndex> areas, std::shared_ptr<const steering::SteeringMap> map,
                steering::SteeringMap::ClassId class_id, const std::vector<bool>& may_pin);
-  // Creates a router that uses only the given lookup table.
+  // Creates a router with fixed answers from a prefix table, without GeoIP data or a steering map.
   explicit ClientRouter(ClientPrefixTable answers);
   ~ClientRouter() { delete merged_table_.load(); }
   ClientRouter(const ClientRouter&) = delete;
@@ -59,8 +59,8 @@ class ClientRouter {
  private:
   // Sentinel answer index: the GeoIP data has no location for the network.
   static constexpr std::uint16_t kUnlocated = kFirstRegion + steering::kMaxRegions;
-  // An answer index of kFirstSplitArea + N means that the client is in geographic area N, whose clients are
-  // split among several regions.
+  // Answer indexes from this value up are placeholders for geographic areas that several regions share.
+  // kFirstSplitArea + N stands for area N; pick_region_if_area_is_split() picks the region.
   static constexpr std::uint16_t kFirstSplitArea = kUnlocated + 1;
 
   // Looks up the client's answer index. Unlike find(), returns kUnlocated if the client's location is
@@ -95,7 +95,8 @@ class ClientRouter {
   std::uint16_t for_unlocated_ = kUseResolverLocation;  // answer index for clients whose location is unknown
   std::vector<std::uint16_t> by_area_;  // answer index per area; the last entry is for private networks
 
-  // Forced region for each Placement::pin; nullopt if none applies.
+  // Answer index of the region that the configuration forces for a network, indexed by Placement::pin.
+  // nullopt lets the steering map decide.
   std::vector<std::optional<std::uint16_t>> by_pin_;
   mutable std::atomic<const ClientPrefixTable*> merged_table_{nullptr};  // owning pointer, set once
 };

@@ -119,8 +119,8 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
 }
 
 Result<void> FleetEventStream::handle_event(const wire::ControlStreamEvent& event) {
-  // `is_current` says whether the control node can reach its log store. Snapshots do not carry this flag, so
-  // keep the old value until the next heartbeat.
+  // Record whether the control node is up to date with its log store. Snapshot events lack this flag, so they
+  // leave the old value in place until the next heartbeat.
   if (event.type != wire::ControlStreamEvent::Type::kSnapshot) is_current_ = event.is_current;
   if (event.type == wire::ControlStreamEvent::Type::kSnapshot) return apply_snapshot(event);
   if (!has_position_) return bad_event("the event came before a snapshot");

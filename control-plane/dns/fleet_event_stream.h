@@ -87,8 +87,8 @@ class FleetEventStream {
   bool is_connected_ = false;
   bool is_current_ = true;  // whether the control node last reported being up to date with its store
 
-  // `seq_` and `chain_` hold the log position and its checksum; they are valid once `has_position_` is set by
-  // the snapshot that starts every stream.
+  // True once the stream's initial snapshot has arrived. Only then are `seq_` (the log position) and `chain_`
+  // (the log's running checksum) valid.
   bool has_position_ = false;
   std::uint64_t seq_ = 0;
   std::uint64_t chain_ = 0;

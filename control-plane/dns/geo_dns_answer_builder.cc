@@ -122,7 +122,7 @@ AddressFamilyAnswers GeoDnsAnswerBuilder::build_address_family_answers(const Ans
     made.answers.push_back(build_answer(usable.empty() ? all : usable, further));
   }
   if (!has_family) made.answers.clear();
-  // If no region has a usable address, rerouting clients gains nothing.
+  // If no allowed, live region has a usable address, exclude no region: rerouting clients would gain nothing.
   if (!has_alternative) excluded.assign(excluded.size(), false);
   const std::shared_ptr<const steering::SteeringMap> map = map_excluding_regions(excluded);
   std::shared_ptr<const ClientRouter>& router = routers_[{kind.class_id, excluded}];

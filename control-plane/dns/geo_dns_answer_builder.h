@@ -40,7 +40,7 @@ class GeoDnsAnswerBuilder {
 
  private:
   using Region = control::steering::Region;
-  using Excluded = std::vector<bool>;  // one flag per region of the steering map
+  using Excluded = std::vector<bool>;  // per region of the steering map: true if it is treated as dead
 
   // The properties of a site that determine its DNS answers.
   struct AnswerKey {
@@ -68,8 +68,8 @@ class GeoDnsAnswerBuilder {
   std::set<std::string, std::less<>> sites_with_faults_;
   std::map<Excluded, std::shared_ptr<const steering::SteeringMap>> maps_;
   std::map<std::pair<steering::SteeringMap::ClassId, Excluded>, std::shared_ptr<const ClientRouter>> routers_;
-  // Maps a site's key and region to the index of its answers in `all_`. A null region stands for the site's
-  // main DNS name.
+  // Index into `all_` of the answers already built for each (AnswerKey, region) pair. The region is nullptr
+  // for a site's main DNS name, which is not tied to one region.
   std::map<std::pair<AnswerKey, const Region*>, std::size_t> indices_;
   // Maps every client to the same answer. Used for DNS names that address one specific region.
   std::shared_ptr<const ClientRouter> single_answer_router_;

@@ -17,8 +17,8 @@ class GeoIpStatus {
   GeoIpStatus(const geo::DatabaseReloader& reloader, const config::GeoConfig& geo, Logger logger)
       : reloader_(reloader), geo_(geo), logger_(std::move(logger)) {}
 
-  // Call when the GeoIP data or the fleet configuration has changed. `document` is nullptr while there is no
-  // configuration.
+  // Logs warnings about missing or insufficient GeoIP data. Call when that data or the fleet configuration
+  // has changed. `zone_config` is nullptr while there is no configuration.
   void update(const config::FleetZoneConfig* zone_config);
   // Returns why the node is not ready, or "" if it is. `is_indexed` is true if the current zone was built
   // from the current GeoIP data.

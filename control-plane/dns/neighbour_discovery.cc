@@ -124,8 +124,9 @@ void NeighbourDiscovery::end_registration_round() {
   }
   if (admissions.empty()) {
     if (refusal == nullptr) return;
-    // Stop exchanging probe results with other name servers only if a control node rejected our address from
-    // `steering.name_servers`. A rejection of the host's default source address proves nothing.
+    // Leave the group of name servers only if the rejected request came from our address in
+    // `steering.name_servers`, or if we have no such address. A rejection of the host's default source
+    // address proves nothing.
     if (refusal->binds_source || !source_.is_valid()) apply_observer_group({});
     return log_no_neighbours(refusal->answer.value_or(probe::ObserverDiscoveryResponse()).refusal);
   }

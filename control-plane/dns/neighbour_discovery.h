@@ -66,7 +66,8 @@ class NeighbourDiscovery {
   const Logger logger_;
   const std::unique_ptr<Resolver> resolver_;
   std::vector<ControlNode> nodes_;
-  SocketAddress source_;  // a `listen` address that also appears in `steering.name_servers`; may be invalid
+  // Source address for registrations: a `listen` address found in `steering.name_servers`; invalid if none.
+  SocketAddress source_;
   std::string fields_;
   std::size_t pending_ = 0;  // outstanding requests in the current round
 

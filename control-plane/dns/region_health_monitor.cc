@@ -21,9 +21,9 @@ std::string state_folder(const config::DnsConfig& config) {
   return config.control ? config.control->data_folder : std::string();
 }
 
-// Returns the default health observer settings. They put the name server in a pseudo-region of its own,
-// because an observer cannot vote on its own region. The name server can thus declare any real region dead,
-// even if that region's edges and the control plane fail together.
+// Returns the default health observer settings. An observer cannot vote on its own region, so the name server
+// gets a unique pseudo-region. It can then declare any real region dead, even if that region's edges and the
+// control plane fail together.
 config::DnsObserveConfig default_observe_config() {
   constexpr std::size_t kMaxHostBytes = 40;
   config::DnsObserveConfig config;
@@ -154,8 +154,9 @@ void RegionHealthMonitor::count_health_votes() {
   const std::int64_t now_ms = deps_.loop.clock().mono_ms();
   const bool is_leader_reachable = deps_.is_leader_reachable();
   if (has_control_) persist_ever_reachable_regions();
-  // This node abstains on a region that it has never reached, unless the region is expected. While the leader
-  // is reachable, expect none: the edges' probes already decide the health of those regions.
+  // This node votes on a region that it has never reached only if that region is in the expected set. Pass an
+  // empty set while the leader is reachable, because the edges' probes then decide the health of such
+  // regions.
   observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
   const std::vector<control::ObserverReport> observer_reports =
       control::collect_node_observer_reports(*observer_);
@@ -192,9 +193,11 @@ void RegionHealthMonitor::persist_ever_reachable_regions() {
                        kept.error().context);
 }
 
-// Returns true if the leader's health verdicts take precedence over this name server's. The leader's verdicts
-// are based on probes from the edges. By default, a name server with no other name server to confirm its view
-// does not overrule them. Edges probe only other regions, so deferring requires at least two live regions.
+// Returns true if the leader's health verdicts, which come from the edges' probes, take precedence over this
+// name server's. All of these must hold:
+// - No other name server confirms this one's view.
+// - The neighbours are discovered automatically (the default), and the leader is reachable.
+// - At least two regions are alive, because edges probe only other regions.
 bool RegionHealthMonitor::should_defer_to_leader() const {
   const auto dead = static_cast<std::size_t>(std::count_if(
       leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::RegionHealthVerdict& each) {

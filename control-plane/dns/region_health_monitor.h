@@ -79,8 +79,8 @@ class RegionHealthMonitor {
   bool is_waiting_ = false;  // true while wait_for_first_probes() runs the loop
   bool is_alone_ = true;     // true if no neighbour took part in the last vote count
 
-  // Regions whose health this name server has decided itself. Those verdicts stay in effect when the leader
-  // becomes reachable again.
+  // Regions that this name server found dead or faulty while it was not deferring to the leader. Its own
+  // verdicts on them stay in effect when the leader becomes reachable again.
   std::set<std::string> decided_;
   std::vector<wire::RegionHealthVerdict> published_verdicts_;
   std::vector<wire::RegionHealthVerdict> saved_verdicts_;

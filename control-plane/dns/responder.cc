@@ -75,7 +75,8 @@ DnsReply DnsResponder::build_reply(const DnsQuery& query, const dns::IpBytes& cl
     count_query_result(DnsResult::kRefused);
     return {.rcode = Rcode::kRefused};
   }
-  // The DS record of a name belongs to the parent's side of a zone cut (RFC 4035 section 3.1.4.1).
+  // Answer a DS query for a delegated name from the parent zone, not with a referral: DS records belong to
+  // the parent (RFC 4035 section 3.1.4.1).
   if (query.type == static_cast<std::uint16_t>(Type::kDs) && match.name_bytes == query.name_bytes &&
       !match.entry->alias) {
     const Zone::Entry* const parent = zone->find_exact_name(dns::parent_domain(query.name()));

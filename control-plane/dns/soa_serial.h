@@ -23,9 +23,11 @@ class SoaSerial {
   // Returns the serial for the configuration with this checksum. The serial changes only if the checksum
   // does.
   std::uint32_t advance_if_changed(std::uint32_t checksum, std::int64_t changed_ms);
-  // Returns the time until the next clock tick if the current tick may already have been used as a serial;
-  // otherwise 0. Without saved state, assumes that the previous process used the current tick. Waiting is
-  // safer than adding one: a serial that runs ahead of the clock could decrease after a restart.
+  // Returns how long to wait for a clock tick that has not been used as a serial yet, or 0 if no wait is
+  // needed. Without saved state, assumes that the previous process used the current tick.
+  //
+  // Waiting is safer than incrementing the serial: a serial that runs ahead of the clock could decrease after
+  // a restart.
   std::int64_t delay_until_unused_tick_ms(std::int64_t now_ms) const;
   // Writes the serial to the folder if it has changed.
   [[nodiscard]] Result<void> save();

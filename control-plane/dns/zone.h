@@ -20,10 +20,12 @@ namespace meridian::name_server {
 // The precomputed answers of one address family (A or AAAA) for a group of sites.
 struct AddressFamilyAnswers {
   std::shared_ptr<const ClientRouter> clients;
-  // Answer index used when the query comes from a private address and has no usable Client Subnet.
+  // Index into `answers` for queries that cannot be located: the resolver has a private address and sent no
+  // usable EDNS Client Subnet.
   std::uint16_t fallback_answer = 0;
-  // Answers, indexed by the result of `clients`. If empty, every client gets a negative answer for this
-  // address family. This is all or nothing, because resolvers cache a negative answer for all their clients.
+  // The DNS answers, indexed by the result of a lookup in `clients`. If empty, every client gets a negative
+  // answer for this address family. Negative answers never go to only some clients, because a resolver caches
+  // them for all its clients.
   std::vector<dns::EncodedRecordSections> answers;
 };
 

@@ -58,7 +58,9 @@ class ZoneUpdater {
     std::vector<std::string> draining;
     std::shared_ptr<const steering::SteeringMap> leaders_map;
     std::shared_ptr<const steering::SteeringMap> map;  // the steering map most recently in use
-    bool has_changed = true;  // an input other than the time and the region states has changed
+
+    // True if the zone must be rebuilt even if the client-to-region routing is unchanged.
+    bool has_changed = true;
   };
   struct BuildResult {
     BuildInputs sources;
@@ -81,7 +83,8 @@ class ZoneUpdater {
 
   // New GeoIP data that waits to be indexed on the GeoIP thread. Newer data replaces it.
   std::shared_ptr<const geo::GeoLocator> new_locator_;
-  std::shared_ptr<const Zone> narrow_zone_;  // zone that still awaits ClientRouter::widen_ecs_scopes()
+  // Published zone whose ECS scopes the GeoIP thread has yet to widen.
+  std::shared_ptr<const Zone> narrow_zone_;
   bool is_geo_thread_busy_ = false;
   std::unique_ptr<BlockingThread> geo_thread_;
 };

@@ -12,8 +12,8 @@ namespace meridian::control {
 // IP addresses, keyed by region name.
 using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 
-// Normally the leader decides which addresses are faulty, from the edges' probes of other regions. This
-// function substitutes the name servers' own findings in two cases where that is unreliable:
+// Replaces the leader's address faults in `effective` with the name servers' own. The leader's come from
+// edges that probe other regions, and are replaced only in two cases where they are unreliable:
 //
 // - Only one region is alive. No other region's edges probe it, so the leader's findings never change.
 // - All IPv4 addresses, or all IPv6 addresses, of the live regions are marked faulty. The cause may be one

@@ -5,9 +5,9 @@
 namespace meridian::control {
 namespace {
 
-// Returns a string that identifies how the tally `count` differs from the current verdict, or "" if it does
-// not. The caller restarts the hold time whenever this string changes. If the state differs,
-// `unreachable_from` is left out, so that changes to that list do not delay the new state.
+// Returns a key that identifies the verdict change that the votes call for, or "" if they match the current
+// verdict. The caller restarts the hold time whenever the key changes. The key for a state change omits
+// `unreachable_from`, so that changes to that list do not delay the new state.
 std::string pending_change_key(const wire::RegionHealthVerdict& in_force, const VoteTally& count) {
   std::string text(name_of(count.state));
   if (count.state != in_force.state) return text;
@@ -16,8 +16,9 @@ std::string pending_change_key(const wire::RegionHealthVerdict& in_force, const 
   return text;
 }
 
-// Returns true if `to` has a worse state than `from`, or the same state and a new region in
-// `unreachable_from`. If that list changes from {a} to {b}, each side is worse than the other.
+// Returns true if `to` has a worse health state than `from`. With equal states, returns true if
+// `to.unreachable_from` has a region that `from.unreachable_from` lacks. The result can therefore be true in
+// both directions.
 template <class From, class To>
 bool is_worse_anywhere(const From& from, const To& to) {
   if (from.state != to.state) return to.state > from.state;

@@ -22,8 +22,8 @@ namespace meridian::control {
 // them. The caller supplies monotonic time.
 class HealthHysteresis {
  public:
-  // A region whose health worsens within this time after improving counts as flapping (a relapse), whatever
-  // its state.
+  // A region counts as flapping if its health worsens again within this time after any improvement. Each such
+  // event is called a relapse.
   static constexpr std::int64_t kRelapseMs = 600'000;
   // How long a region must stay healthy to count as recovered, once it has failed again within kRelapseMs of
   // a recovery. Doubles with each further such failure.

@@ -58,9 +58,8 @@ bool HealthVoteCounter::has_voter_in_live_region(std::string_view region) const 
   });
 }
 
-// Returns true if the health of `region` is known to be no worse than the threshold state `as`. The evidence
-// is the region's own reports and other regions' probes. Probes from the region named by `without` are
-// ignored.
+// Returns true if `region` is known to be in health state `as` or better, judging by its own reports and by
+// other regions' probes. Ignores the probes made by the region named in `without`.
 bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionHealthState as,
                                            std::string_view without) const {
   const auto own = reports_by_region_.find(region);
@@ -75,9 +74,8 @@ bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionHealth
   return yes > 0 && yes >= no;
 }
 
-// Returns true if the observer reaches fewer than half of the other regions known to be reachable. The
-// parameter `as` is the threshold: with kUp only healthy probe results count as reached, and with kIll
-// degraded ones count too.
+// Returns true if the observer reaches fewer than half of the other regions that are known to be reachable.
+// `as` is the worst probe result that still counts as reached: kUp (healthy) or kIll (degraded).
 bool HealthVoteCounter::is_observer_isolated(const ObserverReport& observer_report,
                                              std::string_view target_region, RegionHealthState as) const {
   std::size_t known = 0, reached = 0;
@@ -168,10 +166,11 @@ bool HealthVoteCounter::has_reported_region_dead(std::string_view region, std::s
   });
 }
 
-// Handles the case in which only one other region votes, and finds `region` unhealthy.
+// Evaluates the tally when only one other region votes, and it finds `region` unhealthy.
 //
-// - The vote is not conclusive while `region` still sends reports, because a counter-vote may yet arrive. The
-//   exception is when the observers inside `region` cannot reach its edges either.
+// - The vote is conclusive only if every observer inside `region` has stopped reporting or also finds
+//   `region`
+//   dead. Otherwise an opposing vote may still arrive.
 // - If the voter and `region` both still report and find each other dead, only the path between them has
 //   failed. `region` then counts as up.
 void HealthVoteCounter::adjust_tally_for_single_voter(std::string_view region, bool sees_outside,

@@ -16,11 +16,11 @@ namespace meridian::control {
 
 // The tally of the health votes on one region.
 struct VoteTally {
-  // True if the previous verdict stands for lack of evidence. Either no region voted, or the only voter's own
-  // connectivity is in doubt.
+  // True if the votes decide nothing, so the previous verdict stays. This happens if no region voted, or if
+  // the only voter's own network may be broken.
   bool is_inconclusive = true;
-  // True if no further votes are needed. Either several regions voted, or the probed region has stopped
-  // sending reports, which confirms a single vote against it.
+  // True if no further votes are needed. That is the case if several regions voted. A single "unhealthy" vote
+  // also suffices if the probed region has stopped sending reports.
   bool is_conclusive = false;
   wire::RegionHealthState state = wire::RegionHealthState::kUp;
   // Regions that cannot reach the probed region; empty if that region is dead.
@@ -36,12 +36,12 @@ struct VoteTally {
 //
 // - Each region has one vote, decided by the majority of its observers.
 // - A region is down if there are at least two votes and a majority says so.
-// - A single vote, as in a two-region fleet, decides only if the voter's own network works. The voter's edges
-//   must have reached something outside the two regions, or not have tried, as in an idle standby region. A
-//   voter without edges must have reached something.
+// - A single vote, as in a two-region fleet, decides only if the voting region's network is assumed to work:
+//   either it has reached something outside the two regions, or it has edges and has not tried (an idle
+//   standby region).
 // - An observer that reaches fewer than half of the other live regions is isolated, and abstains.
-// - An "ill" (degraded) or "dead" vote from a region that is itself dead counts only if no other region
-//   votes. After a partition heals, the cut-off region's observers need time to find the others alive.
+// - A dead region's "ill" (degraded) or "dead" vote counts only if no live region votes. The reason: after a
+//   partition heals, the cut-off region's observers need time to find the others alive.
 //
 // This object must not outlive the observer reports passed to it.
 class HealthVoteCounter {

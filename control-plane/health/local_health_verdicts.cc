@@ -18,9 +18,9 @@ VoteTally reduce_to_dead_or_alive(VoteTally count) {
   return count;
 }
 
-// Adds this node's address faults for one region to `in_force`. While the leader is unreachable, the leader's
-// faults are dropped first. Nothing is lost, because `own` already includes the faults imported from the
-// leader.
+// Merges this node's address faults for one region (`own`) into the effective verdicts (`in_force`). While
+// the leader is unreachable, they replace the leader's faults instead. That loses nothing, because `own`
+// already includes the faults imported from the leader.
 void merge_faults(const wire::RegionHealthVerdict& own, bool is_leader_reachable,
                   std::map<std::string, wire::RegionHealthVerdict, std::less<>>& in_force) {
   if (own.faults.empty() && !in_force.contains(own.region)) return;
@@ -101,8 +101,8 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
     if (is_known && known->second.has_votes == count.is_inconclusive) {
       RegionRecord& own = known->second;
       own.has_votes = !count.is_inconclusive;
-      // The leader had overruled our "dead" verdict while no name server was voting. Votes have resumed and
-      // also find the region alive, so mark it up at once.
+      // Name servers are voting on this region again and find it alive, as the leader already did. Replace
+      // our overruled "dead" verdict with "up" at once, without a hold time.
       if (own.is_overruled && own.has_votes && count.state != RegionHealthState::kDead)
         own = {{region, RegionHealthState::kUp, {}, own.verdict.relapses, count.votes}, now_ms, true};
       own.is_overruled = false;

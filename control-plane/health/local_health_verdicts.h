@@ -27,11 +27,11 @@ class LocalHealthVerdicts {
   LocalHealthVerdicts();
   void set_probe_interval(std::int64_t interval_ms) { hysteresis_.set_probe_interval(interval_ms); }
 
-  // Imports dead regions and address faults from the leader, or from this node's previous run. They stay in
-  // effect until the votes contradict them.
+  // Imports dead regions and address faults from the leader's verdicts, or from verdicts saved before a
+  // restart. They stay in effect until the name servers' health votes contradict them.
   void import_verdicts(std::span<const wire::RegionHealthVerdict> verdicts, std::int64_t now_ms);
-  // Adopts the leader's verdict for each region that has no health votes from name servers. Call while the
-  // leader is reachable. The adopted verdicts stay in effect if the leader becomes unreachable again.
+  // Lets the leader's verdicts decide for regions on which no name server votes. Call while the leader is
+  // reachable. The result stays in effect if the leader later becomes unreachable.
   void apply_leader_verdicts(std::span<const wire::RegionHealthVerdict> leaders);
   // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. Returns true if
   // anything changed.
@@ -39,7 +39,7 @@ class LocalHealthVerdicts {
                    std::int64_t now_ms);
 
   // Returns the name servers' current verdict for each region that has ever been dead or had a faulty
-  // address. Omits verdicts that the leader has overruled.
+  // address. Omits a "dead" verdict if no name server votes on the region and the leader finds it alive.
   std::vector<wire::RegionHealthVerdict> local_verdicts() const;
   // Merges the leader's verdicts with the local ones, and returns the result. While the leader is reachable,
   // a region is dead if either source says so. While the leader is unreachable, the name servers' votes alone
@@ -53,10 +53,11 @@ class LocalHealthVerdicts {
     wire::RegionHealthVerdict verdict;
     std::int64_t since_ms = kLongAgoMs;
     bool has_votes = false;
-    bool is_overruled = false;  // recorded as dead, but the leader finds it alive and no name server votes
+    // True if our "dead" verdict is ignored: no name server votes, and the leader disagrees.
+    bool is_overruled = false;
 
-    // This region's addresses that have received no health vote from any name server. nullopt means that no
-    // address has received one.
+    // The region's addresses for which no name server has a probe result. nullopt means that this holds for
+    // all its addresses.
     std::optional<std::vector<std::string>> undecided = {};
   };
   void import_faults(const wire::RegionHealthVerdict& verdict);

@@ -26,9 +26,12 @@ CaRotationController::CaRotationController(EventLoop& loop, ClusterLog& log, Lea
 
 CaRotationController::~CaRotationController() { log_.remove_observer(*this); }
 
-// Returns the CAs whose certificates may still be valid. A CA stops signing when its successor is created, so
-// its last certificate expires one `life_ms_` after that. `until_ms` extends this for older edge certificates
-// that were issued with a longer lifetime. A quarter of `life_ms_` is added for clock skew.
+// Returns the CAs whose issued certificates may still be valid. A CA stops signing when its successor is
+// created, and expires at the later of these times:
+// - one certificate lifetime (`life_ms_`) after its successor was created
+// - its `until_ms`, which covers edge certificates issued with a longer lifetime
+//
+// A quarter of `life_ms_` is added for clock skew.
 std::vector<CaRecord> CaRotationController::unexpired_cas(const Membership& members) const {
   const std::vector<CaRecord>& all = members.ca_records();
   std::vector<CaRecord> kept;

@@ -46,9 +46,9 @@ void FleetCertificateController::reconcile() {
 }
 
 Result<void> FleetCertificateController::create_acme_account() {
-  // Create the ACME account only after an edge has requested a certificate. Control nodes of older releases
-  // cannot apply the account's log entry. Edges request certificates only once all control nodes are
-  // upgraded, so a request proves that the entry is safe to write.
+  // Create the ACME account only after an edge has requested a certificate. This protects control nodes of
+  // older releases, which cannot apply the account's log entry: edges request certificates only once all
+  // control nodes are upgraded.
   if (is_creating_account_ || deps_.log.state()->certificates().records_by_name().empty()) return {};
   const Result<std::string> pem = make_private_key();
   const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
@@ -92,8 +92,8 @@ void FleetCertificateController::save(const acme::Record& record, Done done) {
 void FleetCertificateController::remove(const std::string& name) {
   append_entry(CertificateState::kRemovedKind, CertificateState::serialize_certificate_removal(name),
                [this](const Result<void>& removed) {
-                 // If the removal was not written to the log, make sync_records_from_log() start over, so
-                 // that it returns the record to `acme_controller_`.
+                 // The removal failed, so the record is still in the log. Reset `revision_`, so that
+                 // sync_records_from_log() adds the record to `acme_controller_` again.
                  if (!removed) revision_ = 0;
                });
 }

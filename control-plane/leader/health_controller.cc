@@ -10,9 +10,9 @@
 namespace meridian::control {
 namespace {
 
-// If this node cannot reach the log store for longer than this, it changes no health verdict for a warm-up
-// period after reconnecting. The node may have been partitioned together with its region. Its only reports
-// would then wrongly show all other regions as dead.
+// After losing the log store for longer than this, the node restarts its warm-up period, during which it
+// changes no health verdict. The node may have been partitioned together with its region. It would then have
+// reports only from that region, which wrongly show all other regions as dead.
 constexpr std::int64_t kCutOffMs = 3000;
 
 // Maps each region with joined edges to whether any of them is serving (not draining).
@@ -28,8 +28,8 @@ JoinedRegions joined_regions(const Membership& members) {
   return regions;
 }
 
-// Returns true if the edge is a health observer, by the rule in lib/probe/observed_edges.h: a draining edge
-// counts only if its region has no serving edge.
+// Returns true if the edge's probe results count as health votes. A draining edge counts only if all edges of
+// its region are draining. Same rule as in lib/probe/observed_edges.h.
 bool is_health_observer(const EdgeRecord& edge, const JoinedRegions& regions) {
   if (!edge.has_joined() || edge.region.empty()) return false;
   return !edge.draining || !regions.find(edge.region)->second;

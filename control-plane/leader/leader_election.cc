@@ -80,8 +80,8 @@ void LeaderElection::announce_leadership() {
     announcing_ = false;
     if (epoch != this->epoch()) return;
     announced_ = receipt.has_value();
-    // Step down if the store refused this "leader" entry because another node has since become the leader.
-    // After any other error, the next lease renewal appends the entry again.
+    // Step down if the "leader" entry was refused because another node has become the leader. After any other
+    // error, on_timer() retries the append at the next lease renewal.
     if (!receipt && receipt.error().code == ErrorCode::kRefused && log_.head().epoch > epoch) step_down();
   });
 }
@@ -101,8 +101,8 @@ void LeaderElection::renew_lease() {
 }
 
 void LeaderElection::step_down() {
-  // Release the lease explicitly. In some stores a lease never expires, so no node could become the leader
-  // again.
+  // Release the lease explicitly. Some stores never expire a lease, so an unreleased lease would block all
+  // further elections.
   store_.release_lease(*std::exchange(lease_, std::nullopt), [](Result<void>) {});
   timer_.arm(std::max<std::int64_t>(store_.lease_ttl_ms() / 4, 10));
 }

@@ -27,11 +27,11 @@ class LeaderElection final : private LogObserver {
   struct Options {
     BlockingThread* thread = nullptr;  // runs long computations; nullptr runs them on the event loop
     std::function<void(const std::string&)> on_compaction_error =
-        nullptr;  // called with the reason when compaction fails
+        nullptr;  // called with the error message when log compaction fails
   };
-  // How much of the log compaction retains; whichever limit is reached first applies. Compaction runs each
-  // time the log has grown by this amount, so under a stable leader the log holds one to two times this
-  // amount.
+  // The amount of recent log that survives a compaction, in entries and in bytes; the limit reached first
+  // applies. Compaction runs each time the log has grown by this amount. Under a stable leader, the log
+  // therefore holds one to two times this amount.
   struct RetentionWindow {
     std::uint64_t entries = 100'000;
     std::uint64_t bytes = std::uint64_t{128} * 1024 * 1024;  // total payload size
@@ -57,9 +57,7 @@ class LeaderElection final : private LogObserver {
   std::uint64_t epoch() const { return lease_ ? lease_->epoch : 0; }
   std::uint64_t successful_compaction_count() const { return compactions_; }
   std::uint64_t failed_compactions() const { return failed_compactions_; }
-  std::uint64_t times_elected() const {
-    return times_elected_;
-  }  // number of times this node became the leader
+  std::uint64_t times_elected() const { return times_elected_; }
 
  private:
   void try_acquire_lease();
@@ -93,7 +91,8 @@ class LeaderElection final : private LogObserver {
   // State to store as the next snapshot; nullptr once it is stored.
   std::shared_ptr<const ClusterState> pending_snapshot_;
   std::shared_ptr<const ClusterState>
-      checkpoint_;  // state saved when compaction was last due; becomes `pending_snapshot_` next time
+      // State as of the last time that compaction was due; the next compaction stores it as the snapshot.
+      checkpoint_;
   std::uint64_t bytes_ = 0;  // payload bytes appended since `checkpoint_`
   Timer timer_;
   Timer retry_;  // retries a failed compaction

@@ -12,9 +12,9 @@ namespace meridian::control {
 
 namespace {
 
-// Returns the number for a log generation (era) that begins with this entry: the entry's time in
-// microseconds. Edges order purges by era + sequence number. The log grows by less than one entry per
-// microsecond, so these sums never overlap between eras.
+// Returns the era (log generation number) for a generation that begins with this entry: the entry's time in
+// microseconds. Edges order purges by the sum of era and sequence number. The log grows by less than one
+// entry per microsecond, so a later era always yields higher sums.
 std::uint64_t era_starting_at(const LogEntry& entry) {
   return static_cast<std::uint64_t>(entry.time_ms) * 1000;
 }
@@ -193,8 +193,9 @@ std::string ClusterState::make_new_log_generation_payload(std::uint64_t was, std
 }
 
 bool ClusterState::apply_new_era_entry(const LogEntry& entry) {
-  // Minimum increase of the log's generation number (era), in case the clock has gone back. Era + sequence
-  // number must exceed that of every lost entry, so this is larger than any plausible number of lost entries.
+  // Minimum increase of the era (log generation number), in case the clock has gone back. Edges order purges
+  // by the sum of era and sequence number, so new sums must exceed those of all lost entries. This step is
+  // larger than any plausible number of lost entries.
   constexpr std::uint64_t kMinStep = 1'000'000'000;
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   if (!json) return false;

@@ -100,11 +100,12 @@ class ClusterState {
   // Applies the next log entry. Returns nullopt on success; otherwise returns the reason and leaves the state
   // unchanged. kDuplicate is not an error.
   [[nodiscard]] std::optional<ApplyError> apply(const LogEntry& entry);
-  // Builds the payload of an "era" log entry, which starts a new generation of the log (see era()). This is
-  // needed when an edge has read an entry that the log has since lost.
+  // Builds the payload of an "era" log entry, which starts a new generation of the log (see era()). A new era
+  // is needed when the log has lost an entry that an edge already read.
   //
-  // - `was`: the log's current era. If several entries name the same `was`, only the first is applied.
-  // - `seen`, `seq`: the era and sequence number of the last entry that the edge has read.
+  // - `was`: the log's current era. The entry is rejected if the era has changed meanwhile.
+  // - `seen`: the era of the last entry that the edge has read.
+  // - `seq`: the sequence number of that entry.
   static std::string make_new_log_generation_payload(std::uint64_t was, std::uint64_t seen,
                                                      std::uint64_t seq);
   // Returns the hash of a command's kind and payload that is stored with its idempotency key.
@@ -120,13 +121,14 @@ class ClusterState {
   std::string summary_json(const ApiToken& caller = {}) const;
   // Returns the state snapshot for edges, as a JSON object with these members:
   //
-  // - "purges": {"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]}. E is era(), and "kept"
-  //   lists every purge with a sequence number above F. If earlier purges were merged into summaries, they
-  //   are under "older", with its own "floor" and "kept".
-  // - "config": written by wire::FleetConfig, once a configuration exists.
+  // - "purges": {"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]}. E is era(). "kept"
+  //   lists
+  //   every purge with a sequence number above F. Earlier purges that were merged into summaries are in a
+  //   nested object "older", which has its own "floor" and "kept".
+  // - "config": the fleet configuration (wire::FleetConfig), once one exists.
   // - "edges" and "authority": the edges and their CAs.
   // - "verdicts": region health, once a verdict exists.
-  // - "map" and "drains": written by SteeringState.
+  // - "map" and "drains": the steering map and the draining regions (SteeringState).
   std::string snapshot_for_edges() const;
 
   ClusterState();

@@ -18,8 +18,8 @@ wire::JsonLimits state_limits() {
   return limits;
 }
 
-// Returns a JSON array whose rows each have `columns` values, or nullptr if it is malformed. Rows in
-// snapshots of earlier versions may have up to `less` values fewer.
+// Reads the JSON member `name` as an array of rows with `columns` values each. Returns nullptr if it is
+// malformed. A row may lack up to `less` values, as in snapshots from earlier releases.
 const wire::Json* rows(wire::JsonObjectReader& fields, std::string_view name, std::size_t max_rows,
                        std::size_t columns, std::size_t less = 0) {
   const wire::Json* const array = fields.read_array(name, max_rows);
@@ -166,9 +166,9 @@ std::string ClusterState::snapshot_for_edges() const {
     }
     writer.end_array();
   };
-  // Edges of earlier releases expect every purge with a sequence number above "floor" to be listed unchanged.
-  // So put the range in which purges were merged into per-site summaries under "older", which those edges
-  // ignore.
+  // Write the complete list of recent purges first. Older purges may have been merged into per-site
+  // summaries, so they go under "older". Edges of earlier releases ignore that member; they assume that every
+  // purge above "floor" is listed unmerged.
   write_purges(retention_.last_dropped_or_merged_seq(), UINT64_MAX);
   if (retention_.last_dropped_or_merged_seq() > last_discarded_purge_seq()) {
     writer.key("older").begin_object();

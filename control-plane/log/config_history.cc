@@ -102,8 +102,8 @@ void ConfigHistory::evict_old_versions() {
         std::find_if(versions_.begin(), versions_.end(), [&](const auto& v) { return !is_in_use(*v); });
     versions_.erase(oldest);
   }
-  // Digests of the configuration texts counted so far. These are copies, not views: the loop below may
-  // replace the ConfigVersion that owns a digest.
+  // Digests of the configuration texts already counted in `bytes`. Store copies, not views, because the loop
+  // below may replace the ConfigVersion that owns a digest.
   std::set<std::string> held;
   std::size_t bytes = 0;
   for (auto version = versions_.rbegin(); version != versions_.rend(); ++version) {

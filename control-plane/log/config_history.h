@@ -50,8 +50,8 @@ class ConfigHistory {
   const ConfigVersion* find_version(std::uint64_t number) const;
   const ConfigVersion* newest() const { return versions_.empty() ? nullptr : versions_.back().get(); }
 
-  // Applies a log entry of one of FleetConfig's kinds. Returns false if the entry conflicts with the current
-  // state.
+  // Applies a "config", "config-part" or "rollout" log entry. Returns false if the entry conflicts with the
+  // current state.
   [[nodiscard]] bool apply(const LogEntry& entry);
 
   void write_snapshot_json(wire::JsonWriter& to) const;

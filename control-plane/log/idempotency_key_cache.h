@@ -58,7 +58,8 @@ class IdempotencyKeyCache {
 
   std::shared_ptr<Map> young_;
   std::shared_ptr<const Map> middle_;
-  std::vector<std::shared_ptr<const Map>> old_;  // old-generation maps, oldest first; each holds kOld keys
+  // The oldest keys, in full maps of kOld keys each; oldest map first.
+  std::vector<std::shared_ptr<const Map>> old_;
   bool owns_young_ = false;
 };
 

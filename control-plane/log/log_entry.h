@@ -12,7 +12,7 @@ namespace meridian::control {
 // One change to the cluster, with its author and time. The log of these entries is also the audit trail.
 struct LogEntry {
   std::uint64_t seq = 0;     // sequence number, starting at 1
-  std::uint64_t prev = 0;    // sequence number of the previous entry; 0 for the first
+  std::uint64_t prev = 0;    // sequence number of the preceding log entry; 0 for the first entry
   std::uint64_t epoch = 0;   // epoch of the leader lease at the time of writing
   std::int64_t time_ms = 0;  // Unix time by the writer's clock; no decision depends on it
   std::string node;          // the node that wrote the entry

@@ -13,7 +13,8 @@
 
 namespace meridian::control {
 
-// The range of log entries in the store, from `first` to `seq`. The range is empty if `first` is `seq` + 1.
+// The log's position: the store holds the entries from `first` to `seq`, and `epoch` is the current leader
+// epoch. There are no entries if `first` is `seq` + 1.
 struct LogHead {
   std::uint64_t seq = 0;
   std::uint64_t epoch = 0;
@@ -33,7 +34,7 @@ std::string_view name_of(AppendStatus end);
 
 struct AppendResult {
   AppendStatus status = AppendStatus::kUnavailable;
-  LogHead head;     // the log head after the append, or as found for kConflict and kFenced; otherwise empty
+  LogHead head;     // the store's current log head; set only for kAppended, kConflict and kFenced
   std::string why;  // error message for kFull and kUnavailable
 };
 
@@ -87,8 +88,9 @@ class LogStore {
   static constexpr std::size_t kMaxAppend = 64;
   static constexpr std::size_t kMaxAppendBytes = 512 * 1024;
 
-  // Reads the entries following `after`, in order: at most `most` and kMaxRead, and fewer if they are large.
-  // Yields an empty list at the end of the log, and kNotFound if some of the entries were compacted.
+  // Reads the entries that follow sequence number `after`, in order. Yields at most min(`max_entries`,
+  // kMaxRead) entries, and fewer if they are large. Yields an empty list at the end of the log. Fails with
+  // kNotFound if some of the entries were compacted.
   virtual void read_entries_after(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
                                   Done<std::vector<LogEntry>> done) = 0;
   static constexpr std::size_t kMaxRead = 256;
@@ -106,9 +108,9 @@ class LogStore {
   // Loads the snapshot. `done` receives nullopt if the log has never been compacted.
   virtual void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) = 0;
 
-  // Initializes an empty store so that another log's entries can be copied into it. The entries will follow
-  // the snapshot `base`, or start from the beginning if there is none. Pass an `epoch` no lower than the
-  // highest leader epoch in those entries. Fails with kRefused if the log is not empty.
+  // Prepares an empty store to receive a copy of another log. Stores the snapshot `base`, if any; the caller
+  // then appends the entries that follow it. `epoch` must be at least the highest leader epoch in those
+  // entries. Fails with kRefused if the store is not empty.
   virtual void initialize_for_import(std::optional<LogSnapshot> base, std::uint64_t epoch,
                                      Done<LogHead> done) = 0;
 

@@ -161,8 +161,8 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
     if (!each.finish_validation() || known == ca_records_->end() || known->number > signs) return false;
     if (!kept->empty() && kept->back().number >= known->number) return false;
     kept->push_back(*known);
-    // This CA stops signing now. Record when the last edge certificate expires, so that the CA stays trusted
-    // until then, even if the configured certificate lifetime changes.
+    // A newer CA takes over signing from this one. Record the latest expiry time of any edge certificate.
+    // This CA stays trusted until then, even if the configured certificate lifetime changes.
     if (known->number == signing_ca_number_ && signs > signing_ca_number_)
       kept->back().until_ms = last_until_ms(*edges_);
   }

@@ -74,8 +74,8 @@ class Membership {
 
   // ca_records() returns the CAs, oldest first.
   //
-  // signing_ca_number() identifies the CA that signs new certificates, or is 0 if there is none yet. A CA
-  // with a higher number is new, and the edges have not yet been told to trust it; see unannounced_ca().
+  // signing_ca_number() returns the number of the CA that signs new certificates, or 0 if there is none yet.
+  // A CA with a higher number has been created but not yet announced to the edges; see unannounced_ca().
   const std::vector<CaRecord>& ca_records() const { return *ca_records_; }
   std::uint64_t signing_ca_number() const { return signing_ca_number_; }
   const CaRecord* signing_ca() const;
@@ -115,11 +115,11 @@ class Membership {
   void store_dead_letter_purge(UnparsablePurgeReport letter);
 
   CowValue<Edges> edges_;
-  // For each edge, the time at which it started or stopped owning cache keys in its region. Only the last
-  // half hour matters.
+  // For each edge, the last time that it started or stopped owning cache keys in its region. Only times
+  // within the last half hour matter.
   //
-  // Known only from the log entries that this node has read. The store's snapshot omits it, because nodes of
-  // older releases must be able to parse that snapshot.
+  // This map is not saved in the store's snapshot, which older releases must be able to parse. It therefore
+  // reflects only the log entries that this node has read itself.
   CowValue<std::map<std::string, std::int64_t, std::less<>>> since_ms_;
   std::shared_ptr<const std::vector<CaRecord>> ca_records_;
   std::uint64_t signing_ca_number_ = 0;

@@ -24,8 +24,8 @@ struct RolloutDecision {
   Kind kind = Kind::kNone;
   std::string why;  // reason for kHalt and kRollBack
 
-  // For kStage: the error rate of the next stage's edges before they get the new version, but at least the
-  // previous baseline.
+  // The new baseline error rate, set only for kStage. It is the recent error rate of the next stage's edges,
+  // or the previous baseline if that is higher.
   std::optional<std::uint64_t> baseline_ppm;
 };
 
@@ -36,7 +36,7 @@ struct StageProgress {
   std::size_t running = 0;               // number of the stage's edges that run the new version
   std::vector<std::string> waiting_for;  // names of the edges that the stage waits for, at most kMaxNamed
   static constexpr std::size_t kMaxNamed = 20;
-  std::string refused_by;  // an edge that rejected the version, or ""; `refusal` holds its reason
+  std::string refused_by;  // name of an edge that rejected the new version, or ""; `refusal` holds its reason
   std::string refusal;
   std::uint64_t crashes = 0;     // total crashes of the edges that run the new version
   std::string max_crashes_edge;  // name of the edge with the most crashes

@@ -91,8 +91,8 @@ std::vector<MeasuredLatency> ClientLoad::compute_area_rtts(const SteeringSnapsho
       const bool is_known = known != rtts_.end() && known->second[i].count >= kMinRttSamples;
       measured.push_back(is_known ? std::optional(known->second[i].sum_ms / known->second[i].count)
                                   : std::nullopt);
-      // `addition` is the area's access network delay: measured minus estimated RTT, at the nearest region
-      // with measurements.
+      // Compute the area's access network delay (`addition`) once, from the nearest region that has
+      // measurements: its measured RTT minus its estimated RTT.
       if (is_known && !addition)
         addition = std::max(0.0, *measured.back() - std::max(0.0, world.rtt_cost_ms(region, area)));
     }

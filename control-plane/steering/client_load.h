@@ -40,7 +40,7 @@ class ClientLoad {
   struct AreaLoad {
     double counted = 0;   // requests counted since the last call of update_averages()
     double smoothed = 0;  // moving average in requests/s
-    double held = 0;      // slowly decaying peak of `smoothed`, which steering uses
+    double held = 0;      // slowly decaying peak of `smoothed`, in requests/s; used as the area's demand
   };
   struct RttSamples {
     double count = 0;

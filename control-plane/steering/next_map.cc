@@ -14,7 +14,7 @@ std::int64_t wait_ms(const Region& region, std::int64_t ttl_ms) {
   constexpr std::uint64_t kMaxDoublings = 4;
   return ttl_ms << std::min(region.relapses, kMaxDoublings);
 }
-// Percentage of its clients that a recovered region regains per TTL.
+// Slow start: each DNS TTL, a recovered region regains this percentage of its clients.
 constexpr std::int64_t kRampStep = 10;
 
 // Returns the per-region state to carry into the next map.
@@ -26,8 +26,8 @@ std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, c
     SteeringMap::Region next = known ? before.regions()[*known] : SteeringMap::Region{region->name};
     const bool is_out = region->health != RegionHealthState::kUp;
     const std::int64_t back_ms = now.now_ms + wait_ms(*region, now.ttl_ms);
-    // `back_ms` is when a recovered region starts to get clients again. Keep it at most one waiting period
-    // from now, so that a clock set backwards cannot exclude the region forever.
+    // Set the time at which a region that has just recovered starts to get clients again. Otherwise cap that
+    // time at wait_ms() from now, so that a clock set backwards cannot exclude the region forever.
     next.back_ms = next.is_excluded && !is_out ? back_ms : std::min(next.back_ms, back_ms);
     next.is_excluded = is_out;
     regions.push_back(std::move(next));

@@ -41,8 +41,8 @@ bool has_map_converged(const SteeringMap& before, const SteeringMap& after, cons
 bool have_same_routing(const SteeringMap& a, const SteeringMap& b);
 
 // Returns a copy of the map `before` in which only the clients of dead regions are reassigned. Nodes apply
-// this to the leader's map, which can be out of date. That map may predate a region's failure, or a
-// configuration that adds regions or `serve_from` restrictions.
+// this to the leader's map, because that map can be out of date. It may predate a region's failure, or a
+// configuration change that adds regions or `serve_from` restrictions.
 SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now);
 
 // Returns the region to which an operator has pinned some clients (geo::GeoLocation::region). Returns

@@ -7,7 +7,8 @@
 #include "control-plane/steering/snapshot.h"
 #include "lib/steering/map.h"
 
-// A nearer region that the steering map skipped, with the reason to show to operators.
+// A region that is nearer to the clients than the one that serves them. `why` tells operators why the
+// steering map skipped it.
 namespace meridian::control::steering {
 
 struct SkippedRegion {

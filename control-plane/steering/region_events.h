@@ -13,7 +13,8 @@ void apply_health_verdict(const wire::RegionHealthVerdict& verdict, SteeringSnap
 // Marks exactly the named regions as draining.
 void mark_draining_regions(std::span<const std::string> regions, SteeringSnapshot& to);
 
-// Returns `other`, a snapshot of another configuration, with the time, health verdicts and drains of `now`.
+// Copies the time, health verdicts and drains from the snapshot `now` into `other`, and returns it. `other`
+// may come from a different fleet configuration.
 SteeringSnapshot with_region_health_and_drains(const SteeringSnapshot& now, SteeringSnapshot other);
 
 }  // namespace meridian::control::steering

@@ -76,7 +76,7 @@ void SteeringModel::init_site_classes(const SteeringSnapshot& snapshot) {
     for (std::size_t area = 0; area < area_count_; ++area)
       classes_.back().demand[area] += each.demand[area] / SteeringMap::kParts;
   }
-  // Drop the classes that no region may serve.
+  // Drop the site classes whose region constraint matches no region.
   std::erase_if(classes_, [](const SiteClassInfo& each) {
     return each.region_constraint != RegionConstraint() &&
            std::find(each.allows.begin(), each.allows.end(), true) == each.allows.end();

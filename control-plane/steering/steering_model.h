@@ -21,8 +21,9 @@ class SteeringModel {
 
   struct SiteClassInfo {
     RegionConstraint region_constraint;
-    std::vector<double> demand;  // indexed by area: the area's requests/s divided by SteeringMap::kParts
-    std::vector<bool> allows;    // whether each region may serve this class
+    // Per area: requests/s of one part, which is 1/SteeringMap::kParts of the area's traffic.
+    std::vector<double> demand;
+    std::vector<bool> allows;  // indexed by region: true if it may serve these sites
   };
 
   explicit SteeringModel(const SteeringSnapshot& snapshot);
@@ -60,7 +61,7 @@ class SteeringModel {
   std::vector<SiteClassInfo> classes_;
   std::vector<double> costs_;
   std::vector<RegionId> regions_by_rtt_;
-  // area-by-region matrix for is_reachable_from(); empty if all are reachable.
+  // Area-by-region matrix: true if the area's clients cannot reach the region. Empty if all are reachable.
   std::vector<bool> unreachable_;
 };
 

@@ -68,8 +68,8 @@ void TrafficAssignment::import_previous_map(const SteeringMap& before) {
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     Cell& cell = cells_[i];
     if (!ids.empty()) {
-      // Look up where the previous map sent these sites' clients. If their set of allowed regions is new,
-      // fall back to class 0, the sites that any region may serve.
+      // Find this site class in the previous map, by its allowed regions. If that map lacks it, use the
+      // assignment of class 0, the sites that any region may serve.
       const SteeringMap::ClassId of =
           before.find_site_class(model_.site_classes()[i / model_.area_count()].region_constraint)
               .value_or(0);
@@ -100,8 +100,8 @@ bool TrafficAssignment::can_region_serve_clients(std::size_t cell, RegionId regi
   const std::vector<bool>& is_open = applicable_region_limits(cell).is_open;
   if (!is_open[region]) return false;
   if (model_.is_reachable_from(region, geo_area_for_cell_index(cell))) return true;
-  // This region appears unreachable from the clients' location. Use it anyway if all other permitted regions
-  // do too, because moving the clients would gain nothing.
+  // The area's clients seem unable to reach this region. Allow it anyway if they cannot reach any other
+  // allowed region either, because moving them would gain nothing.
   for (std::size_t i = 0; i < is_open.size(); ++i) {
     if (is_open[i] && model_.is_reachable_from(static_cast<RegionId>(i), geo_area_for_cell_index(cell)))
       return false;
@@ -179,7 +179,8 @@ std::vector<std::size_t> TrafficAssignment::unassigned_traffic_by_priority(
     const auto first = nearest_available_region(i, kNowhere, search);
     if (!first) continue;
     const auto second = nearest_available_region(i, *first, search);
-    // With no second-choice region, use an infinite RTT, so that these clients are assigned first.
+    // If only one region can take these clients, treat the second-best RTT as infinite, so that they are
+    // assigned first.
     const double other = second ? model_.rtt_cost_ms(*second, area) : std::numeric_limits<double>::infinity();
     found.emplace_back(model_.rtt_cost_ms(*first, area) - other, i);
   }

@@ -17,17 +17,18 @@ class TrafficAssignment {
  public:
   using RegionId = SteeringModel::RegionId;
 
-  // Starts from the assignment in `before`. Clients whose region may no longer serve them stay unassigned
-  // until assign_unassigned_clients().
+  // Starts from the assignment in the map `before`. Clients whose region may no longer serve them stay
+  // unassigned until assign_unassigned_clients().
   //
-  // `ramps` gives each region's slow-start percentage after a recovery; 100 means its full share of clients.
+  // `ramps` limits recovered regions during slow start. For each region, it gives the percentage of its
+  // normal share of clients that it may accept; 100 means no slow start.
   TrafficAssignment(const SteeringModel& model, const SteeringMap& before,
                     const std::vector<unsigned>& ramps);
 
   // Assigns a region to all clients that have none.
   void assign_unassigned_clients();
-  // Performs one gradual traffic shift of at most kMaxPartsPerStep parts per area. Returns false if no
-  // clients moved.
+  // Moves clients between regions by one gradual step: at most kMaxPartsPerStep percent of each area's
+  // clients. Returns false if no clients moved.
   bool run_rebalancing_step();
   // Moves a region's clients away, as far as other regions have capacity. Returns the requests/s that remain.
   double drain_region(RegionId region);
@@ -42,14 +43,15 @@ class TrafficAssignment {
   // Per-region limits for serving one class of sites.
   struct RegionLimits {
     std::vector<bool> is_open;
-    std::vector<unsigned> accept_limit;  // per region: takes on clients up to this percentage of an area
+    // Per region: accepts new clients until it serves this percentage of an area.
+    std::vector<unsigned> accept_limit;
 
-    // Per region: may keep existing clients up to this percentage of an area.
+    // Per region: the highest percentage of an area's clients that it may keep. Any excess is moved away.
     std::vector<unsigned> retain_limit;
     bool all_dead = false;  // true if all allowed regions are dead
   };
-  // Records which regions serve one geographic area's clients, for one group of sites with the same allowed
-  // regions.
+  // The unit of assignment: one geographic area's traffic for one site class (sites with the same allowed
+  // regions). Records which regions serve that traffic.
   struct Cell {
     // How the previous steering map split this area's clients among regions, in that map's order. kNowhere
     // marks a region that no longer exists.
@@ -90,8 +92,8 @@ class TrafficAssignment {
     return model_.site_classes()[cell / model_.area_count()].demand[geo_area_for_cell_index(cell)];
   }
   bool can_region_serve_clients(std::size_t cell, RegionId region) const;
-  // Returns how much more of the cell's traffic the region can accept, in percent. A cell is one geographic
-  // area's traffic for one group of sites.
+  // Returns the additional percentage of the traffic in `cells_[cell]` that the region can accept. A cell is
+  // one geographic area's traffic for one site class.
   unsigned acceptable_traffic_percent(std::size_t cell, RegionId region, const SearchCriteria& search) const;
   std::optional<RegionId> nearest_available_region(std::size_t cell, RegionId except,
                                                    const SearchCriteria& search) const;
@@ -107,8 +109,8 @@ class TrafficAssignment {
   bool enforce_share_limits();
   bool shed_overload(RegionId region);
   bool return_to_nearer_regions();
-  // Appends a proposal to move the clients in share `from` out of their region, if another region would
-  // accept them.
+  // Adds a CandidateMove for the clients in `from` (a region and its percentage of the area). Adds nothing if
+  // no other region would accept them.
   void add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell,
                           const RegionTrafficShare& from, const SearchCriteria& search) const;
   // Applies `candidates`, smallest RTT increase first. Stops once the region that the clients are leaving is

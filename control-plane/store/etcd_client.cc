@@ -158,8 +158,8 @@ class EtcdClient::Watch {
     operation_ = client.send_streaming(std::move(request), std::move(handlers));
   }
   void on_end() {
-    // Switch to another etcd member only if this one never confirmed the watch. A member that went silent
-    // afterwards may be healthy.
+    // Fail over to another etcd member only if this one never confirmed the watch. A confirmed watch that
+    // later goes silent does not prove that the member has failed.
     if (!is_confirmed_) owner_.on_server_failed(server_);
     again_.arm(with_jitter(4 * kPauseMs));
   }

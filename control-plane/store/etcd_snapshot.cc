@@ -45,13 +45,14 @@ std::optional<Manifest> parse_manifest(const std::string& text) {
 // Writes a snapshot's chunks one by one, then commits the manifest and the related keys in one transaction.
 class EtcdStore::SnapshotWriter {
  public:
-  // The preconditions and extra changes for the commit, which replaces an older snapshot or initializes an
-  // empty log.
+  // Extra conditions (`compare`) and writes (`changes`) for the etcd transaction that commits the snapshot.
+  // They differ between compacting a log and initializing an empty one.
   struct CommitSpec {
     std::vector<std::string> compare;
     std::vector<std::string> changes;
   };
-  // `done` receives true if the preconditions in `place` held and the snapshot was committed.
+  // `done` receives true if the snapshot was committed, and false if a condition of the commit, such as those
+  // in `place`, failed.
   SnapshotWriter(EtcdStore& store, LogSnapshot base, CommitSpec place, Done<bool> done)
       : store_(store), base_(std::move(base)), place_(std::move(place)), done_(std::move(done)) {
     manifest_ = {base_.seq, etcd::format_zero_padded_number(base_.seq) + "-" + std::to_string(random_u64()),
@@ -100,8 +101,8 @@ class EtcdStore::SnapshotWriter {
           put_piece(self, i + 1);
         });
   }
-  // Commits the manifest only if every chunk still exists, because another node may have deleted them as
-  // leftovers.
+  // Commits the snapshot's manifest, provided that all its chunks still exist. Another node's cleanup may
+  // have deleted them as obsolete.
   static void put_manifest(const std::shared_ptr<SnapshotWriter>& self) {
     EtcdStore& store = self->store_;
     std::vector<std::string> compare = self->place_.compare;
@@ -139,8 +140,8 @@ void EtcdStore::compact(LogSnapshot base, Done<void> done) {
     place.compare.push_back(head->first == 1 ? etcd::make_key_absent_condition(prefixed_key("first"))
                                              : etcd::make_value_equals_condition(
                                                    prefixed_key("first"), std::to_string(head->first)));
-    // The completion callback needs the SnapshotWriter's cleanup transactions. Capturing the writer, which
-    // owns the callback, would create a shared_ptr cycle, so pass them through `remains`.
+    // The cleanup and rollback transactions, for the completion callback. The callback cannot get them from
+    // the SnapshotWriter: the writer owns the callback, so capturing it would create a shared_ptr cycle.
     struct Remains {
       std::string when_done, when_not;
     };

@@ -180,8 +180,8 @@ void EtcdStore::read_entries_after(std::uint64_t after, std::size_t max_entries,
 void EtcdStore::read_batch(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
                            Done<std::vector<LogEntry>> done) {
   const bool is_local = freshness == ReadConsistency::kLocal;
-  // Bound the range by a key rather than by the end of the log, because etcd counts the whole range
-  // regardless of the limit.
+  // End the key range after `max_entries` keys rather than at the end of the log. etcd counts all keys in the
+  // range, even if a limit is set.
   const std::string begin = after == UINT64_MAX ? log_entry_key(after) : log_entry_key(after + 1);
   const bool is_near_end = after >= UINT64_MAX - max_entries;
   const std::string end =

@@ -63,7 +63,7 @@ class EtcdStore final : public LogStore {
   // Polls etcd for the NOSPACE alarm, which means that its quota is exhausted.
   void poll_quota_alarm();
 
-  // Reads at most `most` entries in one request.
+  // Reads at most `max_entries` log entries in one etcd request.
   void read_batch(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
                   Done<std::vector<LogEntry>> done);
 

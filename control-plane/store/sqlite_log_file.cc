@@ -154,7 +154,8 @@ Result<void> SqliteLogFile::configure_pragmas() {
   if (*mode != "wal")
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
                 path_ + ": this file system does not support SQLite's write-ahead log; use a local one");
-  // Install a WAL hook, which disables SQLite's automatic checkpoints: their errors are not reported.
+  // Install a WAL hook to disable SQLite's automatic checkpoints, because SQLite does not report their
+  // errors. Transaction::commit() runs the checkpoints instead.
   sqlite3_wal_hook(
       database_.get(),
       [](void* self, sqlite3*, const char*, int pages) {

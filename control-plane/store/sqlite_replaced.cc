@@ -52,9 +52,9 @@ std::optional<std::uint64_t> read_stored_epoch(const std::string& path) {
   return epoch;
 }
 
-// Returns true if the file is an intact log whose leader epoch is below `noted`, which means that an older
-// copy was put in its place. A file left inconsistent by an interrupted checkpoint returns false: it is the
-// original, and still needs its write-ahead log.
+// Returns true if the file is an older copy of the log: it is intact, and its leader epoch is below `noted`.
+// Returns false for a file left inconsistent by an interrupted checkpoint, because that is the original and
+// still needs its write-ahead log.
 bool is_older(const std::string& path, std::uint64_t noted) {
   const auto epoch = read_stored_epoch(path);
   if (!epoch || *epoch >= noted) return false;
@@ -100,8 +100,8 @@ Result<bool> detect_replaced_log(const std::string& path) {
   if (!is_another) return noted == kReplaced;
   if (file_size_or_zero(wal) > 0 && ::rename(wal.c_str(), (wal + ".unused").c_str()) != 0)
     return cannot(wal + " belongs to another log, and cannot be renamed");
-  // Overwrite the old log's epoch in `PATH-epoch` before anything writes to the database. Otherwise the next
-  // start could mistake the new write-ahead log for the old file's.
+  // Replace the epoch in the marker file `PATH-epoch` with kReplaced before anything writes to the database.
+  // Otherwise the next start could detect the replacement again, and discard the new write-ahead log.
   if (!write_private_file(note, kReplaced) && !remove_if_there(note)) return cannot("cannot remove " + note);
   return true;
 }

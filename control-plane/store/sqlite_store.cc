@@ -33,8 +33,8 @@ SqliteStore::SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, s
 }
 
 void SqliteStore::poll_free_space() {
-  // `full_` is set while the disk is considered full. In that case, test it by really allocating space, and
-  // clear `full_` only if the allocation succeeds.
+  // While the disk is considered full (`full_` is set), check it by actually allocating space. Only a
+  // successful allocation clears `full_`.
   const auto check_space = [path = path_, tries = !full_.empty()] {
     return std::pair(tries, low_disk_space_message(path, kMinFreeBytes, tries));
   };

@@ -38,12 +38,13 @@ struct SentSignature {
     has_repetition = has_repetition || !to->empty();
     if (to->empty()) *to = value;
   }
-  // Returns true if the signature covers exactly one URL. Returns false if it carries URL patterns. Its cache
-  // key then omits the URL, so one verification serves all matching URLs.
+  // Returns true if the signature covers exactly one URL, and false if it carries URL patterns. A signature
+  // with patterns is cached without the URL, so one verification serves all matching URLs.
   bool is_for_one_url() const {
     return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_akamai_acl(token);
   }
-  // Appends the cache key. A line feed is a safe separator, because no part of a request can contain it.
+  // Appends the signature's CredentialCache key to `to`. Line feeds separate its parts, because they cannot
+  // occur in a request's URL or cookies.
   void append_cache_key(const signing::SignedUrlParts& url, std::string& to) const {
     for (const std::string_view part : parts) to.append(part) += '\n';
     to.append(token);
@@ -192,7 +193,9 @@ CredentialChecker::Refusal CredentialChecker::check_url_signature(const AccessRe
   return std::nullopt;
 }
 
-// Extracts the JWT. All configured token locations are marked as consumed, even those that were not used.
+// Returns the JWT from the Authorization header, the query or a cookie. Unless `jwt.passes_token` is set,
+// marks that header, and the configured parameter and cookie even if unused, for removal from the origin
+// request.
 std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig& jwt,
                                                   const http::RequestHead& head) {
   std::string_view token = http::bearer_token(head.fields.value(http::FieldId::kAuthorization));

@@ -37,10 +37,11 @@ struct AuthenticationResult {
   bool has_cloudfront_cookies = false;
   bool has_authorization = false;
 
-  // Claims of the first JWT that was verified, or {"sub": user name} for Basic authentication.
+  // The claims of the request's first verified JWT. For Basic authentication, the only claim is "sub", the
+  // user name.
   std::shared_ptr<const wire::Json> claims;
   std::vector<std::pair<std::string_view, std::string>> headers;  // headers to add to the origin request
-  bool is_personal = false;                                       // the origin request identifies the user
+  bool is_personal = false;  // true if the request sent to the origin will carry the user's identity
 
   // Resets all fields but keeps the allocated capacity.
   void clear();

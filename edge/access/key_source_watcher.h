@@ -83,7 +83,7 @@ class KeySourceWatcher {
   std::string logged_error_;
   std::uint64_t stored_version_ = 0;  // version of the content last written to disk
   std::int64_t store_again_ms_ = 0;
-  std::string store_error_;  // error of the last write to disk, until it is logged
+  std::string store_error_;  // error message of a failed write to disk; cleared once it is logged
 };
 
 }  // namespace meridian::edge

@@ -18,8 +18,8 @@ class HtpasswdUsers {
   [[nodiscard]] static Result<HtpasswdUsers> parse(std::string_view text);
 
   struct Entry {
-    // The hash to check the password against; another user's hash if the name is unknown, so it is empty only
-    // if there are no users.
+    // The hash to check the password against. For an unknown name, this is another user's hash, as a decoy.
+    // Empty only if the file has no users.
     std::string_view hash;
     bool user_exists = false;
   };

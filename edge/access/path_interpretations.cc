@@ -116,8 +116,8 @@ bool has_unambiguous_dot_segments(std::string_view path) {
 }
 
 std::string_view strip_cgi_path_info(std::string_view reading, std::span<const std::string> patterns) {
-  // Strip nothing if the whole path equals a pattern, or matches a pattern that ends in "*". A pattern such
-  // as "*.php" is not enough: in "/a.php/b.php", it would match the path info "/b.php" instead of the script.
+  // Return the path unchanged if it equals a pattern, or matches one that ends in "*". Matching a pattern
+  // such as "*.php" is not enough: for "/a.php/b.php", the script is "/a.php" and "/b.php" is only path info.
   const auto names_whole = [&](const std::string& pattern) {
     return pattern.ends_with('*') ? http::matches_pattern(pattern, reading) : pattern == reading;
   };

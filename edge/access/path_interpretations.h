@@ -45,8 +45,8 @@ std::string_view strip_cgi_path_info(std::string_view reading, std::span<const s
 // Normalizes a path pattern in the same ways as request paths (percent-decoded, lower-cased, cleaned), so
 // that the two can be compared. Returns all resulting patterns: "/Admin/*" yields "/admin/*" and "/admin".
 std::vector<std::string> normalize_path_pattern(std::string_view pattern);
-// Like normalize_path_pattern(), but also covers subpaths, because many servers route "/admin.php/x" to
-// "/admin.php".
+// Like normalize_path_pattern(), but also adds a pattern for the paths below: "/admin.php" yields
+// "/admin.php/*" too. Many servers route "/admin.php/x" to "/admin.php".
 std::vector<std::string> normalize_pattern_with_subpaths(std::string_view pattern);
 
 }  // namespace meridian::edge

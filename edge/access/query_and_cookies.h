@@ -7,8 +7,8 @@
 
 #include "lib/http/message.h"
 
-// Iteration over query parameters and cookies, which may carry credentials. Names are compared exactly,
-// without decoding.
+// Helpers that iterate over query parameters and cookies, to find credentials in them. Names are not
+// percent-decoded, so they must match exactly.
 namespace meridian::edge {
 
 // Splits `text` at `separator` and calls `callback` with the name, value and whole text of each pair.

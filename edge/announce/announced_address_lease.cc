@@ -78,8 +78,8 @@ void AnnouncedAddressLease::run_renewal_loop() {
     if (age_ms >= kLifetimeMs && !std::exchange(has_lapsed, true))
       logger_.error("the edge or one of its workers has hung, so the announced addresses have expired");
     if (!check_workers_alive()) continue;
-    // Renew the addresses. The kernel may remove an address slightly before its lifetime ends. So if this
-    // renewal is late, also add back any address that is missing.
+    // Renew the addresses. If this renewal is late, also add back missing addresses, because the kernel may
+    // remove one slightly before its lifetime ends.
     const Result<void> renewed = renew_addresses(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
     if (!renewed) {
       if (std::exchange(trouble, renewed.error().context) != renewed.error().context) logger_.error(trouble);

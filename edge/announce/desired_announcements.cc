@@ -19,7 +19,8 @@ bool url_has_address(std::string_view url, const SocketAddress& address) {
   return ip && *ip == address;
 }
 
-// Returns the reason why this edge must not announce a dead region's address, or "" if it may.
+// Checks whether this edge may take over `address` from the dead `region`. Returns "" if it may, and
+// otherwise the reason.
 std::string takeover_refusal_reason(const config::EdgeConfig& config, const FleetAnnounceState& fleet,
                                     const std::string& region, const SocketAddress& address) {
   const std::string ip = address.ip();
@@ -52,10 +53,10 @@ DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& conf
   const RoutePreference own =
       fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
   for (const SocketAddress& address : config.announce->addresses) desired.all.push_back({address, own});
-  // Take over the addresses of dead regions only if both conditions hold:
-  // - `health` is configured. Without it, any health verdicts are outdated.
-  // - This edge is not drained on its own. If it is, the other edges of its region take over. A drain of the
-  //   whole region does not prevent the takeover.
+  // This edge takes over no addresses of dead regions in two cases:
+  // - `health` is not configured. Any remaining health verdicts are then outdated.
+  // - This edge itself is drained. The other edges of its region then take over. Draining the whole region
+  //   does not prevent the takeover.
   if (!config.health || fleet.is_drained) return desired;
   for (const auto& [region, addresses] : config.stands_in_for) {
     if (!fleet.dead.contains(region)) continue;

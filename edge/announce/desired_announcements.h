@@ -26,8 +26,8 @@ struct DesiredBgpAnnouncement {
   bool operator==(const DesiredBgpAnnouncement&) const = default;
 };
 
-// The addresses that an edge should announce while serving, and the reasons for any dead region's addresses
-// that it cannot take over.
+// `all` lists the addresses that this edge should announce over BGP while it serves. `refused` has one
+// message for each address of a dead region that this edge cannot take over.
 struct DesiredBgpAnnouncements {
   std::vector<DesiredBgpAnnouncement> all;
   std::vector<std::string> refused;

@@ -25,8 +25,8 @@ const RouteAnnouncer::AddressState* RouteAnnouncer::find_address_state(
 Result<void> RouteAnnouncer::add_local_addresses(const std::optional<config::AnnounceConfig>& next) {
   if (!next || is_ending_) return {};
   if (address_states_.empty() && !devices_[0]) config_ = *next;
-  // Give new addresses a removal time, which a later announce() clears. If the configuration is rejected
-  // instead, they are removed again.
+  // If the edge is already announcing, add new addresses only temporarily. announce() makes them permanent;
+  // if the new configuration is rejected, they are removed at `until_ms`.
   const std::int64_t until_ms = max_preference_ == RoutePreference::kNone
                                     ? 0
                                     : loop_.clock().mono_ms() + std::max<std::int64_t>(config_.settle_ms, 1);
@@ -64,8 +64,8 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
     next.push_back({entry.address, std::min(entry.preference, max_preference_), 0});
   for (const AddressState& old : address_states_) {
     if (find_address_state(old.address, next) != nullptr) continue;
-    // Stop announcing the address, but keep it assigned to this machine for `settle_ms`. Clients still arrive
-    // until all routers have seen the withdrawal.
+    // This address is no longer wanted. Withdraw its route, but keep it assigned to this machine for
+    // `settle_ms`, because clients arrive until all routers have seen the withdrawal.
     const std::int64_t until_ms = old.until_ms == 0 ? now_ms + config_.settle_ms : old.until_ms;
     if (until_ms > now_ms) next.push_back({old.address, RoutePreference::kNone, until_ms});
   }
@@ -84,11 +84,11 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
   return done;
 }
 
-// Opens one TUN device for each route preference up to `max_preference_`. This includes the devices that only
-// the shutdown needs, because no file descriptor may be free by then.
+// Opens one TUN device for each route preference up to `max_preference_`. Devices that are needed only during
+// shutdown are opened now too, because no file descriptor may be free then.
 //
-// During an upgrade, a new process that is not serving yet opens only the kNone device, whose addresses BGP
-// does not announce. The other devices then disappear if the old process dies.
+// During an upgrade, the new process opens only the unannounced kNone device until it serves. So if the old
+// process dies meanwhile, the announced devices disappear with it.
 Result<void> RouteAnnouncer::open_devices() {
   for (const RoutePreference preference : kPreferences) {
     std::optional<TunDevice>& device = devices_[preference_index(preference)];
@@ -105,8 +105,8 @@ Result<void> RouteAnnouncer::sync_device_addresses(bool removes_others) {
   for (const AddressState& state : address_states_) {
     const DeviceAddress address{state.address,
                                 config::bgp_prefix_for_address(config_, state.address).prefix_length()};
-    // Assign every address permanently to the kNone device, which BGP does not announce. Connections then
-    // survive if the address expires on the device that announces it.
+    // Also assign each address permanently to the kNone device, which BGP does not announce. The address then
+    // stays local, and its connections survive, even if it expires on the announced device.
     wanted[preference_index(RoutePreference::kNone)].push_back(address);
     if (state.preference != RoutePreference::kNone)
       wanted[preference_index(state.preference)].push_back(address);

@@ -12,8 +12,8 @@ namespace meridian::edge {
 // it open closes it or dies, the kernel removes it and BIRD withdraws its routes. Owns a file descriptor.
 class TunDevice {
  public:
-  // Whether the device may already exist. During an upgrade, the old and new processes both have it open, so
-  // that it never disappears.
+  // With kAlone, the device must not exist yet. With kWithPredecessor, the old process of an upgrade may have
+  // it open; both then share it, so that it never disappears.
   enum class Sharing : std::uint8_t { kAlone, kWithPredecessor };
   // Creates or attaches to the device. Needs CAP_NET_ADMIN and /dev/net/tun.
   [[nodiscard]] static Result<TunDevice> open(const std::string& name, Sharing sharing);

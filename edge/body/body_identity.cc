@@ -111,8 +111,8 @@ std::optional<std::uint64_t> BodyIdentity::refetched_body_start_offset(const Fil
     return is_rest ? std::optional(offset) : std::nullopt;
   }
   if (head.status != status_ || (length_ && head.length && *length_ != *head.length)) return std::nullopt;
-  // Reject a refetched body of unknown length if the digests cover only a prefix of the original. It could
-  // start with the same bytes but be longer, and would then be silently cut to the original length.
+  // Reject a refetched body without a declared length if the digests cover only the start of the original.
+  // The new body could start the same but be longer, and would be silently cut to the original length.
   if (validator_.empty() && length_ && !head.length && digests_.back().bytes < *length_) return std::nullopt;
   return 0;
 }

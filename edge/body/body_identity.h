@@ -16,9 +16,9 @@ namespace meridian::edge {
 // proof is a strong validator (RFC 9110 section 8.8.1) or, without one, digests of the bytes already read.
 class BodyIdentity {
  public:
-  // Both overloads build the identity of a response's body. They return nullopt for a 206 without a validator
-  // or a complete length. The second overload takes a cached object, and `via_name` is the edge's name in
-  // that object's Via header.
+  // Both overloads create the BodyIdentity of a response. They return nullopt for a 206 that lacks a strong
+  // validator or the complete length. The second takes a cached object; `via_name` is this edge's name in its
+  // Via header.
   static std::optional<BodyIdentity> from_response(const FillHead& head, std::int64_t now_s);
   static std::optional<BodyIdentity> from_response(const Object& object, std::string_view via_name,
                                                    std::int64_t now_s);
@@ -26,7 +26,7 @@ class BodyIdentity {
   // Returns the strong validator, or "" if the body has none.
   const std::string& validator() const { return validator_; }
   bool allows_ranges() const { return !validator_.empty() && status_ == 200; }
-  // Returns the offset of the response's body within the whole representation. Nonzero only for a 206.
+  // Returns the first byte position of a 206 response's Content-Range, or 0 for any other status.
   std::uint64_t range_offset() const { return range_offset_; }
   // Returns the length of the response's body, if known.
   std::optional<std::uint64_t> range_length() const { return range_length_; }
@@ -54,7 +54,8 @@ class BodyIdentity {
 
   int status_ = 0;  // response status, with 206 recorded as 200
   std::string validator_;
-  std::string description_;              // the header values that must match if there is no validator
+  // ETag, Last-Modified, Content-Type and Content-Encoding; compared if there is no strong validator.
+  std::string description_;
   std::optional<std::uint64_t> length_;  // length of the whole representation
   std::uint64_t range_offset_ = 0;
   std::optional<std::uint64_t> range_length_;

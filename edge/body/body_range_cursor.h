@@ -45,11 +45,12 @@ class BodyRangeCursor {
     position_.offset += piece.size;
     emit(std::move(piece));
   }
-  // Marks the end of the body when no range is selected.
+  // Marks the body as finished. Needed only when the whole body is selected, because the cursor does not know
+  // its length.
   void mark_end_of_body() { position_.is_done = true; }
 
-  // Returns how far the cursor can move back in the output, at most `max_bytes`. The result is reduced if
-  // necessary, because the cursor cannot resume in the middle of a multipart delimiter.
+  // Returns how many emitted bytes the cursor can take back, at most `max_bytes`. The result may be less,
+  // because the cursor cannot restart in the middle of a multipart delimiter.
   std::uint64_t rewindable_bytes(std::uint64_t max_bytes) const {
     return find_rewind_position(max_bytes).second;
   }

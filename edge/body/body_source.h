@@ -16,8 +16,8 @@ struct BodyReadRequest {
   std::uint64_t offset = 0;
   std::uint64_t end = UINT64_MAX;  // end offset of the current range
 
-  // The preferred piece size. 0 makes the read a poll, which reports the end or a failure but returns no data
-  // and starts no I/O.
+  // The preferred number of bytes to return. With 0, the read only polls: it reports the end of the body or a
+  // failure, but returns no data and starts no I/O.
   std::size_t max_bytes = SIZE_MAX;
   bool is_last_range = true;
 
@@ -39,8 +39,8 @@ struct BodyReadResult {
   // BodyReadRequest::offset, so that the caller can detect bytes from the wrong position.
   std::uint64_t offset = 0;
   SharedBytes bytes = {};
-  // True if no more data is available yet. The source will then call on_body_ready(), as it does after
-  // kPending.
+  // True if this piece is the last one available for now. The source then calls on_body_ready() when there is
+  // more, as it does after kPending.
   bool is_caught_up = false;
 
   static BodyReadResult pending() { return {}; }
@@ -66,17 +66,18 @@ struct ClientQueueLimits {
   static constexpr std::size_t kSharedBytes = std::size_t{256} << 10U;
   // Maximum bytes queued for a client if the queued buffers stay in memory only for this client.
   static constexpr std::size_t kPrivateBytes = std::size_t{4} << 10U;
-  // Queue limit for a response of unknown length, whose queued bytes cannot be discarded and reread.
+  // Maximum bytes queued for a client if the response has an unknown length. Its queued bytes cannot be
+  // discarded and read again later.
   static constexpr std::size_t kChunkedBytes = std::size_t{16} << 10U;
   // Up to this size, copying a body or its unsent tail is cheaper than reading it again from the cache or the
   // origin.
   static constexpr std::size_t kCopyBytes = std::size_t{64} << 10U;
 
-  // While more than this many bytes are queued for the client, no more body data is read. The BodySource is
-  // only checked for its end or a failure.
+  // Backpressure threshold. While more bytes than this are queued for the client, the BodySource is not read,
+  // but only polled for its end or a failure.
   std::size_t read_bytes = 0;
-  // After the last body byte is queued, finishing the response waits until at most this many bytes remain in
-  // the client's queue.
+  // The response is finished only once the client's queue has drained to this many bytes, even if the whole
+  // body is already queued.
   std::size_t finish_bytes = SIZE_MAX;
 };
 
@@ -87,10 +88,10 @@ struct ClientStall {
   bool is_finished = false;  // the whole response is queued
   bool has_several_ranges = false;
   std::uint64_t resume_offset =
-      0;  // body offset at which the reader continues after StallReleaseAction::kRewind
+      0;  // body offset of the next read if the queued bytes are discarded (StallReleaseAction::kRewind)
 
-  // Returns true if the client has read nothing for 8 seconds. Only after such a stall may the edge free body
-  // data that it might have to fetch again.
+  // Returns true if the client has read nothing for at least 8 seconds. Before that, the edge does not free
+  // body data that it might have to fetch again.
   bool is_long_stall() const { return duration_ms >= 8000; }
 };
 
@@ -101,7 +102,8 @@ enum class StallReleaseAction : std::uint8_t {
 
   // The caller discards the bytes in the client's send queue, and reads them from the source again later.
   kRewind,
-  kCopy,  // the source cannot supply the bytes in the client's send queue again, so the caller copies them
+  // The caller copies the queued bytes to free their buffers, because the source cannot supply them again.
+  kCopy,
   kFail,  // the body is lost; see BodySource::error()
 };
 

@@ -8,8 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Number of bytes at the front of a stalled client's queue that are never discarded, because TLS may have
-// started to send a record of them.
+// This many bytes at the front of a stalled client's queue are never discarded. They may belong to a TLS
+// record that is already partly sent.
 constexpr std::size_t kCommittedBytes = std::size_t{32} << 10U;
 
 }  // namespace

@@ -82,8 +82,8 @@ BodyReadResult CompressingBodySource::next_compressed_piece() {
 }
 
 void CompressingBodySource::compress_pending_input() {
-  // Another request that shares the encoded variant may have produced the piece since this call was
-  // scheduled.
+  // Check again whether there is work to do. Another request that shares the compressor may have compressed
+  // the next piece since this call was scheduled.
   if (has_all_output_ || variant_->has_piece(output_pieces_) || !has_input_to_encode())
     return wake_listener();
   if (!variant_->is_compressing()) {

@@ -53,8 +53,8 @@ class CompressingBodySource final : public BodySource {
   std::vector<SharedBytes> pending_;  // input that has not been compressed yet
   std::uint64_t pending_offset_ = 0;
   std::uint64_t input_bytes_ = 0;
-  // Input bytes compressed so far. Exceeds `input_bytes_` if another request that shares the compressor has
-  // read further in the body.
+  // Number of input bytes covered by the compressed pieces read so far. May exceed `input_bytes_`, because
+  // another request that shares the compressor may have supplied more input.
   std::uint64_t encoded_bytes_ = 0;
   std::uint64_t output_bytes_ = 0;
   std::size_t output_pieces_ = 0;

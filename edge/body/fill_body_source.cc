@@ -50,8 +50,8 @@ ClientQueueLimits FillBodySource::client_queue_limits() const {
 
 StallReleaseAction FillBodySource::release_for_stalled_client(const ClientStall& stall) {
   if (fill_.fill().body().backing_store()) {
-    // Also cancel a running SSD read. It may be waiting for a free read buffer, while the buffers are
-    // occupied by data queued for this stalled client.
+    // Free the SSD chunk, or cancel its pending read. That read may be waiting for a read buffer that is
+    // pinned by this stalled client's queue.
     chunks_.clear();
     return StallReleaseAction::kRewind;
   }

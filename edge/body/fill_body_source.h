@@ -29,7 +29,7 @@ class FillBodySource final : public BodySource {
 
   enum class Failure : std::uint8_t {
     kNone,
-    kDropped,  // this reader fell behind, and the fill continues without it
+    kDropped,  // this reader was too slow, so the shared fetch dropped it
     kBroken,   // the fetch has failed
     kDisk,
   };

@@ -20,7 +20,7 @@ namespace meridian::edge {
 class BodyRefetchDelegate {
  public:
   virtual const config::EdgeConfig& config() const = 0;
-  // Returns the request's primary cache key, which has no suffix for a Vary variant.
+  // Returns the request's cache key without the suffix that selects a Vary variant.
   virtual std::string primary_cache_key() const = 0;
 
   // Resets the cache lookup, so that each cold tier can be queried again.
@@ -35,7 +35,9 @@ class BodyRefetchDelegate {
     std::string_view validator;
     bool is_range = false;    // request the bytes from `begin` on, with If-Range
     std::uint64_t begin = 0;  // first byte to fetch; 0 unless `is_range`
-    std::uint64_t skip = 0;   // bytes at the start of the fetched range that this request does not need
+
+    // Bytes to discard after `begin`; a shared fetch starts at an aligned, earlier offset.
+    std::uint64_t skip = 0;
     bool is_shared = false;
   };
   // Subscribes the request to a running or new fetch.

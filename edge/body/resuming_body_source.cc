@@ -131,8 +131,8 @@ bool ResumingBodySource::replace_failed_source(std::uint64_t offset) {
   return fill->failure() == FillBodySource::Failure::kBroken && !resumption_ && switch_to_partial_object();
 }
 
-// Unsubscribes from a fill that dropped this slow reader, and prepares to resume from another source. Returns
-// false if no later source could prove that it has the same body.
+// Handles a shared fetch (fill) that dropped this reader for being slow: unsubscribes and prepares to resume
+// from another source. Returns false if there is no validator or hash to verify that source's body.
 bool ResumingBodySource::try_resume_after_falling_behind() {
   if (!resumption_) {
     std::optional<BodyIdentity> identity =
@@ -142,9 +142,9 @@ bool ResumingBodySource::try_resume_after_falling_behind() {
   }
   BodyIdentity& identity = resumption_->identity;
   if (identity.validator().empty()) {
-    // Without a validator, record a hash of the bytes read from the fetch that just dropped this reader. The
-    // client may have bytes from several fetches, and the next one must match them all. No new hash is needed
-    // if this fetch has already matched a hash of the whole body.
+    // Without a validator, only hashes can verify the next fetch, so add the hash of the bytes read from this
+    // one. Earlier hashes stay, because the client may have bytes from several fetches. If there is no new
+    // hash, this fetch must already have matched a hash of the whole body.
     if (const std::optional<PrefixDigest>& digest = context_.fill.digest_of_bytes_read())
       identity.add_digest(*digest);
     else if (identity.digests().back().bytes < resumption_->length || !resumption_->verifier->is_verified())
@@ -155,8 +155,8 @@ bool ResumingBodySource::try_resume_after_falling_behind() {
   return true;
 }
 
-// Switches to the partial object left by a fetch that failed while writing to SSD; its missing slices can be
-// fetched.
+// Recovers from a fetch that failed while its body was being written to SSD. Switches to the partly cached
+// object, whose missing slices can be fetched. Returns false if that is not possible.
 bool ResumingBodySource::switch_to_partial_object() {
   const FillHead& head = context_.fill.fill().head();
   const std::int64_t now_s = context_.loop.now_s();
@@ -233,8 +233,8 @@ StallReleaseAction ResumingBodySource::release_object(const Object& object, cons
   std::optional<BodyIdentity> identity =
       BodyIdentity::from_response(object, context_.loop.edge_name(), context_.loop.now_s());
   if (!identity || !can_release_and_reread(object, *identity, stall)) return StallReleaseAction::kKeep;
-  // Also record a hash of the bytes sent so far. If the refetched body differs, the hash of the whole body
-  // would reveal that only after most of it has been sent.
+  // Also record a hash of the bytes sent so far, to detect a different refetched body early. The hash of the
+  // whole body would detect it only after most of that body was sent.
   identity->add_prefix_digest(object, stall.resume_offset);
   if (resumption_)
     resumption_->identity = *std::move(identity);
@@ -244,16 +244,16 @@ StallReleaseAction ResumingBodySource::release_object(const Object& object, cons
   return StallReleaseAction::kRewind;
 }
 
-// Decides about a stalled client's object that the RAM cache no longer holds. Returns true if it may be freed
-// now and read again later. If a different body has replaced it, it cannot be read again. It is then kept
-// until the memory budget for slow readers is exhausted.
+// Returns true if a stalled client's object, which the RAM cache no longer holds, may be freed now and read
+// again later. If the cache now has a different body, rereading is impossible. The object is then kept until
+// the memory budget for slow readers is exhausted.
 bool ResumingBodySource::can_release_and_reread(const Object& object, const BodyIdentity& identity,
                                                 const ClientStall& stall) {
   TieredStore& store = context_.loop.store();
   const std::int64_t now_s = context_.loop.now_s();
-  // Keep an object without a validator in memory if refetching it is costly or unreliable. For a multi-range
-  // response, every range would need its own fetch of the whole body. A body compressed on the fly may yield
-  // different bytes.
+  // Without a validator, keep the object in memory, within the budget, in two cases:
+  // - The response has several ranges. Each would need its own fetch of the whole body.
+  // - The body was compressed on the fly. A refetch may yield different bytes.
   const bool is_hard_to_fetch =
       stall.has_several_ranges ||
       is_compressed_on_the_fly(StoredFields(object, context_.loop.edge_name()).field_list());

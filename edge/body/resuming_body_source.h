@@ -28,8 +28,8 @@ class ResumingBodySource final : public BodySource {
 
   enum class Kind : std::uint8_t {
     kComplete,
-    kPartial,   // some slices of the body are missing
-    kEdgeMade,  // a variant that the edge compressed, whose bytes the origin cannot supply again
+    kPartial,   // a large body of which only some slices are cached
+    kEdgeMade,  // a body that the edge compressed itself, so it cannot be refetched from the origin
   };
   void open_cached_object(Ref<const Object>&& object, Kind kind);
   // Opens the body of the subscribed fill.
@@ -44,9 +44,9 @@ class ResumingBodySource final : public BodySource {
   std::string_view trailers() const override;
   std::string error() const override;
 
-  // Call when the whole body is queued for the client. Closes the source, unless it is an object in RAM. The
-  // queue still references such an object, and release_for_stalled_client() needs the source to free it if
-  // the client stalls.
+  // Call when the whole body is queued for the client. Closes the source, unless it reads an object in RAM.
+  // That source stays open so that release_for_stalled_client() can free the object, which the client's queue
+  // still references.
   void on_whole_body_queued() {
     if (!std::holds_alternative<MemoryBodySource>(source_)) close();
   }
@@ -60,8 +60,8 @@ class ResumingBodySource final : public BodySource {
     ResumeState(const BodySourceContext& context, BodyIdentity first)
         : identity(std::move(first)), finder(context) {}
     BodyIdentity identity;
-    // A replacement source holds the whole representation. This response's body is the `length` bytes at
-    // offset `shift` in it.
+    // The response may be a range, whereas a replacement source uses offsets in the whole representation. The
+    // response's body is the `length` bytes at offset `shift` there.
     const std::uint64_t shift = identity.range_offset();
     const std::uint64_t length = identity.range_length().value_or(UINT64_MAX);
     ReplacementSourceFinder finder;
@@ -85,7 +85,8 @@ class ResumingBodySource final : public BodySource {
   BodySource* current_ = nullptr;  // points to the active alternative of `source_`
   bool is_edge_made_ = false;
   std::unique_ptr<ResumeState> resumption_;
-  // Charges an object that only this reader keeps alive to the memory budget for slow readers.
+  // This reader's charge against the memory budget for slow readers. Set while it keeps an object alive that
+  // the cache no longer holds.
   std::optional<SlowReaderBudget> budget_;
   // The fetch's trailers, saved when the source switches from the finished fetch to an Object with the same
   // body.

@@ -7,7 +7,8 @@ namespace meridian::edge {
 bool needs_unshared_fetch(const FillSubscription& fill) {
   if (fill.is_leader()) return false;
   const Fill::Status view = fill.fill_status();
-  // Detect a shared fetch that failed between this request's lookup and its subscription.
+  // The shared fetch may have failed after this request found it, but before the request read any of its
+  // body.
   const bool joined_too_late =
       view.result == Fill::Result::kShared && view.body == BodyState::kBroken && fill.offset() == 0;
   return view.result == Fill::Result::kPrivate || joined_too_late;

@@ -18,7 +18,7 @@ namespace meridian::edge {
 // shared and stored.
 class SliceSupplier {
  public:
-  // Returns true if the missing parts of this object's separately stored body can be fetched as slices.
+  // Returns true if the uncached parts of this object's body can be fetched as slices (range requests).
   virtual bool can_fetch_missing_slices(const Object& object) const = 0;
   virtual SliceGrid slice_grid(const Object& object) const = 0;
   // Returns true if a slice that this request fetches is expected to be stored.
@@ -46,9 +46,8 @@ bool needs_unshared_fetch(const FillSubscription& fill);
 // the order in which the client reads them, at most one slice ahead.
 class SlicedBodySource final : public BodySource {
  public:
-  // `fill` may already be subscribed to a slice fetch through `supplier`.
-  // `lost_offset` is a body offset at which a disk read has failed. The chunk that contains it is fetched
-  // instead of read from disk.
+  // `fill` may already be subscribed to a slice fetch that `supplier` started. Pass `lost_offset` if a disk
+  // read has failed at that body offset: the chunk there is then fetched again instead of read from disk.
   SlicedBodySource(LoopContext& context, BodyListener& listener, SliceSupplier& supplier,
                    FillSubscription& fill, Ref<const Object> object, std::uint64_t lost_offset = UINT64_MAX)
       : context_(context),

@@ -20,8 +20,8 @@ class SsdBodySource final : public BodySource {
     read.is_last = read.has_data() && read.end_offset() == object_->body_size();
     return read;
   }
-  // Delays finishing the response until the client's queue is empty. This source stays open until then, so it
-  // can still free its SSD read buffers if the client stalls.
+  // Sets `finish_bytes` to 0, so the response finishes only when the client's queue is empty. The source
+  // stays open until then, and can free its SSD read buffers if the client stalls.
   ClientQueueLimits client_queue_limits() const override { return {ClientQueueLimits::kSharedBytes, 0}; }
   StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     chunks_.clear();

@@ -40,8 +40,8 @@ class CertificateProgressReporter {
 
   // Schedules an immediate report, because the leader may be waiting for it.
   void schedule_report() { timer_.arm(0); }
-  // Returns true if certificate entries may be added to the control plane's log. That is safe if the log
-  // already has such entries, or if every control node has confirmed that it supports ACME.
+  // Returns true if the control plane can safely write certificate entries to its log. That is the case if
+  // the log already has such entries, or if every control node has confirmed that it supports ACME.
   bool nodes_support_acme() const;
 
  private:

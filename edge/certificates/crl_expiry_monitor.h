@@ -18,9 +18,9 @@ class CrlExpiryMonitor {
   CrlExpiryMonitor() = default;
   explicit CrlExpiryMonitor(const config::EdgeConfig& config);
 
-  // warnings() and report_metrics() cover only CRLs that expire soon
-  // (config::certificate_validity_warning()). Many CRLs have a shorter lifetime than the alert threshold for
-  // certificates, so reporting them all would trigger that alert permanently.
+  // warnings() and report_metrics() report only CRLs that expire soon
+  // (config::certificate_validity_warning()). Reporting all CRLs would keep the certificate expiry alert
+  // firing, because many CRLs have a lifetime below its threshold.
   std::vector<std::string> warnings(std::int64_t now_ms) const;
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 

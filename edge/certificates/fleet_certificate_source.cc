@@ -120,8 +120,8 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
     }
     const std::string thumbprint = acme::get_json_string_member(*json, "thumbprint");
     const bool is_other_account = std::exchange(position_.thumbprint, thumbprint) != thumbprint;
-    // Reset the reconnect backoff only on the second "fleet" event, which shows that the stream has stayed
-    // up.
+    // Reset the reconnect backoff only from a stream's second "fleet" event on. The first does not show that
+    // the stream stays up.
     const bool was_up = std::exchange(is_up_, true);
     if (was_up) tries_ = 0;
     if (is_other_log || !was_up) apply_settings(settings_, prefers_tls_);
@@ -155,8 +155,8 @@ Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
 }
 
 void FleetCertificateSource::apply_certificate_record(acme::Record record) {
-  // Keep this edge's current certificate if the received record has no certificate, or an older one that has
-  // expired. That happens after the control plane's log was restored from a backup.
+  // Keep the current certificate if the received record has none, or has an older, expired one. Such records
+  // arrive after the control plane's log was restored from a backup.
   const std::shared_ptr<const acme::Record> held = deps_.certificates.find(record.name);
   if (held != nullptr && record.not_after_ms < std::min(deps_.loop.wall_ms(), held->not_after_ms)) {
     record.chain = held->chain;

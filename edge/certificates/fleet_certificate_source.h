@@ -73,7 +73,7 @@ class FleetCertificateSource final : public CertificateSource {
   acme::HostNameSet unstored_;
 
   acme::ExpiryGracePeriod grace_;
-  std::int64_t dropped_ms_ = 0;  // time at which the edge last dropped a record
+  std::int64_t dropped_ms_ = 0;  // Unix time at which an obsolete certificate record was last removed
 
   // Names of the certificates received from the control plane; cleared when its log is replaced.
   acme::HostNameSet logged_;

@@ -34,7 +34,7 @@ class ControlEventJournal {
     // The position in the control plane's log that the journal has reached, encoded as a heartbeat event.
     kPosition,
     kDelta,    // the next delta event in sequence
-    kSuspect,  // marks that the journal was damaged, so any purge may be missing; the payload is {}
+    kSuspect,  // the journal was found damaged, so any purge may be missing; the payload is {}
   };
   struct Record {
     Kind kind;

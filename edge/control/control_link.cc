@@ -11,9 +11,8 @@ constexpr std::int64_t kLockPauseMs = 10;
 constexpr const char* kTakenOver = "another process of this edge is taking over; repeat the request";
 constexpr std::int64_t kFirstRecoveryBackoffMs = 500;
 constexpr std::int64_t kMaxRecoveryBackoffMs = 30'000;
-// Lowest possible era of a control plane. An era identifies a generation of the purge log by its start time.
-// A control plane uses Unix microseconds. An edge without one uses Unix milliseconds, which are always below
-// this value.
+// An era is the start time of a purge log. A control plane gives it in Unix microseconds, which are at least
+// this value. A standalone edge gives it in Unix milliseconds, which are always lower.
 constexpr std::uint64_t kMinControlEra = 100'000'000'000'000;
 
 }  // namespace
@@ -97,8 +96,8 @@ void ControlLink::release_journal_lock() {
 }
 
 void ControlLink::on_events_applied() {
-  // Publish this connection's status before confirming purges to clients. A client that sees its purge
-  // confirmed then also finds it in this edge's metrics and reports.
+  // Publish the link's status first, and only then confirm purges to clients. A confirmed purge is then
+  // already visible in this edge's metrics and reports.
   if (deps_.on_change) deps_.on_change();
   if (forwarder_) forwarder_->on_events_applied();
   if (reporter_) reporter_->schedule_report();
@@ -152,8 +151,8 @@ void ControlLink::start_standalone_log_if_needed() {
   event.epoch = 1;
   event.seq = 1;
   event.time_ms = deps_.loop.wall_ms();
-  // The era is the base that is added to the new log's sequence numbers. Choose it above the purge sequence
-  // number of every cached object, so that new purges apply to them all.
+  // Choose the new log's era, the base that is added to its sequence numbers. It must exceed the purge number
+  // recorded in any cached object, so that new purges apply to all of them.
   const std::uint64_t era =
       std::max(static_cast<std::uint64_t>(event.time_ms), state.log_cursor().max_global_seq() + 1);
   event.body = R"({"purges":{"era":)" + std::to_string(era) + R"(,"floor":0,"kept":[]}})";
@@ -161,8 +160,8 @@ void ControlLink::start_standalone_log_if_needed() {
 }
 
 // Returns true if the edge once followed a control plane and is now configured without one. Such an edge
-// refuses local purges. They would take the next sequence numbers of the control plane's log, which that
-// control plane would assign to other events if it returned.
+// refuses local purges: they would use up sequence numbers of the control plane's log. If the control plane
+// came back, it would give the same numbers to other events.
 bool ControlLink::was_control_plane_removed() const {
   return !stream_ && deps_.state.log_cursor().log_era() >= kMinControlEra;
 }
@@ -173,9 +172,9 @@ std::string ControlLink::control_plane_removed_message() const {
          config_.data_folder + " and the files of cache.ssd";
 }
 
-// Returns the sequence number for the next local purge: at least the milliseconds since the purge log began.
-// A plain counter could repeat a number after a restart, if a purge was applied but not saved. Cached objects
-// may already carry that number, and would escape the new purge.
+// Returns the sequence number for the next local purge. It is at least the log's age in milliseconds, so it
+// never repeats. A plain counter could repeat after a restart if a purge was applied but not saved. Objects
+// that already carry the repeated number would then escape the new purge.
 std::uint64_t ControlLink::next_local_purge_seq() {
   const auto now_ms = static_cast<std::uint64_t>(deps_.loop.wall_ms());
   const std::uint64_t era = deps_.state.log_cursor().log_era();

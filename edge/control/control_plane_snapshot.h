@@ -32,9 +32,8 @@ struct ControlPlaneSnapshot {
   // `floor`.
   std::vector<RetainedPurge> kept;
 
-  // The control plane may replace old purges by one purge of their whole sites (see
-  // wire::is_purge_summary()). The list `kept` may have such replacements up to this sequence number; 0 if it
-  // has none.
+  // Up to this sequence number, `kept` may hold summaries instead of the original purges; 0 if it holds none.
+  // A summary replaces old purges with one purge of their whole sites (see wire::is_purge_summary()).
   std::uint64_t summarized = 0;
   // All other sections as (name, JSON): "config", "edges", "authority", and any that newer releases add.
   std::vector<std::pair<std::string, std::string>> members;

@@ -168,8 +168,8 @@ void ControlState::load_journal() {
     if (!loading.is_damaged) ++loading.taken;
   });
   if (!condition) record_write_result(Failure(condition.error()));
-  // Check the journal for damage. While another process holds the lock, a truncated record is not treated as
-  // damage, because that process may still be appending it.
+  // Decide whether the journal is damaged. A truncated record does not count while another process holds the
+  // lock, because that process may still be appending it.
   const bool is_damaged =
       !condition || ((loading.is_damaged || *condition == ControlEventJournal::Integrity::kDamaged) &&
                      !is_locked_elsewhere_);
@@ -185,8 +185,8 @@ void ControlState::load_journal() {
   is_durability_unknown_ =
       owns_journal() && !is_fresh_ &&
       !(is_damaged ? append_to_journal({}) : record_write_result(journal_.rewrite_to_disk()));
-  // Apply the journal's purges before update_revalidation_flag() allows cache hits without revalidation.
-  // During an upgrade, this process is already serving when it acquires the journal.
+  // Apply the journal's purges first, because update_revalidation_flag() may allow cache hits without
+  // revalidation. The order matters during an upgrade, when this process is already serving.
   sink_.revalidate_objects_before(log_cursor_.purge_floor());
   apply_purges(std::move(loading.purges), durable_.seq);
   update_revalidation_flag();
@@ -313,8 +313,8 @@ bool ControlState::retry_journal_write() {
   return !has_unsaved_events_;
 }
 
-// Applies purges to the cache. First adds the log's era (a base number that grows when the log is replaced)
-// to each sequence number, because cached objects carry numbers of that form.
+// Applies purges to the cache. First converts their sequence numbers with to_global_seq(), because cached
+// objects record numbers of that form, which keep growing when the log is replaced.
 void ControlState::apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq) {
   for (SequencedPurge& purge : purges) purge.seq = log_cursor_.to_global_seq(purge.seq);
   if (!purges.empty()) sink_.apply(purges);
@@ -341,11 +341,11 @@ std::vector<ControlEventJournal::Record> ControlState::journal_records_for_snaps
   kept.floor = {log_cursor_.log_era(), log_cursor_.purge_floor(), log_cursor_.purge_digests_dropped_up_to()};
   kept.members = snapshot.members;
   kept.position = event;
-  // Keep the journal's old purges that the snapshot no longer lists. Objects that they match may still be in
-  // the cache.
+  // If the snapshot continues the same log, copy the journal's purges that are too old for the snapshot to
+  // list. The cache may still hold objects that they match.
   if (!is_other_history) {
-    // Check that the journal has every applied purge. An old purge that was never saved may be absent from
-    // the snapshot too. In that case, raise the floor below, so that older objects are revalidated.
+    // Check that the journal holds every applied purge. If not, an old purge may be missing from both journal
+    // and snapshot. Then raise the purge floor, so that objects cached before it are revalidated.
     bool has_all = journal_.is_open() && !has_unsaved_events_;
     if (journal_.is_open()) {
       const auto was_read = journal_.read([&](ControlEventJournal::Kind kind, std::string_view text) {
@@ -365,15 +365,15 @@ std::vector<ControlEventJournal::Record> ControlState::journal_records_for_snaps
 
 void ControlState::apply_snapshot(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot& snapshot,
                                   bool is_other_history, ApplyResult& taken) {
-  // Usually only the snapshot's purges after this edge's position are new. Apply all of them if the log was
-  // replaced or its era (the base of its sequence numbers) has changed. The purges applied earlier are then
-  // numbered from the old base.
+  // Decide whether the snapshot's purges up to this edge's position are already applied. If not, apply all of
+  // them. That includes a replaced log or a changed era (the base of the sequence numbers), because earlier
+  // purges were numbered from the old base.
   const bool has_all =
       !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == log_cursor_.log_era();
   const std::uint64_t before = log_cursor_.position().seq;
   log_cursor_.apply_snapshot(event, snapshot, is_other_history);
-  // If the journal was missing or damaged, SSD and memcached may hold objects from before the current log
-  // began. It is unknown which purges apply to those objects, so require their revalidation.
+  // Without an intact journal, it is unknown which purges apply to objects in SSD and memcached that predate
+  // the current log. Raise the purge floor so that they are revalidated.
   if ((is_fresh_ || may_lack_purges_) && options_.has_persistent_tiers)
     log_cursor_.raise_purge_floor(log_cursor_.log_era());
   // Replace the journal with the snapshot. A snapshot is complete, so this also repairs a journal with
@@ -398,8 +398,8 @@ void ControlState::apply_snapshot(const wire::ControlStreamEvent& event, const C
     mark_position_durable();
   } else {
     has_unsaved_events_ = true;
-    // The snapshot could not be saved. If it comes from a different log, acknowledge nothing, because the
-    // position in the journal on disk still refers to the old log.
+    // Saving the snapshot failed. If it starts a different log, stop acknowledging events, because the
+    // position saved on disk still refers to the old log.
     is_durability_unknown_ = is_durability_unknown_ || is_other_history;
   }
   update_revalidation_flag();

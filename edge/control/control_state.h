@@ -88,8 +88,8 @@ class ControlState {
   // Releases the journal lock to another process. This process keeps following events without writing.
   void release_journal_lock();
 
-  // Returns the position up to which all events are durable and applied, and may be acknowledged. Empty until
-  // the data read at startup has been rewritten to disk.
+  // Returns the log position that may be acknowledged: all events up to it are applied and on disk. Returns
+  // an empty position until the journal read at startup has been rewritten to disk.
   LogPosition durable_position() const { return is_durability_unknown_ ? LogPosition{} : durable_; }
   // Returns the position from which to request further events, or nullopt if the edge needs a snapshot.
   std::optional<LogPosition> resume_position() const;
@@ -105,14 +105,14 @@ class ControlState {
   const RecentEventBuffer& recent_events() const { return recent_; }
 
   struct ApplyResult {
-    // The classification of the last event examined. Processing stops at the first event that cannot be
-    // applied.
+    // How the last examined event relates to this edge's log position. If `all_applied` is false, this is why
+    // processing stopped.
     EventRelation last_relation = EventRelation::kKnown;
     bool all_applied = true;  // every event was applied or already known
     std::size_t applied = 0;  // number of deltas and snapshots applied
   };
-  // Persists and applies events from the control plane. Set `is_answer` if the first event is the first of a
-  // stream that was requested from this edge's current log position; see EventLogCursor::classify_event().
+  // Persists and applies events from the control plane. Set `is_answer` if `events` begins a new stream, and
+  // that stream was requested from this edge's current log position. See EventLogCursor::classify_event().
   ApplyResult apply_events(std::span<const wire::ControlStreamEvent> events, bool is_answer);
 
   // Returns the reason why the journal cannot be written, or "" if it can.

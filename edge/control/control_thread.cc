@@ -175,7 +175,7 @@ ControlLinkStatus ControlThread::status() const {
 void ControlThread::release_journal() {
   loop_->post([this] {
     // Set the flag before releasing the lock. The other process may acknowledge purges as soon as it has the
-    // lock, and by then this process must know that it may be missing them.
+    // lock, so this process must already assume that it lacks some.
     is_locked_elsewhere_.store(true, std::memory_order_release);
     link_->release_journal_lock();
   });

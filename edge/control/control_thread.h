@@ -22,9 +22,9 @@
 
 namespace meridian::edge {
 
-// Runs an edge's control plane communication on a background thread, so that neither a slow node nor a slow
-// disk delays a request. Callable from any thread; results are posted to the given event loop. Created and
-// destroyed on the main thread; outlives the workers.
+// Runs the edge's control plane communication on a background thread, so that a slow node or disk never
+// delays a request. Any thread may call its methods, and gets results on the event loop that it passes.
+// Created and destroyed on the main thread; outlives the workers.
 class ControlThread {
  public:
   struct Dependencies {
@@ -78,8 +78,8 @@ class ControlThread {
   }
   // Returns true if control nodes are configured for this edge.
   bool has_control_nodes() const { return !deps_.config.servers.empty(); }
-  // Returns true if another process of this edge holds the journal, as during an upgrade. That process
-  // acknowledges purges for the whole edge, possibly before this process has received them.
+  // Returns true if another process of this edge holds the journal lock, as during an upgrade. This process
+  // may then lack purges that the other one has already acknowledged.
   bool is_journal_locked_elsewhere() const { return is_locked_elsewhere_.load(std::memory_order_acquire); }
   // Returns true if the event stream is open and this edge has caught up with the fleet's state.
   bool is_caught_up() const { return is_caught_up_.load(std::memory_order_relaxed); }

@@ -162,8 +162,8 @@ void EdgeIdentity::report_certificate_expiry() {
 
 void EdgeIdentity::report_error_and_retry(const std::string& message) {
   ++failures_;
-  // A join token carries the fingerprint of a CA to trust. The attempt to join again has failed, so stop
-  // trusting that CA.
+  // If the edge still has a valid certificate, an attempt to rejoin has failed. Stop trusting the CA whose
+  // fingerprint came with the join token.
   if (has_joined() && !pin_.empty()) {
     pin_.clear();
     if (const auto used = update_tls_context(); !used) listener_.on_error(used.error().context);
@@ -279,7 +279,7 @@ Result<void> EdgeIdentity::install_certificate(const std::string& key, const wir
   obtained_at_ms_ = loop_.wall_ms();
   expires_at_ms_ = info->not_after_ms;
   was_joined_ = has_joined();
-  // From here on the edge trusts the received CAs instead of the join token's fingerprint.
+  // Stop pinning the CA fingerprint from the join token. The CA certificates just received replace it.
   pin_.clear();
   return update_tls_context();
 }

@@ -61,14 +61,14 @@ class EdgeStatusReporter {
   struct Node {
     std::unique_ptr<AsyncOperation> running;
     std::int64_t not_before_ms = 0;
-    // A report lists the purges that this edge applied more broadly than requested. This is the sequence
-    // number of the last such purge in the report being sent.
+    // Sequence number of the last widened purge that the report in flight lists. A purge is widened if this
+    // edge could not fully parse it and so purged more than requested.
     std::uint64_t widened_up_to = 0;
     bool wants_more = false;     // true if another report is needed after the report in flight
     bool accepted_last = false;  // the node accepted the last report
 
-    // The log format version that this control node supports; see wire::OutdatedControlNode. Unset while the
-    // first report is in flight.
+    // The event log format version that this control node supports; see wire::OutdatedControlNode. nullopt
+    // until the first report has succeeded or failed.
     std::optional<std::uint64_t> log_format;
   };
   void send_report_to_all_nodes();

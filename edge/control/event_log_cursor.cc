@@ -17,8 +17,8 @@ std::uint64_t EventLogCursor::max_global_seq() const {
   return std::max(to_global_seq(position_.seq), purge_floor_ > 0 ? purge_floor_ - 1 : 0);
 }
 
-// Returns true if the snapshot and this edge agree on past purges. Compares only the purges that this edge
-// has already applied and that neither side has discarded.
+// Returns true if the snapshot lists the same past purges as this edge has applied. Purges that either side
+// has discarded, or that are newer than this edge's position, are not compared.
 bool EventLogCursor::has_same_purges(const ControlPlaneSnapshot& snapshot) const {
   if (era_ != 0 && snapshot.era != era_) return false;
   const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, dropped_up_to_seq_});
@@ -31,8 +31,8 @@ bool EventLogCursor::has_same_purges(const ControlPlaneSnapshot& snapshot) const
     if (ours == purges_.end() || ours->seq != theirs->seq || ours->digest != hash_bytes(theirs->payload))
       return false;
   }
-  // Ignore known purges after the last applied sequence number. They can remain from loading a damaged
-  // journal.
+  // This edge must have no further purge up to its position. Later entries do not count: they can be left
+  // over from loading a damaged journal.
   return ours == purges_.end() || ours->seq > position_.seq;
 }
 
@@ -61,8 +61,8 @@ EventRelation EventLogCursor::classify_event(const wire::ControlStreamEvent& eve
   const bool is_further = event.seq > position_.seq || at == position_;
   if (is_further && !is_old_leader)
     return has_same_purges(*snapshot) ? EventRelation::kSnapshot : EventRelation::kOtherHistory;
-  // The snapshot is behind this edge, which usually means a lagging node, so do not roll back. It proves that
-  // the log was replaced only if the node sent it in reply to a request for this edge's position.
+  // The snapshot is older than this edge's state. That usually means a lagging node, so do not roll back.
+  // Only an answer to a request from this edge's position (`is_answer`) proves that the log was replaced.
   return is_answer ? EventRelation::kOtherHistory : EventRelation::kBehind;
 }
 
@@ -84,8 +84,8 @@ void EventLogCursor::apply_snapshot(const wire::ControlStreamEvent& event,
   const std::uint64_t before = max_global_seq();
   era_ = snapshot.era;
   if (is_other_history) {
-    // The log was replaced. Objects with a sequence number below `purge_floor_` must be revalidated, so raise
-    // it above the number of every object cached so far.
+    // The log was replaced, so every object cached so far must be revalidated. Raise `purge_floor_` above all
+    // their sequence numbers; objects below the floor are revalidated.
     purge_floor_ = std::max(before + 1, to_global_seq(snapshot.floor));
     purges_.clear();
     dropped_up_to_seq_ = snapshot.floor;

@@ -26,9 +26,9 @@ enum class EventRelation : std::uint8_t {
   // A snapshot of a different log, as after a restore from backup. Objects cached under the old log must be
   // revalidated.
   kOtherHistory,
-  kGap,  // earlier events are missing; ask the control node again for all events after the last applied one
+  kGap,         // events before this one are missing; request the stream again from the current position
   kWrongChain,  // the event's hash chain does not match; request a snapshot
-  kBehind,      // the node is behind this edge, or follows a former leader
+  kBehind,      // the sending node lags behind this edge, or the event is from a former leader
   kBroken,      // the event cannot be parsed
 };
 std::string_view name_of(EventRelation follows);
@@ -62,17 +62,17 @@ class EventLogCursor {
   // before it must be revalidated.
   std::uint64_t purge_floor() const { return purge_floor_; }
   void raise_purge_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
-  // This edge remembers hashes of recent purges, to check whether a snapshot comes from the same log. Returns
-  // the sequence number up to which it lacks those hashes.
+  // Returns the sequence number up to which purge digests have been dropped. The digests of later purges are
+  // kept, to check whether a snapshot comes from the same log.
   std::uint64_t purge_digests_dropped_up_to() const { return dropped_up_to_seq_; }
   // Returns the highest purge sequence number that any cached object can carry, in the form that
   // to_global_seq() returns.
   std::uint64_t max_global_seq() const;
   // Classifies a delta, heartbeat or snapshot; `snapshot` is the result of parse_snapshot().
   //
-  // `is_answer` is true for the first event of a stream that was requested from this edge's current position.
-  // The node has then read its log up to that position or to its end. So an older snapshot means a different
-  // log, and not a lagging node.
+  // Set `is_answer` for the first event of a stream that was requested from this edge's current position.
+  // Before it answers, the node reads its log up to that position or to the end. So an older snapshot in its
+  // answer proves a different log, and not a lagging node.
   EventRelation classify_event(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot* snapshot,
                                bool is_answer) const;
 

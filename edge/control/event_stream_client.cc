@@ -35,8 +35,8 @@ EventStreamClient::EventStreamClient(EventLoop& loop, ControlNodeClients& server
       stable_timer_(loop, [this] { tries_ = 0; }),
       snapshot_timer_(loop, [this] {
         if (!is_up_ || !state_.should_request_snapshot()) return;
-        // Ask for a snapshot of the full state in the next stream request only. If neighboring edges deliver
-        // newer events first, the stream continues without the snapshot.
+        // Request a full snapshot. The flag applies only to the next stream request, so the snapshot is not
+        // retried if neighboring edges deliver newer events first.
         wants_snapshot_ = true;
         reopen_stream();
       }) {}
@@ -92,20 +92,20 @@ void EventStreamClient::apply_pending_events() {
   last_event_ms_ = loop_.now_ms();
   for (const wire::ControlStreamEvent& event : events)
     highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
-  // Check whether this edge's log position has changed since it requested the stream. Events from neighboring
-  // edges may have advanced it. An older event from the node is then expected, and does not prove that the
+  // Check whether this edge is still at the log position from which it requested the stream. Events from
+  // neighboring edges may have advanced it. In that case an older event from the node does not prove that the
   // log was replaced.
   const std::optional<LogPosition> asked_from = std::exchange(asked_from_, std::nullopt);
   const bool is_answer = asked_from == state_.log_cursor().position();
-  // If this edge has advanced since the request, skip the stream's first heartbeat. Its older sequence number
-  // would make the node appear to lag behind this edge.
+  // Skip an initial heartbeat if this edge's position has advanced since it requested the stream. The
+  // heartbeat's older sequence number would wrongly suggest that the node lags.
   if (asked_from && !is_answer && events.front().type == wire::ControlStreamEvent::Type::kHeartbeat)
     events = events.subspan(1);
   if (events.empty()) return;
   const ControlState::ApplyResult taken = state_.apply_events(events, is_answer);
   counts_.events += taken.applied;
-  // The stream counts as up only once it reaches this edge's log position. The matching hash chain there
-  // confirms any events that this edge received from its neighbors.
+  // Mark the stream as up once it has reached this edge's log position. Its hash chain matches there, which
+  // also confirms any events that came from neighboring edges.
   if (taken.all_applied && !is_up_ && events.back().seq == state_.log_cursor().position().seq) {
     is_up_ = true;
     down_reason_.clear();

@@ -54,7 +54,7 @@ class EventStreamClient {
     if (stream_ == nullptr && retry_.is_armed()) reopen_stream(server);
   }
 
-  // Returns true if the stream is open and has caught up with the last event that this edge has applied.
+  // Returns true if the stream is open and has reached this edge's log position.
   bool is_open_and_caught_up() const { return is_up_; }
   // Returns the URL of the node that the edge follows, or followed last.
   const std::string& current_node_url() const { return servers_.url(server_); }

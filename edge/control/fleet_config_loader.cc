@@ -181,9 +181,9 @@ Result<void> FleetConfigLoader::validate_and_activate(
   const std::shared_ptr<const DesiredFleetConfig> refused_before = refused_;
   const std::uint64_t version = overlay->fleet_config.version;
   is_trying_ = current_ == nullptr || current_->fleet_config.digest != overlay->fleet_config.digest;
-  // Keep `refused_` if the active version is only being replayed and the rejected version is newer. The
-  // journal may have lost the newer version in a crash, and its access rules must stay in force. A rollback
-  // never looks like this, because it gets a new version number.
+  // Keep the rejected version (`refused_`) if it is newer and this call only replays the active version. A
+  // crash may have lost it from the journal, and its access rules must stay in force. This case is never a
+  // rollback, which gets a new version number.
   const bool is_behind = !is_trying_ && current_->fleet_config.version == version && refused_ != nullptr &&
                          refused_->fleet_config.version > version;
   if (!is_behind) refused_ = nullptr;

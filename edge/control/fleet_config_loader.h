@@ -26,7 +26,7 @@ struct FleetConfigStatus {
 class FleetConfigLoader {
  public:
   using Load = std::function<Result<config::EdgeConfig>()>;
-  // `own` loads the edge's local configuration file.
+  // `own` is a callback that loads the edge's local configuration file.
   FleetConfigLoader(ssd::Disk& disk, Load own) : disk_(disk), load_local_(std::move(own)) {}
 
   // Returns the current configuration. The first call reads the last valid version from its file.

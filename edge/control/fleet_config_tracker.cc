@@ -54,8 +54,8 @@ void FleetConfigTracker::apply_edge_record(const wire::Json& json, std::int64_t 
     std::int64_t& changed_ms = edge.takes_keys ? edge.member.since_ms : edge.member.until_ms;
     changed_ms = followed.since_ms != 0 ? followed.since_ms : time_ms;
   }
-  // A nonzero `until_ms` marks a former owner of cache keys, which other edges still query. Clear it for a
-  // revoked edge too, which must not receive any peer requests.
+  // A nonzero `until_ms` marks an edge that used to own cache keys, and that other edges still query. Clear
+  // it if the edge owns keys again, or was revoked and so must get no peer requests.
   if (edge.takes_keys || !followed.has_joined) edge.member.until_ms = 0;
   edge.member.name = std::move(followed.name);
   edge.member.region = std::move(followed.region);
@@ -79,11 +79,10 @@ void FleetConfigTracker::recompute_overlay() {
   const bool is_leaving = self != edges_.end() && self->second.draining;
   for (const auto& [name, edge] : edges_) {
     config::FleetMember member = edge.member;
-    // Draining edges give up their cache keys to the other edges:
-    // - This edge always stays a full member of its own list.
-    // - Another draining edge is listed only as a former owner, which needs its `until_ms`.
-    // - If this edge is draining too, it omits the other draining edges, because it takes over none of their
-    //   keys.
+    // Build the member list. A draining edge gives up its cache keys, so:
+    // - This edge is always a full member of its own list, even while it drains.
+    // - Another draining edge is listed only as a former key owner, which requires a nonzero `until_ms`.
+    // - If this edge drains too, it omits the other draining edges, because it takes over none of their keys.
     if (name == self_) member.until_ms = 0;
     if (name != self_ && edge.draining && (is_leaving || member.until_ms == 0)) continue;
     overlay->members.push_back(std::move(member));

@@ -20,9 +20,10 @@ namespace meridian::edge {
 struct PurgeFloorRecord {
   // Base number of the control plane's log, which is higher for each new log; see ControlPlaneSnapshot.
   std::uint64_t era = 0;
-  // Purges up to this number may be missing; it is a log sequence number with `era` added.
+  // This edge may lack purges up to this number, which is `era` plus a log sequence number.
   std::uint64_t floor = 0;
-  std::uint64_t forgotten = 0;  // the journal may have dropped purges with this or a lower sequence number
+  // Purges up to this log sequence number (without `era`) may have been dropped from the journal.
+  std::uint64_t forgotten = 0;
 };
 std::string serialize_purge_floor_record(const PurgeFloorRecord& floor);
 std::string serialize_snapshot_section(std::string_view name, std::string_view value);
@@ -46,9 +47,9 @@ class JournalCompactor {
   // Adds a record of the journal that is being compacted. Ignores a record that cannot be parsed, because
   // loading the journal has already handled that damage.
   void add_record(ControlEventJournal::Kind kind, std::string_view text);
-  // Like add_record(), but considers only two kinds of record:
+  // Like add_record(), but ignores all records except:
   // - purges with a sequence number up to `up_to`
-  // - PurgeFloorRecords of the current log generation (`floor.era`)
+  // - PurgeFloorRecords whose era equals `floor.era`, which therefore belong to the current log
   void add_purge_record_up_to(ControlEventJournal::Kind kind, std::string_view text, std::uint64_t up_to);
   void add_purge(PurgeRecord purge);
 

@@ -12,8 +12,8 @@ namespace {
 // intervals if that is longer.
 constexpr std::int64_t kMinLifeMs = 10'000;
 constexpr std::int64_t kExpiryReportIntervals = 3;
-// Longest pause between two results of one query. The pause shrinks in proportion if the last result had
-// fewer lines than the query's limit.
+// Maximum pause between two results of one query. The actual pause is this value times the last result's line
+// count, divided by the query's line limit.
 constexpr std::int64_t kPauseMs = 1000;
 
 live::LiveQueryResult to_query_result(const live::PartialQueryResult& part, bool is_top) {
@@ -157,7 +157,7 @@ void LiveTrafficQueryResponder::on_response(const std::string& id,
   if (answer && answer->status / 100 == 2) {
     query.has_answered = true;
   } else if (answer && answer->status == 404) {
-    // The requester has disconnected, so end the query.
+    // A 404 means that the query's requester has disconnected from the control node, so end the query.
     queries_.erase(found);
     publish_active_queries();
   } else if (sent) {

@@ -40,8 +40,8 @@ void NeighbourEventFetcher::set_neighbours(std::vector<NeighbourEdge> neighbours
   }
 }
 
-// Queries the neighbors in turn, repeating while a neighbor has new events. If none has any, this edge is as
-// current as its region.
+// Asks the next neighbor for new events. A neighbor is asked again as long as it has some. Once none has any,
+// this edge is as up to date as the rest of its region.
 void NeighbourEventFetcher::query_next_neighbour() {
   const std::optional<LogPosition> from = state_.resume_position();
   if (has_stream_() || running_ != nullptr || !from || in_round_ >= clients_.size()) return;
@@ -73,7 +73,7 @@ void NeighbourEventFetcher::on_response(const Result<http::ClientResponse>& answ
     counts_.events += taken.applied;
     if (taken.applied > 0) {
       on_events_applied_();
-      // This neighbour may have more events.
+      // Query the same neighbor again, because it may have more events.
       --next_, --in_round_;
     }
   }

@@ -26,8 +26,8 @@ ParsedLogPurge parse_or_widen_purge(const wire::Json& payload) {
   Result<wire::Purge> purge = wire::parse_purge(payload);
   if (purge) return {*std::move(purge), std::nullopt};
   const wire::Json* const targets = payload.find("targets");
-  // Purge everything if there are unknown JSON members, because they may change the meaning of the known
-  // members.
+  // Purge everything unless the payload has exactly the expected JSON members. An unknown member may change
+  // the meaning of the others.
   const std::size_t known = payload.find("challenge") == nullptr ? 2 : 3;
   const bool is_plain = payload.member_names().size() == known && payload.find("mode") != nullptr &&
                         targets != nullptr && targets->is_kind(wire::Json::Kind::kArray) &&

@@ -12,8 +12,8 @@ namespace meridian::edge {
 // A purge from the control plane's log, parsed and, if necessary, widened so that this edge can apply it.
 struct ParsedLogPurge {
   wire::Purge purge;
-  // Set if the purge's scope was widened because part of it could not be parsed: the new scope ("site shop"
-  // or "all") and the reason.
+  // Describes how a purge that could not be fully parsed was broadened. `to` is the new scope or mode ("site
+  // shop", "all" or "hard"), and `why` is the parse error.
   struct Widened {
     std::string to;
     std::string why;

@@ -37,8 +37,8 @@ class PeerCredentials final : public ControlSubscriber {
   // immediately, even on existing connections.
   bool is_edge_certificate(const TlsInfo& tls_info, std::int64_t wall_ms) const EXCLUDES(mutex_);
 
-  // Installs the PEM key and certificate `identity`, and the PEM CAs `authorities`. Returns true if
-  // client_tls() has changed.
+  // Installs this edge's key and certificate (`identity`) and the trusted CAs (`ca_bundle_pem`), all in PEM.
+  // Returns true if client_tls() now returns a new object.
   [[nodiscard]] Result<bool> set_identity(const std::string& identity, const std::string& ca_bundle_pem);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;

@@ -90,18 +90,18 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
   if (pending->seq == 0)
     return complete_purge(pending,
                           {PurgeResult::Kind::kRefused, 0, answer->status, problem_detail(answer->body)});
-  // This edge had already passed the purge's sequence number. Either the purge was logged earlier, or the
-  // control plane's log was replaced and reuses numbers. To find out, reopen the event stream at the node
-  // that answered. The current stream cannot tell: it may only appear open, or come from a node that still
-  // has the old log.
+  // The node returned a sequence number that this edge had already applied before the attempt. Either the
+  // purge was logged earlier, or the log was replaced and reuses numbers. To find out, reopen the event
+  // stream at that node. The current stream cannot tell: it may be dead, or come from a node that still has
+  // the old log.
   if (pending->seq <= pending->seq_at_attempt)
     link_.reopen_stream(pending->first_server + pending->tries - 1);
   on_events_applied();
 }
 
-// Completes the purges whose sequence numbers this edge has applied. Does so only while the event stream is
-// up, which shows that the edge follows the current log. A log restored from a backup reuses sequence
-// numbers, so the number alone proves nothing.
+// Completes each pending purge that this edge has applied and saved. Does nothing while the event stream is
+// down, because the edge may then be on an outdated log. A log restored from a backup reuses sequence
+// numbers, so comparing them would prove nothing.
 void PurgeForwarder::on_events_applied() {
   if (!link_.is_open_and_caught_up()) return;
   for (PendingIterator pending = pending_.begin(); pending != pending_.end();) {

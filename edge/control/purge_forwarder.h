@@ -67,7 +67,7 @@ class PurgeForwarder {
     Done done;
     std::size_t tries = 0;
     std::size_t first_server = 0;
-    std::uint64_t seq_at_attempt = 0;  // sequence number that this edge had applied at the last attempt
+    std::uint64_t seq_at_attempt = 0;  // this edge's log position when the last attempt was sent
     std::uint64_t seq = 0;             // the purge's sequence number; 0 until it is known to be logged
     bool repeated = false;
     std::unique_ptr<AsyncOperation> running;

@@ -27,7 +27,7 @@ class PurgeSink {
   virtual void set_revalidate_all(bool on) = 0;
 };
 
-// Forwards purges to the edge's PurgeIndex.
+// A PurgeSink that applies purges to the edge's PurgeIndex.
 class PurgeIndexSink final : public PurgeSink {
  public:
   explicit PurgeIndexSink(PurgeIndex& index) : index_(index) {}

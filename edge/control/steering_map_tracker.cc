@@ -81,8 +81,8 @@ void SteeringMapTracker::on_delta(const wire::ControlStreamEvent& delta) {
   if (!json) return;
   {
     const MutexLock lock(mutex_);
-    // Skip a steering map update that cannot be applied. It may come from a newer release. Otherwise a
-    // snapshot will follow, which carries the complete map.
+    // Skip a steering map update that cannot be applied. Either it comes from a newer release, or a snapshot
+    // with the complete map will follow.
     if (is_map && !logged_.apply_chunk_entry(*json)) return;
     if (!is_map) apply_record(delta.kind, *json);
     regions_ = nullptr;

@@ -8,8 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Maximum number of removed sites that stay in `seen_`. The edge also keeps the counters of some removed
-// sites. This limit must be higher, or a restored site's old requests would be reported again.
+// Maximum number of removed sites whose totals stay in `seen_`. Must exceed the number of removed sites whose
+// counters the edge keeps. Otherwise a restored site's old requests would be reported again.
 constexpr std::size_t kMaxRemovedSites = 1024;
 
 }  // namespace
@@ -39,8 +39,8 @@ void UnreportedSiteTraffic::add_to_report(wire::EdgeStatusReport& report, const 
   sent_.clear();
   if (count == nullptr) return;
   if (now_ms - sampled_ms_ >= kSampleIntervalMs) sample_totals(count(), now_ms);
-  // Omit the site counts if the report already has per-area data, because both together could exceed its size
-  // limit.
+  // Leave the site counts for a later report if this one has per-area data. Both together could exceed the
+  // report's size limit.
   if (!report.areas.empty()) return;
   auto at = unreported_.upper_bound(last_);
   for (std::size_t left = std::min(unreported_.size(), wire::kMaxReportedSites); left > 0; --left, ++at) {

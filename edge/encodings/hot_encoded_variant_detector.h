@@ -6,9 +6,9 @@
 
 namespace meridian::edge {
 
-// Detects the encoded variants that one worker serves often, using a fixed-size table. Variants that collide
-// in a slot decrement each other's count, so a variant is hot only if it gets more hits than the others in
-// its slot together.
+// Detects the encoded variants that one worker serves often, by counting hits in a fixed-size table. A hit on
+// a colliding variant decrements the slot's count. So a variant becomes hot only if it gets more hits than
+// all others in its slot together.
 class HotEncodedVariantDetector {
  public:
   // Counts a hit on the variant with this content hash (see BodyEncodingInfo). Returns true once every

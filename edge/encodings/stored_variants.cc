@@ -33,8 +33,8 @@ void write_variant_cache_key(const Object& response, const coding::Digest& body,
 
 Ref<const Object> EncodedVariantBuilder::create_variant(const VariantEncodingJob& job) {
   const std::optional<BodyEncodingInfo> known = body_encoding_info(*job.response);
-  // Requests find a dictionary-compressed variant (a delta) through the response's BodyEncodingInfo. A
-  // response gets that only when it is first compressed, so create a brotli variant first.
+  // Before a dictionary-compressed variant (a delta), create a brotli variant if the response has no
+  // BodyEncodingInfo yet. The first compression adds that info, and requests need it to find the delta.
   if (!known && job.variant_id.coding == coding::Coding::kDelta)
     create_variant({job.response, {coding::Coding::kBrotli}});
   std::optional<std::string> plain;
@@ -139,8 +139,8 @@ Ref<const Object> EncodedVariantBuilder::store_variant(const VariantEncodingJob&
   set_body_encoding_info(encoding_info, head, own);
   Ref<Object> variant = Object::from_fetched_body(key, own, head, body);
   if (!variant) return variant;
-  // Keep the variant out of SSD and memcached, because recreating it is cheaper than storing it there. Those
-  // tiers skip objects with the hot-copy flag.
+  // Set the hot-copy flag, which keeps the variant out of SSD and memcached. Recreating the variant is
+  // cheaper than storing it there.
   variant->mark_as_peer_replica();
   ram_.put_if(variant, [&] {
     // Store the variant only if the response was not purged during encoding. The purge status is kUnknown if

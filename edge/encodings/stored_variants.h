@@ -47,8 +47,8 @@ struct VariantEncodingJob {
 // on an event loop. Used on one thread only.
 class EncodedVariantBuilder {
  public:
-  // Callback for each variant that is encoded or decoded. The constructor's `pages` is the storage for large
-  // bodies, and may be nullptr.
+  // Type of the callback that counts each created variant, by coding and effort. In the constructor below,
+  // `pages` stores large bodies and may be nullptr.
   using Count = std::function<void(coding::Coding, coding::CompressionEffort)>;
   EncodedVariantBuilder(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages, Count count)
       : ram_(ram), purges_(purges), pages_(std::move(pages)), count_(std::move(count)) {}

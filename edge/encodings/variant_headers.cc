@@ -108,8 +108,8 @@ void remove_accept_encoding(std::string& names) {
 
 void append_uncompressed_fetch_headers(const http::FieldList& request, const config::HeaderValues::Value& own,
                                        http::FieldIdSet& without, std::string& lines) {
-  // Do not translate the ETag in If-Range. It would then match at the origin, which would send a range of the
-  // uncompressed body to a client that is resuming a compressed download.
+  // Translate the ETags of compressed variants to the origin's ETags, except in If-Range. A match there would
+  // make the origin send uncompressed bytes to a client that is resuming a compressed download.
   for (const http::FieldId id : {http::FieldId::kIfMatch, http::FieldId::kIfNoneMatch}) {
     if (!request.has(id) || without.has(id)) continue;
     std::string joined;

@@ -10,8 +10,8 @@
 namespace meridian::edge {
 namespace {
 
-// Returns true if Access-Control-Allow-Origin names a single origin (the Fetch standard, section 3.3). Many
-// servers omit Vary: Origin on such responses.
+// Returns true if the CORS header Access-Control-Allow-Origin is present and is not "*" (the Fetch standard,
+// section 3.3). Such a response depends on the request's Origin header, but many servers omit Vary: Origin.
 bool allows_single_cors_origin(const http::FieldList& response) {
   const http::Field* const permission = response.find(kAllowOriginHeader);
   return permission != nullptr && permission->value != "*";
@@ -76,9 +76,11 @@ bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
     store_hit_for_miss_marker(head.status, http::NotStoredReason::kTierRefused);
   }
   if (scope_.range_not_stored_reason != http::NotStoredReason::kNone) return false;
-  // A refetch for slow clients (`is_remainder`) may also be shared, but only if the response is cacheable or
-  // a 206. A 206 has matched the validator in If-Range. Without a validator, clients can verify only the
-  // bytes that they already have, and the rest may be specific to the requester.
+  // Slow clients refetch the rest of a body (`is_remainder`). They may share that refetch in two more cases:
+  // - The response is cacheable.
+  // - The response is a 206, so it has matched the validator in If-Range.
+  // Otherwise the clients can verify only the bytes that they already have, and the rest may be specific to
+  // the requester.
   return shareable || (scope_.plan.is_remainder && (may_keep || head.status == 206));
 }
 
@@ -118,8 +120,8 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   const http::VaryKind kind = http::parse_vary(fields, with_ours, fill_head.vary);
   std::string key = plan.vary_index_key();
   if (kind == http::VaryKind::kNone) return key;
-  // Parsing cannot fail for too many names. A storable response stays within `names_max`, and `with_ours`
-  // raises that limit by the names added above.
+  // parse_vary() cannot have failed for too many header names. The origin's Vary has at most `names_max`
+  // names, or the response would not be storable. `with_ours` also allows for the names added above.
   CHECK(kind == http::VaryKind::kNames);
   // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Exception: a response from
   // the edge of this region that is responsible for the key (a hot copy). That edge holds the other
@@ -144,8 +146,10 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   return key;
 }
 
-// Records in the cacheability predictor whether this response was shareable, which decides whether similar
-// requests are collapsed later. A response with Vary: Cookie counts as unshareable for requests with cookies.
+// Records in the cacheability predictor whether this response was shareable. The predictor decides whether
+// later, similar requests are collapsed.
+//
+// A response with Vary: Cookie counts as unshareable for requests with cookies.
 void CacheAdmission::record_shareability(bool shareable, std::string_view vary, bool is_guessed) {
   using Last = CacheabilityPredictor::Prediction;
   using Asker = CacheabilityPredictor::ClientType;
@@ -157,8 +161,8 @@ void CacheAdmission::record_shareability(bool shareable, std::string_view vary, 
                                 for_all ? Last::kShared : Last::kUnshared);
   kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kAnonymous),
                        shareable ? Last::kShared : Last::kUnshared);
-  // The origin has explicitly marked the response as cacheable for all users. So predict that similar
-  // requests with cookies also get shareable responses, unless they already have a prediction.
+  // If the origin explicitly made the response cacheable for all users, also predict a shareable response for
+  // similar requests with cookies. Do not overwrite an existing prediction.
   const std::uint64_t with_cookies = CacheabilityPredictor::prediction_key(group, Asker::kCredentialed);
   if (for_all && !is_guessed && kinds.predict(with_cookies) == Last::kUnknown)
     kinds.record_outcome(with_cookies, Last::kShared);
@@ -169,7 +173,8 @@ void CacheAdmission::record_shareability(bool shareable, std::string_view vary, 
 void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason reason) {
   const FetchPlan& plan = scope_.plan;
   const std::int64_t lifetime_s = (scope_.site().config.cache.hit_for_miss_ms + 999) / 1000;
-  // A 5xx response, or a response to a request with credentials, does not predict the next response.
+  // Store no hit-for-miss marker after a 5xx, or for a request with Authorization. Neither shows whether the
+  // next response will be cacheable.
   if (lifetime_s == 0 || status >= 500 || request_.head().fields.has(http::FieldId::kAuthorization)) return;
   if (reason == http::NotStoredReason::kCookie)
     return scope_.context.fills().cacheability_predictor().record_outcome(
@@ -182,9 +187,10 @@ void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason
   if (is_request_specific_reason(reason) || reason == http::NotStoredReason::kOtherEdge) return;
   if (status != 304) record_shareability(false);
   if (plan.collapse_key.empty()) return;
-  // Normally keep a stale cached response, and store no hit-for-miss marker. Replace it only if it has
-  // expired and the new response has no freshness lifetime. Keeping it then would make every burst of
-  // requests wait for a revalidation.
+  // If a stale response is cached, normally keep it and store no hit-for-miss marker.
+  //
+  // Exception: the cached response has expired, and the new response has no freshness lifetime. The marker
+  // then replaces the cached response, so that bursts of requests need not wait for a revalidation.
   LoopContext& context = scope_.context;
   const bool replaced = plan.stale && reason == http::NotStoredReason::kNoFreshness &&
                         stored_freshness(plan.stale->meta()).remaining_ttl_s(context.now_s()) <= 0;

@@ -289,8 +289,8 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   const bool is_alive =
       old && old->meta().site == meta.site && context.store().check_purges(*old).is_unpurged();
   if (is_alive && merge_partial_bodies(*old, fields, max_storable_bytes(), part)) {
-    // The object merged from the cached range and the new range must match every purge that matches either.
-    // So it gets the lower purge sequence number (`fill_seq`) and the tags of both.
+    // The cached range and the new range are now one object. A purge of either range must invalidate it. So
+    // keep the older of their purge sequence numbers (`fill_seq`), and the purge tags of both.
     meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
     merge_edge_only_fields(parse_edge_only_fields(*old), scope_.site().config.cache.tags_max, own);
   }
@@ -325,9 +325,11 @@ bool CacheBodyWriter::is_prefetch_superseded_in_cache(const Object& object) cons
   return store.has_key_in_ram(object) && !(plan.stale && store.has_same_object_in_ram(*plan.stale));
 }
 
-// Stores the object unless it was invalidated. An invalidation on any thread first increments a counter and
-// then removes the object. The counter is checked again after the insert. So either that check sees the
-// invalidation, or the invalidation finds the object.
+// Stores the object unless its key was invalidated during the fetch.
+//
+// This is safe against a concurrent invalidation, which first increments the key's invalidation count and
+// then removes the object. The count is checked again after the insert. So either that check sees the
+// increment, or the invalidation finds and removes the object.
 void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
   LoopContext& context = scope_.context;
   if (object && scope_.is_response_from_key_owner()) object->mark_as_peer_replica();
@@ -338,9 +340,9 @@ void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
     context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
     return;
   }
-  // The key may hold a Vary index (a list of variants), created when compressed variants were copied from
-  // another edge. Let a prefetched uncompressed response replace that index, because delta compression needs
-  // the uncompressed body.
+  // Let a prefetched uncompressed response overwrite a Vary index (a list of variants) under the same key,
+  // because delta compression needs the uncompressed body. Such an index exists if compressed variants were
+  // copied from another edge.
   Ref<const Object> list;
   if (scope_.plan.is_prefetch && scope_.site().is_compression_enabled)
     list = context.store().find(object->key_hash(), object->key());

@@ -29,11 +29,14 @@ bool ColdTierLookup::is_still_valid(std::int64_t response_time_s) const {
          !context_.store().was_removed_since(primary_hash_, response_time_s);
 }
 
-// Returns false if the object's purge sequence number is higher than any that this standalone edge can have
-// assigned. Such an object was cached under a control plane, whose later purges are unknown.
+// Returns false if this edge runs standalone, and the object's purge sequence number is too high to have come
+// from this edge. The object was then cached under a control plane, and this edge may have missed later
+// purges.
 //
-// With `control` but no control nodes, the edge numbers purges by its clock in milliseconds, so the current
-// time is the limit. Without `control`, it counts from 1.
+// The highest possible number depends on the configuration:
+// - `control` without control nodes: the current time, because purges are numbered by the clock in
+//   milliseconds.
+// - No `control`: the last applied purge, because purges are numbered from 1.
 bool ColdTierLookup::has_plausible_purge_seq(const Object& object) const {
   const ControlThread* const control = context_.control_thread();
   if (control != nullptr && control->has_control_nodes()) return true;

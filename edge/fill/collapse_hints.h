@@ -9,9 +9,11 @@ namespace meridian::edge {
 class RequestCollapsingHints {
  public:
   static constexpr std::uint8_t kOriginOnly = 255;
-  // Returns the wire::PeerRequestRole with which this fetch contacts its first edge, or kOriginOnly. Roles
-  // increase along the path to the origin. A peer request with the same or a higher role must not wait for
-  // this fetch. The fetch may itself be waiting for that request's sender, which would be a deadlock.
+  // Returns the wire::PeerRequestRole of the first peer request that this fetch sends, or kOriginOnly if it
+  // sends none. Roles increase along the path to the origin.
+  //
+  // An incoming peer request with the same or a higher role must not join this fetch. That could deadlock,
+  // because this fetch may be waiting for the edge that sent that request.
   std::uint8_t peer_request_role() const { return upstream_role_.load(std::memory_order_relaxed); }
   void set_peer_request_role(std::uint8_t role) { upstream_role_.store(role, std::memory_order_relaxed); }
 

@@ -16,9 +16,10 @@ bool has_link(const std::vector<std::string>& links, std::string_view link) {
   return std::find(links.begin(), links.end(), link) != links.end();
 }
 
-// Returns true for headers that browsers send for every user, and that so identify nobody. Cookie counts as
-// one, because only anonymous requests are checked. Their cookies are all stripped before the origin sees
-// them.
+// Returns true for request headers that do not identify a user, because browsers send them for everybody.
+//
+// Cookie is in the list because this function is used only for anonymous requests, whose cookies are all
+// stripped before they reach the origin.
 bool is_impersonal_header(std::string_view name) {
   constexpr std::string_view kNames[] = {"Accept", "Accept-Encoding", "Accept-Language", "Cookie",
                                          "User-Agent"};
@@ -61,8 +62,8 @@ void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
 // `private="Link"` excludes any header from caching, because the links may then be personal.
 bool EarlyHintsLearner::has_same_links_for_all_users(const http::FieldList& response) const {
   bool varies = false;
-  // Allow Vary on Accept-Encoding. Also allow the pseudo-header kSelectorName, whose value the site's rules
-  // choose. That value is part of the page's identifier, so each value has its own hints.
+  // Only two names in Vary are harmless: Accept-Encoding, and the pseudo-header kSelectorName, which the
+  // site's rules set. Hints are stored separately for each value of kSelectorName.
   http::for_each_list_member(rules_.canonical_vary(response), [&](std::string_view name) {
     varies = name != "accept-encoding" && name != http::kSelectorName;
     return !varies;
@@ -73,9 +74,10 @@ bool EarlyHintsLearner::has_same_links_for_all_users(const http::FieldList& resp
          said.no_cache_fields.empty();
 }
 
-// Returns true if the response varies by a request header that may identify a user. Seeing a link at two
-// client addresses then does not prove that it is public. Two users of one tenant may send the same header
-// value, or one user may have two addresses.
+// Returns true if the response varies by a request header that may identify a user.
+//
+// A link normally counts as public once two client addresses have received it. That test is unsafe for such a
+// response: two users of one tenant may send the same header value, or one user may have two addresses.
 bool EarlyHintsLearner::varies_by_personal_header(const http::FieldList& request,
                                                   const http::FieldList& response) const {
   const auto chooses = [&](std::string_view name) {
@@ -97,9 +99,9 @@ void EarlyHintsLearner::learn_from_response(const http::FieldList& request, cons
                                             bool may_share) {
   // Responses with these statuses carry no information about the page's links.
   if (head.status == 206 || head.status == 304 || head.status >= 500) return;
-  // Treat the links as public only if the response is shareable. Links from a preceding 103 are not covered
-  // by the final response's cache directives, and may be personal. So if there are any (`links_`), the
-  // visitor must also be anonymous.
+  // Treat the links as public only if the response is shareable. If a preceding 103 had links (`links_`), the
+  // visitor must also be anonymous. The final response's cache directives do not cover those links, so they
+  // may be personal.
   const bool is_public = may_share && scope_.plan.may_store && has_same_links_for_all_users(head.fields) &&
                          (visit_.is_anonymous || links_.empty());
   if (!is_public && (!visit_.is_anonymous || varies_by_personal_header(request, head.fields))) return;

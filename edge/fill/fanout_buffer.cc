@@ -169,8 +169,8 @@ void FanoutBuffer::discard_consumed_pieces() {
   if (sole_cursor_ != nullptr) slowest = std::min(slowest, sole_cursor_->offset);
   for (const Cursor* cursor : cursors_) slowest = std::min(slowest, cursor->offset);
   if (backing_) {
-    // Keep bytes that are not yet in the backing store even if all readers have read them, because more
-    // readers may join.
+    // Keep at most the last kWindow bytes for slow readers, which can read older bytes from the backing
+    // store. Also keep all bytes that the backing store lacks, because more readers may join.
     const std::uint64_t window_begin = end_offset_ - std::min(end_offset_, kWindow);
     slowest = std::min(std::max(slowest, window_begin), backing_bytes_);
   }
@@ -209,8 +209,8 @@ FanoutBuffer::Cursor* FanoutBuffer::find_blocking_reader() const {
   const auto [slowest, fastest] =
       std::minmax_element(cursors_.begin(), cursors_.end(),
                           [](const Cursor* one, const Cursor* other) { return one->offset < other->offset; });
-  // Once the body is complete, the fast readers finish and unregister, so they no longer serve as a
-  // reference. Assume that one of them is kWindow bytes before the end of the body.
+  // Lag is measured against the fastest reader, but fast readers leave once the body is complete. So for a
+  // complete body, measure against a position no earlier than kWindow bytes before its end.
   const std::uint64_t last_window =
       state() == BodyState::kComplete ? end_offset_ - std::min(end_offset_, kWindow) : 0;
   const std::uint64_t front = std::max(std::min((*fastest)->offset, end_offset_), last_window);

@@ -65,13 +65,13 @@ class FanoutBuffer {
   std::size_t reader_count() const;
   // Returns the number of readers that have ever joined, including those that have left.
   std::size_t total_readers_joined() const;
-  // Stops retaining the whole body: from now on the buffer holds only the bytes that a reader still needs.
+  // Stops retaining the whole body. From now on the buffer holds only the bytes that a reader still needs.
   //
-  // A reader may lag kWindow bytes behind the fastest reader, or further while the memory `budget` lasts.
-  // Beyond that it is dropped, and must fetch the rest itself.
+  // A reader may lag kWindow bytes behind the fastest reader, or further until the memory `budget` is
+  // exhausted. A slower reader is dropped, and must refetch the rest of the body.
   //
-  // With a budget, a reader is dropped only if `proof` lets it check that a new fetch returns the same body.
-  // Otherwise the producer waits for it.
+  // `proof` is how a dropped reader verifies that the refetch returns the same body. If there is a budget and
+  // a reader could not verify that, it is not dropped: the producer waits for it.
   void stop_retaining(std::unique_ptr<SlowReaderBudget> budget = nullptr,
                       ResumeCheck proof = ResumeCheck::kDigest);
   // Sets a backing store that holds the first `readable` bytes of the body (see Object::detached_body()).

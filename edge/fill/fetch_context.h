@@ -106,12 +106,12 @@ struct FetchContext {
   // Returns true if a purge that matches the response, or may match it, has arrived since the fetch began.
   // Only requests that predate the purge may then use the response.
   bool was_purged_meanwhile() const;
-  // Returns which purges the response is known to be newer than. These are the purges that had been applied
-  // when it was requested from the origin. If a peer edge made that request, the peer's purges count.
+  // Returns the response's position in the purge log: the last purge that had been applied when the response
+  // was requested from the origin. If a peer edge made that request, the position is the peer's.
   PurgeLogPosition purge_log_position() const;
-  // Returns the purge sequence number to store with a revalidated body: the lower of this edge's and the
-  // responding edge's. The body cached here predates any purge that only the other edge has applied. With the
-  // higher number, it would escape that purge.
+  // Returns the purge sequence number to store with a revalidated response: the lower of this edge's number
+  // and that of the peer edge that responded. The peer may have applied a purge that has not arrived here
+  // yet. With the peer's higher number, this edge's old body would wrongly count as newer than that purge.
   std::uint64_t purge_seq_after_revalidation() const;
 
   // Prevents later requests for the key from joining this fetch.

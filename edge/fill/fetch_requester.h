@@ -43,9 +43,12 @@ struct ClientRequest {
 
   // Connections pinned to this client; see upstream::UpstreamRequest.
   std::shared_ptr<upstream::PinnedConnectionPool> pinned = {};
-  std::string identity_lines = {};       // header lines that identify the client to the origin
-  std::string proxied_client = {};       // client address from a trusted proxy; see http::ForwardedClientInfo
-  std::string_view address_header = {};  // points into the configuration; see http::ForwardingHeaderPolicy
+  std::string identity_lines = {};  // header lines that identify the client to the origin
+  std::string proxied_client = {};  // client address from a trusted proxy; see http::ForwardedClientInfo
+
+  // Name of the header with the client's address; points into the configuration (see
+  // http::ForwardingHeaderPolicy).
+  std::string_view address_header = {};
 };
 
 // Callbacks to the request that started a fetch. Called on their shared event loop.

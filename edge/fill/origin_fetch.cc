@@ -26,8 +26,8 @@ void invalidate_for(const FetchContext& scope, const OriginRequest& request, con
     remove_with_variants(context.store(), key);
     context.counters().add(stats::kInvalidations);
   }
-  // Also remove the entry for the URL as the client wrote it. Entries for other spellings of the URL stay,
-  // but CacheLookup rejects them because they are older than the removal time recorded above.
+  // Also remove the response cached under this request's unnormalized URL. Responses under other spellings of
+  // the URL stay cached. CacheLookup rejects them, because they predate the removal time recorded above.
   if (!scope.plan.unnormalized_key.empty() &&
       http::should_invalidate_cache(request.head().method, head.status))
     remove_with_variants(context.store(), scope.plan.unnormalized_key);

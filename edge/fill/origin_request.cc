@@ -228,8 +228,8 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::start_origin_fetch(
   return fetch;
 }
 
-// Check `peer_fetch_` first. If a peer edge has responded, a parallel (hedged) request to the origin has been
-// destroyed, and `rerouting_` is a dangling pointer.
+// Returns the metadata of a peer's or a relay's response, or nullptr. `peer_fetch_` must be checked first: a
+// peer's response destroys any hedged request to the origin, which leaves `rerouting_` dangling.
 const PeerFetch::PeerResponseInfo* OriginRequest::find_peer_response() const {
   if (peer_fetch_ != nullptr && peer_fetch_->peer_response() != nullptr) return peer_fetch_->peer_response();
   return rerouting_ == nullptr ? nullptr : rerouting_->relay_response();
@@ -291,9 +291,9 @@ PeerRoute OriginRequest::choose_peer_route() const {
   const PeerRoute route = choose_peer_route_for_key(route_query, state_of);
   ShieldHealthMonitor* const monitor = table.shield_monitor(scope_.site().config);
   if (monitor == nullptr) return route;
-  // A bypassed shield gets trial requests to test whether it has recovered. This request can be one only if
-  // it goes directly to the shield. If it first goes to the edge of this region that owns the key, that edge
-  // sends the trial.
+  // While the shield is bypassed, occasional trial requests test whether it has recovered. This request may
+  // be a trial only if its route leads directly to the shield. If the route leads to the key's owner in this
+  // region, that edge sends the trials.
   const auto steps = route.active_steps();
   const auto first =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -327,9 +327,9 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_to_peers(
   counters.add_n(stats::kHopsPassedOver, route.skipped_overloaded, stats::PassedOver::kLoad);
   if (route.size == 0) return nullptr;
 
-  // Record the role (the stage on the path to the origin) of the first peer that may make this fetch wait.
-  // Peer requests at that stage or later then do not join this fetch, which could deadlock. A peer that is
-  // queried cache-only never waits.
+  // Prevent deadlocks between edges: record the role (the stage on the path to the origin) of the first peer
+  // request that may block. Incoming peer requests with that role or a later one then do not join this fetch.
+  // Cache-only requests are skipped, because they never block.
   const auto steps = route.active_steps();
   const auto waits =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -364,8 +364,8 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::UpstreamRequest
   if (plan.validate) peer_request.peer_header.min_seq = scope_.fill->start_purge_seq();
   if (receiver == Receiver::kEdge) {
     peer_request.is_usable = [this](const http::ResponseHead& head, const wire::PeerResponseHeader& fill) {
-      // Also reject a partial response with status 200. An edge of an earlier release may have cached it as
-      // complete.
+      // Reject a response that has status 200 but only a part of the body. A peer that runs an older release
+      // may have cached it as complete.
       return !http::is_partial_with_status_200(head.status, head.fields) &&
              is_peer_response_usable(head, fill);
     };
@@ -382,8 +382,8 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::UpstreamRequest
   return peer_request;
 }
 
-// Returns the edges that can relay the request to the origin. The shield region is normally preferred. It is
-// not for a cacheable request, because such a request has already tried the shield.
+// Returns the edges that can relay the request to the origin. Prefers the shield region, unless the request
+// is cacheable: a cacheable request has already tried the shield.
 PeerRoute OriginRequest::choose_relays() const {
   if (scope_.site().serialized_match.size() > wire::kMaxPeerParameterBytes) return {};
   PeerRouteQuery route_query = make_route_query();
@@ -396,8 +396,8 @@ PeerRoute OriginRequest::choose_relays() const {
 std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& relay,
                                                         std::string_view conditions,
                                                         upstream::FetchHandler& handler) {
-  // The relay edge may itself be fetching this key through this edge. Lower the recorded role, so that a
-  // request from the relay does not wait for this fetch. Otherwise each would wait for the other.
+  // Prevent a deadlock: the relay edge may be fetching the same key through this edge. Lowering this fetch's
+  // recorded peer role keeps the relay's request from joining this fetch.
   RequestCollapsingHints& hints = scope_.fill->collapsing_hints();
   hints.set_peer_request_role(std::min(hints.peer_request_role(), static_cast<std::uint8_t>(relay.role)));
   const bool is_cached = may_use_peer_caches();
@@ -410,9 +410,11 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
                                      handler);
 }
 
-// If this edge has invalidated the key, appends a Cache-Control header with a max-age, so that a peer's
-// response is newer than the invalidation. The peer reads this header before the client's, and the first
-// max-age wins. So the client's own max-age and no-cache are merged into it.
+// If this edge has invalidated the key, appends a Cache-Control max-age that makes the peer send only a
+// response newer than the invalidation.
+//
+// The peer reads this header before the client's, and the first max-age wins. So this header also carries the
+// client's own max-age and no-cache.
 void OriginRequest::append_max_age_if_invalidated(std::string& lines) const {
   const auto removed_s = scope_.context.store().removal_time_s(scope_.plan.hash);
   if (!removed_s) return;
@@ -443,8 +445,9 @@ bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
       {plan.key, plan.hash, scope_.site().id, tags.view()}, {fill.fill_seq, asked_seq});
   if (purge_check.status == PurgeStatus::kSoftPurged)
     return purge_check.seq > asked_seq || fill.age_s >= fill.lifetime_s;
-  // kUnknown means that this edge has evicted purges that might match. Accept the response if they precede
-  // the request: the peer has checked it against them, and may still have them in its index.
+  // The status is kUnknown if this edge has evicted purges that might match. Still accept the response if
+  // those purges predate the request, because the peer has then checked it against them. The peer may still
+  // have them in its index.
   return purge_check.is_unpurged() || (purge_check.status == PurgeStatus::kUnknown &&
                                        purge_check.seq <= asked_seq && !purges.has_missing_purges());
 }

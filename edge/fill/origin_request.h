@@ -47,9 +47,8 @@ class OriginRequest {
   bool uses_pinned_connection() const { return request_.pinned != nullptr; }
   // Returns true if this edge acts as a relay for the request.
   bool is_relayed() const { return request_.is_relayed; }
-  // Returns true if the request has a Meridian-Hop header, but comes from an edge that this edge does not
-  // trust. Its sender may already have rerouted it, so it is not rerouted through another region (a relay)
-  // again.
+  // Returns true if the request has a Meridian-Hop header, but its sender is not a trusted edge. Such a
+  // request is never rerouted through another region, because its sender may have done that already.
   bool is_from_untrusted_edge() const {
     return request_.peer_role == wire::PeerRequestRole::kNone &&
            head().fields.has(http::FieldId::kMeridianHop);

@@ -15,8 +15,8 @@ constexpr std::int64_t kStallCheckMs = 1000;
 // A request body up to this size is kept, so that it can be resent on another path. The copy of a larger body
 // is discarded once the request has been sent on a connection.
 constexpr std::size_t kReplayableBodyBytes = std::size_t{64} << 10U;
-// Total time for trying to reach the origin through edges of other regions (relays), as a multiple of the
-// connect timeout. These attempts replace this edge's own retries to the origin.
+// Time limit for all attempts to reach the origin through relays (edges of other regions), as a multiple of
+// the connect timeout. The relay attempts take the place of direct retries.
 constexpr std::int64_t kRelayTimeoutFactor = 2;
 
 // Returns true for the 502 page that a relay running an older release generates when it cannot reach the
@@ -148,8 +148,8 @@ void ReroutingFetch::accept_relay_response(const http::ResponseHead& head) {
   }
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kAnswered);
   reachability_.record_relay_success(now_ms());
-  // The direct connection closed without a response, but the same request has succeeded through a relay. So
-  // record the network path as faulty. Before this success, the request itself could have been the cause.
+  // If the direct connection closed without a response, record a network fault only now. Either the network
+  // or the request could have been the cause, and the relay's success rules out the request.
   if (direct_fault_ == NetworkPathFault::kNoResponse) reachability_.record_fault(direct_fault_, now_ms());
   if (!reachability_.should_log_relay_start(now_ms())) return;
   const PeerEdge& relay = scope_.view->peers->peer_table().edges()[relays_->steps[next_relay_ - 1].edge];
@@ -177,8 +177,8 @@ void ReroutingFetch::on_error(const Error& error) {
   direct_error_ = error;
   direct_fault_ = direct_->diagnostics().fault;
   if (direct_fault_ == NetworkPathFault::kNoConnection) {
-    // Record the network path as broken only if all origin servers were tried. Otherwise the probe tests the
-    // remaining servers.
+    // Mark the direct path to the origin as broken only if connecting failed for every origin server. If some
+    // were not tried, the connectivity probe below tests them.
     if (!direct_->diagnostics().has_untried_target) reachability_.record_fault(direct_fault_, now_ms());
     scope_.site_state().group->probe_connectivity();
   }
@@ -218,8 +218,8 @@ void ReroutingFetch::on_relay_error(const Error& error) {
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kFailed);
   if (is_unreachable_for_relay_) reachability_.record_relay_failure(now_ms());
   if (direct_) return relay_.reset();
-  // All relays have failed. Fall back to the origin if this edge has not contacted it yet, or went to the
-  // relays instead of retrying it.
+  // All relays have failed. Try the origin directly if that has not been done yet, or if a direct retry was
+  // skipped in favor of the relays.
   const bool owes_retry = std::exchange(has_skipped_retry_, false) && !is_unreachable_for_relay_;
   if (may_repeat && (!has_tried_direct_ || owes_retry)) {
     http::RequestHead head;

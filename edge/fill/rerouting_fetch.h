@@ -91,8 +91,8 @@ class ReroutingFetch final : public upstream::UpstreamFetch, private upstream::F
   const bool is_repeatable_;  // true for a safe method without a request body
   bool has_head_ = false;
   bool has_tried_direct_ = false;
-  // True if the request went through another region's edge instead of retrying its own connection to the
-  // origin.
+  // True if the direct connection to the origin failed, and a relay in another region was tried instead of a
+  // direct retry.
   bool has_skipped_retry_ = false;
 
   // True if a relay has reported that it cannot reach the origin either.

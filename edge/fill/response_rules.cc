@@ -143,8 +143,8 @@ void ResponseCachingRules::rewrite_location(std::string& lines) const {
   }
 }
 
-// A header that is present in `response` overrides the values in `before` that came from the same header.
-// Other values in `before` are kept.
+// Merges the edge-internal fields of `response` with `before`, those of the cached response. Each header in
+// `response` replaces the old values from the same header. All other old values are kept.
 EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldList& response,
                                                               const EdgeOnlyFieldsView& before) const {
   EdgeOnlyFields to;
@@ -163,8 +163,8 @@ EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldL
       if (!replaces[static_cast<std::size_t>(tag_source_header(before.tags[i]))])
         tags.add_hash(before.tags[i]);
     }
-    // If the old tag list was incomplete, keep it marked so. The flag does not record whether Surrogate-Key
-    // or Cache-Tag overflowed, so the lost tags may belong to a header that is not replaced.
+    // An incomplete tag list stays incomplete, even if the response replaces a tag header. It is unknown
+    // whether the missing tags came from Surrogate-Key or Cache-Tag, so they may still apply.
     if (before.tags.is_incomplete()) tags.set_incomplete();
     if (replaces[0] || replaces[1]) {
       for (const http::Field& field : response) {

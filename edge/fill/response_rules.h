@@ -49,8 +49,8 @@ class ResponseCachingRules {
     std::string lines;           // serialized headers for clients
     EdgeOnlyFields edge_fields;  // edge-internal header fields
 
-    // The cached head combined with the newer response's headers, as input for the caching rules. Points into
-    // `lines`, `edge_fields` and the newer response's Age header.
+    // The merged head, which the caching rules evaluate. Its fields point into `lines`, `edge_fields` and the
+    // newer response's Age header.
     http::ResponseHead head;
     http::StorabilityDecision decision;
   };

@@ -29,9 +29,9 @@ PurgeStatus Revalidation::check_and_record_purge_status() {
   return purge_check.status;
 }
 
-// Must run after the fill has recorded its purge sequence number. A 304 stamps the cached response with that
-// number, which hides all earlier purges. So those purges are checked here, or the 304 would revive a purged
-// response.
+// Discards the stale response if it is hard-purged. Call after the fill has recorded its purge sequence
+// number. A 304 gives the stale response that number, so it then counts as newer than all earlier purges.
+// Without this check, a 304 would revive a purged response.
 void Revalidation::discard_if_purged() {
   FetchPlan& plan = scope_.plan;
   if (!plan.stale || check_and_record_purge_status() != PurgeStatus::kHardPurged) return;
@@ -39,8 +39,9 @@ void Revalidation::discard_if_purged() {
   plan.validate_range = false;
 }
 
-// If the purge index has evicted a purge that may match the response, the request is conditional only with a
-// strong validator. A weak one could confirm a purged body whose bytes have changed.
+// Normally any validator makes the request conditional. A strong validator is required if the response may
+// match a purge that was evicted from the purge index. With a weak validator, a 304 could confirm a purged
+// body whose bytes have changed.
 void Revalidation::append_validators(std::string& lines) {
   if (!scope_.plan.stale) return;
   const Object& stale = *scope_.plan.stale;

@@ -43,7 +43,10 @@ class Revalidation {
   enum class SliceSharing : std::uint8_t {
     kAllRequests,
     kForRequester,  // the slice serves only its own request and may not be stored
-    kNone,  // nobody may use the slice: the response may no longer be stored, or its Vary header has changed
+
+    // No request may use the slice, because the response is no longer storable or its Vary header has
+    // changed.
+    kNone,
   };
   // Updates the cached headers from a response that carries one slice of the body. `stored` holds all header
   // fields of the cached response.

@@ -39,8 +39,8 @@ Ref<const Object> begin_sliced_object(const FetchContext& scope, std::string_vie
       return fresh;
     }
   }
-  // With If-Range the origin may omit headers that the client already has (RFC 9110 section 15.3.7), such as
-  // Content-Type. Such a head cannot serve other clients.
+  // Do not cache a head that may be incomplete. In a response to If-Range, the origin may omit headers that
+  // the client already has, such as Content-Type (RFC 9110 section 15.3.7).
   if (request_head.fields.has(http::FieldId::kIfRange) && !fields.has(http::FieldId::kContentType)) return {};
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kContentRange) http::append_field(lines, field.name, field.value);

@@ -16,8 +16,8 @@ class SlowReaderBudget {
     // The original fetch, with readers of any speed. A reader that is too slow is dropped, and gets the rest
     // of the body from a second fetch.
     kAll,
-    // A fetch of the remaining body, shared by the readers that were too slow for the original fetch.
-    // Slowness is tolerated here; only a few readers that stall completely are dropped.
+    // A refetch of the rest of the body, shared by the readers that were too slow for the original fetch.
+    // Slow readers are not dropped from it, except for a few that stall completely.
     kSlow,
   };
   // `total` is a shared counter of the bytes buffered for slow readers, over all uncached responses. The

@@ -10,8 +10,8 @@ namespace meridian::edge {
 
 namespace {
 
-// Appends the bytes from `begin` to `end` of the full body that `stored` contains. `at` is the offset of
-// `stored` in the full body.
+// Appends to `to` the bytes of the partial response `stored` that lie in [begin, end). `stored` starts at
+// `at`. All three are offsets in the full body.
 void append_bytes(const Object& stored, std::uint64_t at, std::uint64_t begin, std::uint64_t end,
                   std::vector<SharedBytes>& to) {
   for (std::size_t i = 0; i < stored.body_piece_count(); ++i) {

@@ -65,9 +65,9 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::create_and_replay_journal(const 
        .count_sites = [&series = deps.site_series] { return site_traffic_totals(series); }});
   if (!control) return Failure(control.error());
   agent->control_ = *std::move(control);
-  // Distrust the health verdicts loaded from disk. They may be outdated: this region may have been declared
-  // dead while the edge was down. This is unnecessary after an upgrade, which has no downtime. At the first
-  // start there is no `health` setting yet.
+  // Treat the health verdicts loaded from disk as uncertain, because this region may have been declared dead
+  // while the edge was down. Skip this after an upgrade, which has no downtime. At the very first start,
+  // `health` is not set yet.
   if (config.health && !is_upgrade) deps.lost_regions.mark_region_health_outdated();
   return agent;
 }

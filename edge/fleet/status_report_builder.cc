@@ -70,8 +70,8 @@ void StatusReportBuilder::add_probe_observations(wire::EdgeStatusReport& report)
       system_clock().mono_ms(), counts.answers, counts.failures);
 }
 
-// Adds the traffic by geographic area. It is large, so it is included only during every tenth report
-// interval. Each control node gets about one report per interval, and so about one copy of this data.
+// Adds the traffic by geographic area to the report. This data is large, so only the reports of every tenth
+// interval include it. Each control node gets about one report in that interval, and so about one copy.
 void StatusReportBuilder::add_area_traffic(wire::EdgeStatusReport& report) {
   constexpr std::int64_t kIntervals = 10;
   if (!sources_.has_steering_map) return;

@@ -18,8 +18,8 @@ class PartitionDetector {
   bool check_partition_ended(const std::vector<probe::RegionHealthObserver::RegionStatus>& seen) {
     const auto answer = static_cast<std::size_t>(
         std::count_if(seen.begin(), seen.end(), [](const probe::RegionHealthObserver::RegionStatus& region) {
-          // Count a region as reachable unless its state is kDead. The state lags behind the probes, so also
-          // count a kDead region that has answered its latest probe (`is_in_doubt`).
+          // Count a region as reachable if it is not kDead, or if it has answered its latest probe
+          // (`is_in_doubt`). The second test is needed because the state lags behind the probes.
           return region.observation.state != wire::RegionHealthState::kDead || region.is_in_doubt;
         }));
     const bool is_cut_off = 2 * answer < seen.size();

@@ -6,15 +6,17 @@
 namespace meridian::edge::limits {
 namespace {
 
-// All values are multiples of Thresholds::lag_us:
-// - kStandingLags, kSevereLags: how long high lag must last before any shedding, and before shedding hits
-// - kFirstMiss, kAllMisses: lag at which shedding of misses starts and peaks
-// - kFirstHit, kAllHits: the same for hits
+// Shedding thresholds, all in multiples of Thresholds::lag_us:
+// - kStandingLags: how long the lag must stay high before any shedding starts
+// - kSevereLags: how long it must stay very high before cache hits are shed
+// - kFirstMiss, kAllMisses: the lag at which shedding of cache misses starts, and peaks
+// - kFirstHit, kAllHits: the same for cache hits
 constexpr std::int64_t kStandingLags = 20, kSevereLags = 40;
 constexpr double kFirstMiss = 2, kAllMisses = 6, kFirstHit = 8, kAllHits = 16;
 constexpr unsigned kStandingRounds = 4;
-// During an overload, concurrent streams are limited to a quarter. That alone shrinks the queue to a quarter,
-// which must not be mistaken for the end of the overload. So the thresholds are then divided by this value.
+// During an overload, the lag and queue thresholds are divided by this value. The edge then allows only a
+// quarter of the concurrent streams, which shrinks the queue to a quarter. That must not be mistaken for the
+// end of the overload.
 constexpr std::int64_t kRecoveryDivisor = 4;
 constexpr std::int64_t kRecoveryMs = 10'000;
 

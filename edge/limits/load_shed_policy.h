@@ -41,9 +41,10 @@ class LoadShedPolicy {
   // CPU time of the consecutive event loop passes that reached the lag threshold.
   std::int64_t standing_us_ = 0;
   unsigned standing_rounds_ = 0;
-  double lags_ = 0;  // smoothed CPU time of one event loop pass, divided by Thresholds::lag_us
+  // Smoothed lag (the CPU time of one event loop pass), as a multiple of Thresholds::lag_us.
+  double lags_ = 0;
 
-  // CPU time spent since the lag rose to the level at which all cache misses are shed.
+  // How long, in CPU time, the lag has stayed high enough that all cache misses are shed.
   std::int64_t severe_us_ = 0;
   std::int64_t busy_ms_ = 0;  // last time at which the worker had a significant backlog
   std::int64_t no_misses_until_ms_ = 0;

@@ -38,8 +38,9 @@ void PerKeyRateCounter::add_requests(std::int32_t passed, std::int64_t age_ms) {
     if (age_ms >= period_ms() || passed == 0) return;
     return passed > 0 ? add_to_window(passed, now_ms_ - age_ms) : remove_from_window(-passed);
   }
-  // Charge a recent count in full, even if it overdraws the token bucket. A count that is at least kLateMs
-  // old is capped, so that the bucket keeps the tokens that were refilled during `age_ms`.
+  // Deduct the requests from the token bucket:
+  // - A recent count is deducted in full, even if that overdraws the bucket.
+  // - A delayed count (at least kLateMs old) is capped, so that the tokens refilled during `age_ms` remain.
   if (age_ms < kLateMs || passed < 0)
     used_ = std::max(0.0, used_ + passed);
   else
@@ -71,8 +72,9 @@ void PerKeyRateCounter::remove_from_window(std::int32_t passed) {
   }
 }
 
-// Frees an entry of `groups_` by merging the two adjacent batches of requests that together span the least
-// time. The period then holds kMaxGroups (32) batches, so that span is at most a fifteenth of it.
+// Frees one entry of `groups_` by merging the two adjacent entries that together span the least time. Called
+// when one rate limit period holds kMaxGroups (32) entries, so the merged entry spans at most 1/15 of the
+// period.
 void PerKeyRateCounter::merge_closest_window_entries() {
   const auto span_ms = [this](std::size_t i) {
     const Group& later = groups_[i + 1];

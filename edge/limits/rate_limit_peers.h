@@ -42,8 +42,8 @@ class RateLimitPeers {
   void record_process_pause(std::int64_t paused_ms, std::int64_t now_ms) EXCLUDES(mutex_);
   // Updates quota_share() for the current time.
   void update_quota_share(std::int64_t now_ms) EXCLUDES(mutex_);
-  // Returns the fraction of a region-wide limit that is usable. The rest is reserved for silent edges. This
-  // edge shares the fraction with the edges whose counts it receives.
+  // Returns the fraction of a region-wide limit that this edge and its responsive peers may use together. The
+  // rest is reserved for peers that have stopped sending their counts.
   double quota_share() const { return quota_share_.load(std::memory_order_relaxed); }
 
  private:

@@ -10,8 +10,8 @@ bool RateLimitUsageReceiver::try_handle_count_message(http::Exchange& exchange) 
     return false;
   std::optional<wire::PeerRequestHeader> peer_header =
       wire::parse_peer_request_header(request.fields.value(http::FieldId::kMeridianHop));
-  // An edge sets `scheme` in Meridian-Hop only when it forwards a client's request. Such a request is not a
-  // count message from the edge itself.
+  // Ignore client requests that a peer forwards to this path. Only those have `scheme` in Meridian-Hop; a
+  // peer's own count message does not.
   if (!peer_header || !peer_header->scheme.empty() || !exchange.has_request_body()) return false;
   messages_.emplace_back(*this, exchange, std::move(peer_header->edge)).start_reading();
   return true;

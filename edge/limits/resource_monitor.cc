@@ -64,9 +64,11 @@ void ResourceMonitor::sample_usage() {
   descriptor_pressure_ = descriptors_ >= clients_descriptors_ ? descriptors_.load() : 0;
 }
 
-// Shrinks the cache when memory is low. Low memory makes the edge shed cache misses, but only misses cause
-// eviction. So without this step, memory would stay low and the shedding would never end. Calls
-// malloc_trim(), because the allocator would otherwise keep the freed memory.
+// Shrinks the RAM cache while free memory is low, and grows it again afterwards.
+//
+// Low memory makes the edge shed cache misses, but only misses cause eviction. So without this step, memory
+// would stay low and the shedding would never end. Calls malloc_trim(), because the allocator would otherwise
+// keep the freed memory.
 void ResourceMonitor::adjust_cache_limit() {
   const bool is_short = is_enabled_ && memory_usage_ >= kShrinkFrom;
   const bool may_grow = cache_bytes_ != UINT64_MAX && (!is_enabled_ || memory_usage_ < kGrowBelow);

@@ -15,8 +15,8 @@
 
 namespace meridian::edge::limits {
 
-// The overload state that all workers share: the settings, and the process's memory and file descriptor
-// usage. Measures on the main thread's event loop.
+// Measures the process's memory and file descriptor usage, and holds the overload settings. All workers read
+// both. The measurements run on the main thread's event loop.
 class ResourceMonitor {
  public:
   // Callbacks for shrinking the RAM cache when memory is low.
@@ -39,8 +39,8 @@ class ResourceMonitor {
   bool is_enabled() const { return is_enabled_; }
   LoadShedPolicy::Thresholds shed_thresholds() const { return {lag_us_, queue_}; }
   double memory_usage() const { return memory_usage_; }
-  // Returns the fraction of file descriptors in use. Returns 0 while usage is low enough that closing idle
-  // client connections handles it; see the `reserve` setting.
+  // Returns the fraction of the file descriptor limit that is in use, or 0 if that is below 1 - `reserve` /
+  // 2. Below that threshold, closing idle client connections frees enough descriptors.
   double descriptor_pressure() const { return descriptor_pressure_; }
   // Logs, with rate limiting, that requests are being shed.
   void log_shedding(ShedReason cause, std::int64_t now_ms);

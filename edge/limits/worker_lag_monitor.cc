@@ -18,9 +18,11 @@ std::uint64_t sum_of(const stats::ThreadCounters& counters, stats::Counter<Label
 
 }  // namespace
 
-// Each measurement posts a task that posts a second one, and times the interval between them. That covers one
-// full pass of the event loop. Timing a single post could cover less: if an earlier post has already signaled
-// the loop, that wake-up is further ahead in the kernel's list of ready events.
+// Measures one full pass of the event loop: a posted task posts a second task, and the interval between the
+// two is timed.
+//
+// Timing a single post() could cover less than a full pass. An earlier post() may already have signaled the
+// loop, so that the wake-up is further ahead in the kernel's list of ready events.
 WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources,
                                    stats::ThreadCounters& counters, ShedLevel& pressure,
                                    std::function<void()> out_of_memory)

@@ -113,8 +113,9 @@ Result<Listeners::PendingListeners> Listeners::open_pending_listeners(
   Result<std::string> ticket_secret = read_ticket_secret(config);
   if (!ticket_secret) return Failure(ticket_secret.error());
   auto made = std::make_shared<std::vector<BoundListener>>();
-  // Check that no other process uses the ports. Check all before opening any, because the addresses may share
-  // a port. Skip the check if this process has sockets already, opened or inherited.
+  // Check that no other process listens on the configured ports. Do so before opening any socket, because two
+  // of the addresses may share a port. Skip the check if this process already has listening sockets, opened
+  // or inherited.
   if (current_->empty() && inherited.empty()) {
     for (const config::ListenConfig& wanted : config.listen) {
       if (auto free = ListenSocket::check_port_unused(wanted.address); !free) return Failure(free.error());

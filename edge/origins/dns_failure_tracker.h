@@ -28,7 +28,7 @@ class DnsFailureTracker {
   struct FailingName {
     std::string name;
     std::string why;
-    // How long the addresses in use have been stale; nullopt if there are none.
+    // Time for which the name's cached addresses have been out of date; nullopt if no addresses are cached.
     std::optional<std::int64_t> out_of_date_ms;
   };
   // Returns the recently used names whose last lookup failed.

@@ -9,7 +9,7 @@
 namespace meridian::edge {
 namespace {
 
-// Records are passed to the connection while it has less than this queued.
+// Records are passed to the connection only while its send queue holds fewer bytes than this.
 constexpr std::size_t kRecordsAheadBytes = wire::kMaxRecordPayloadBytes;
 
 bool has_response_body(const http::OutgoingResponseHead& start) {
@@ -40,9 +40,9 @@ void BodyDigestSender::send_head(const http::OutgoingResponseHead& start) {
   std::optional<wire::PeerResponseHeader> fill = wire::parse_peer_response_header(value);
   if (!fill) return inner_->send_head(start);
 
-  // withdraw_unsent_body() takes queued bytes back, and the handler later resends from that point. Allow that
-  // only for a body of known length that is not multipart, because a multipart body can be resumed only at
-  // certain offsets.
+  // Decide whether withdraw_unsent_body() may take queued bytes back, for the handler to resend later. That
+  // requires a known body length. It also excludes a multipart 206, which can be resumed only at certain
+  // offsets.
   can_withdraw_bytes_ = start.has_length && (start.status != 206 || fields.has(http::FieldId::kContentRange));
   fill->has_digest = true;
   if (start.has_length) fill->length = start.length;

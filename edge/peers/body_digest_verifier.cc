@@ -16,8 +16,9 @@ BodyDigestVerifier::BodyDigestVerifier(EventLoop& loop, upstream::UpstreamFetch&
       decoder_(length),
       resumed_(loop, [this] { deliver_verified_bytes(); }) {}
 
-// The peer sends the body chunked, with checksums that this class strips. So if the real body length is
-// known, give the handler a head with that Content-Length and no Transfer-Encoding.
+// Passes the head to the handler. The peer's framing headers describe the chunked body with its checksums,
+// which this class strips. So if the real body length is known, replace them with a Content-Length of that
+// value.
 void BodyDigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
   if (!length_) return handler_.on_head(head, std::nullopt, false);
   const std::string length = std::to_string(*length_);

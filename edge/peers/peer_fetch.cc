@@ -13,8 +13,9 @@ namespace {
 
 constexpr int kGatewayTimeout = 504;
 
-// Returns true if an edge that contacted the origin has served a stale response under stale-if-error. A
-// response without a freshness lifetime counts as stale only if it is over 2 seconds old, because a newly
+// Returns true if the peer's response is stale, which means that the peer served it under stale-if-error.
+//
+// A response without a freshness lifetime counts as stale only if it is over 2 seconds old, because a newly
 // fetched one can already have that age.
 bool is_stale_answer(const wire::PeerResponseHeader& fill) {
   return fill.lifetime_s > 0 ? fill.age_s >= fill.lifetime_s : fill.stale_error_s > 0 && fill.age_s > 2;
@@ -74,8 +75,9 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
     peer_header.role = step.role;
   }
   std::string lines;
-  // Put this Cache-Control header before the client's, because the first duplicate directive wins. min-fresh
-  // excludes stale responses, which would make the peer revalidate with the origin.
+  // Make the peer answer from its cache only. min-fresh excludes stale responses, which the peer would
+  // revalidate with the origin. This header must precede the client's Cache-Control, because the first of
+  // duplicate directives wins.
   if (step.is_cache_only) http::append_field(lines, "Cache-Control", "only-if-cached, min-fresh=1");
   lines += spec_.edge_lines;
   http::append_field(lines, wire::PeerRequestHeader::kField,
@@ -149,9 +151,11 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       record_rejection(head, has_one_fill_header && head.status >= 400 ? wire::parse_peer_refusal(fill_header)
                                                                        : std::nullopt);
       const bool refused = refusal_.has_value();
-      // Count an invalid response as a circuit breaker failure, even for a trial request that was already
-      // counted as a success. Exempt 4xx: the peer may just have stricter request limits, and a client must
-      // not be able to make it look broken.
+      // Report the invalid response to the peer's circuit breaker as a failure, even if a half-open trial
+      // request was already counted as a success.
+      //
+      // Do not report a 4xx: the peer may just have stricter request limits, and a client must not be able to
+      // open the breaker.
       const auto pass = attempt.fetch().diagnostics().trial ? CircuitBreaker::Admission::kTrial
                                                             : CircuitBreaker::Admission::kNormal;
       if (!refused && head.status / 100 != 4)
@@ -181,17 +185,18 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       return on_attempt_failed(
           attempt, HopEnd::kFailed,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the origin fails for the shield"});
-    // Record whether the origin works for regions other than the shield. The response shows that only if the
-    // peer had to fetch it, which its heartbeats (102 responses) reveal. A cache hit shows nothing about the
-    // origin.
+    // Tell the shield monitor whether the origin works for this peer, which is not the shield. Do so only if
+    // the peer sent heartbeats (102 responses), which show that it had to fetch. A cache hit says nothing
+    // about the origin.
     if (attempt.has_sent_heartbeat() && !goes_to_monitored_shield(attempt.route_step()))
       record_result_without_shield(head.status < 500 && !is_stale_answer(*fill));
     const PeerTable& table = peers_->peer_table();
     const bool is_from_here = table.edges()[attempt.route_step().edge].region == table.region();
     peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.route_step().is_cache_only,
                                       attempt.last_activity_gap_ms()};
-    // A request to the origin may have been rerouted through another edge, which adds Meridian-Fill and may
-    // answer from its cache. Only a response without that header shows whether the origin works.
+    // Tell the shield monitor whether the origin works, but only if the origin itself responded. A
+    // Meridian-Fill header shows that the request was rerouted through another edge, which may have answered
+    // from its cache.
   } else if (!head.fields.has(http::FieldId::kMeridianFill)) {
     record_result_without_shield(head.status < 500);
   }
@@ -235,11 +240,11 @@ void PeerFetch::record_result_without_shield(bool has_succeeded) {
     spec_.shield.on_change(true);
 }
 
-// Records why a peer rejected the request, and whether the origin certainly did not process it. That is
-// certain after an explicit refusal, and after a 400 that the peer generated itself.
-//
-// An older release sends such a 400 for a relayed request that bypasses the cache, without forwarding it.
-// Unlike a 400 from the origin, it has no Via header.
+// Records why a peer rejected the request. Also sets `is_unprocessed_` if the origin certainly did not
+// process the request:
+// - The peer refused it explicitly.
+// - The peer generated a 400 itself, which unlike an origin's 400 has no Via header. An older release does
+//   that for a relayed request that bypasses the cache.
 void PeerFetch::record_rejection(const http::ResponseHead& head,
                                  std::optional<wire::PeerRefusalReason> refusal) {
   refusal_ = refusal;
@@ -301,8 +306,8 @@ void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const
   }
   const bool was_last = attempt.is_origin_request();
   const Error kept = error;
-  // Remove the failed attempt. If it was a cache miss, keep it alive until its response is read to the end,
-  // so that the connection can be reused.
+  // Remove the failed attempt. If a cache-only peer reported a miss, keep reading that response in the
+  // background, so that the connection can be reused.
   const auto found = std::find_if(attempts_.begin(), attempts_.end(),
                                   [&](const auto& one) { return one.get() == &attempt; });
   std::unique_ptr<PeerRequestAttempt> over = std::move(*found);

@@ -133,7 +133,8 @@ class PeerFetch final : public upstream::UpstreamFetch {
   PeerRequestSpec spec_;
   const StartOrigin origin_;
   upstream::FetchHandler& handler_;
-  std::size_t next_ = 0;  // index of the next step of the route; one past the end once the origin was tried
+  // Index of the next step in `route_`; `route_.size` + 1 once the origin has been tried.
+  std::size_t next_ = 0;
   std::vector<std::unique_ptr<PeerRequestAttempt>> attempts_;  // the running attempts; at most two
   PeerRequestAttempt* winner_ = nullptr;
   std::optional<PeerResponseInfo> peer_response_;

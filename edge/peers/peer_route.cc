@@ -58,9 +58,11 @@ void add_region(const RegionRing& region, PeerRequestRole role, const PeerRouteQ
   }
 }
 
-// If this edge owns the key, adds the key's previous owners to the route, because they may still cache a
-// fresh response. They are queried cache-only and never forward the request. So it cannot loop back here,
-// even if they disagree about which edge owns the key.
+// If this edge owns the key, adds the key's previous owners to the route, because they may still have a fresh
+// response cached.
+//
+// They are queried cache-only, so they never forward the request. The request therefore cannot loop back
+// here, even if they disagree about the key's owner.
 void add_previous_owners(const PeerRouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   const bool may_query = query.own != nullptr && query.own->self &&
                          wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
@@ -83,10 +85,10 @@ bool is_allowed(const RegionRing& region, const PeerRouteQuery& query) {
   return !query.may_serve || query.may_serve(region);
 }
 
-// Adds the edges of the region that stands in for the dead region `lost`. Pass nullptr as `lost` for this
-// edge's own region.
+// Adds to the route the edges of the fallback region for the dead region `lost`. A `lost` of nullptr means
+// this edge's own region.
 //
-// If this edge's own region is the stand-in, adds nothing, so the request goes to the origin next.
+// Adds nothing if the fallback is this edge's own region. The request then goes to the origin next.
 void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const PeerRouteQuery& query,
                          const StateOf& get_edge_status, PeerRoute& to) {
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
@@ -101,9 +103,11 @@ void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const Pee
   }
 }
 
-// While this edge's region recovers from an outage, adds the region that served the key meanwhile and so has
-// it cached. The request uses the highest role, kShieldPeer, which every incoming request may forward with.
-// So a client's request and another region's shield request can share one fetch.
+// While this edge's region recovers from an outage, adds the region that served the key during the outage,
+// because that region has it cached.
+//
+// The step uses kShieldPeer, the highest role, because client requests and other regions' shield requests may
+// both be forwarded with it. So both kinds can share one fetch.
 void add_refill_region(const PeerRouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   if (query.fallbacks == nullptr || key_fraction(query.hash) < query.own_share) return;
   const PeerRequestRole role = PeerRequestRole::kShieldPeer;
@@ -115,9 +119,11 @@ void add_refill_region(const PeerRouteQuery& query, const StateOf& get_edge_stat
 
 PeerRoute choose_peer_route_for_key(const PeerRouteQuery& query, const StateOf& get_edge_status) {
   PeerRoute route;
-  // Forward the request to the key's owner in this region, at most once. This applies to client requests. It
-  // also applies to a shield request that reached the wrong edge, because its sender has a different list of
-  // this region's edges.
+  // Forward the request to the edge of this region that owns the key, at most once. Two kinds of request are
+  // forwarded:
+  // - a client's request
+  // - a shield request that reached the wrong edge, because its sender has a different list of this region's
+  //   edges
   const PeerRequestRole inside = query.incoming_role == PeerRequestRole::kNone ? PeerRequestRole::kPeer
                                  : query.incoming_role == PeerRequestRole::kShield
                                      ? PeerRequestRole::kShieldPeer

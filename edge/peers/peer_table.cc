@@ -105,9 +105,9 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::create(const config::EdgeCon
     if (!ring) return Failure(std::move(ring.error()));
     table->regions_.push_back(*std::move(ring));
   }
-  // Mark edges as unavailable while their region is declared dead, if `health` is configured. Exempt the
-  // edges of this region: if they avoided each other during recovery, each would contact the origin
-  // separately.
+  // If `health` is configured, link each edge to its region's availability, so that edges of a dead region
+  // get no requests. Skip the edges of this region: if they avoided each other during recovery, each would
+  // contact the origin separately.
   if (lost != nullptr && config.health) {
     table->availability_ = lost->region_availability(config.region);
     for (PeerEdge& edge : table->edges_) {

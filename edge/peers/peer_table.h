@@ -98,7 +98,8 @@ class PeerTable {
   // Returns how long to wait for the edge's first heartbeat or response before sending a hedged request, or
   // nullopt if there is no hedging.
   std::optional<std::int64_t> hedge_delay_ms(std::uint16_t edge) const;
-  // Returns true if the response's Cache-Status shows a hit or a collapsed request on one of these edges.
+  // Returns true if the response's Cache-Status header shows that a peer edge had a cache hit or collapsed
+  // the request.
   bool was_cached_by_peer(const http::FieldList& response) const;
   // Returns true if the client presented a certificate that the listener verified. Only edges are asked for
   // one.

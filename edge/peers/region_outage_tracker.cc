@@ -49,9 +49,10 @@ void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t sin
   const std::shared_ptr<RegionAvailability> availability = find_or_create(verdict->region);
   if (verdict->state == wire::RegionHealthState::kDead)
     return availability->mark_unavailable(clock_.mono_ms());
-  // Record a recovery only if there was an outage: either the region is marked unavailable, or a snapshot has
-  // a new verdict for it. The latter means a missed outage, because a region that was always healthy has no
-  // verdict.
+  // Record a recovery only after an outage. There was one if:
+  // - the region is marked unavailable, or
+  // - a snapshot has a new verdict for it. This edge then missed the outage, because a region that was always
+  //   healthy has no verdict.
   if (!availability->is_unavailable() && !(is_last && is_changed)) return;
   // Date the recovery from the verdict's own time. The journal replays old verdicts at each start, and they
   // must not restart the traffic ramp-up.

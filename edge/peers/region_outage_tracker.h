@@ -24,8 +24,8 @@ class RegionAvailability {
   // For this long after an outage, a region sends some cache misses to the regions that replaced it, instead
   // of the origin. Most of its clients return within this time.
   static constexpr std::int64_t kRefillMs = 600'000;
-  // An edge that was offline cannot know whether its region was declared dead meanwhile. It assumes so for
-  // this long, or until it has the control plane's current health verdicts.
+  // After being offline, an edge cannot know whether its region was declared dead meanwhile. It acts as if
+  // the region had an outage for this long, or until the control plane's current health verdicts arrive.
   static constexpr std::int64_t kUncertainMs = 30'000;
 
   bool is_unavailable() const { return is_unavailable_.load(std::memory_order_relaxed); }
@@ -36,9 +36,9 @@ class RegionAvailability {
   // an outage: the other keys then come from the regions that served its clients meanwhile.
   double direct_origin_fetch_fraction(std::int64_t now_ms) const {
     if (now_ms - doubted_ms_.load(std::memory_order_relaxed) < kUncertainMs) return 0;
-    // While marked dead, fetch through other regions for at most kRefillMs, which is enough to fill the
-    // caches. The limit is needed because, without a control plane leader, the region stays marked dead
-    // forever.
+    // While this region is marked dead, fetch all keys through other regions, but only for kRefillMs. That is
+    // long enough to fill the caches. Without this limit, a control plane that has no leader would leave the
+    // region marked dead, and fetching that way, forever.
     if (is_unavailable()) return now_ms - lost_ms_.load(std::memory_order_relaxed) < kRefillMs ? 0 : 1;
     return ramp_up_share(kRefillMs, now_ms);
   }

@@ -27,8 +27,8 @@ bool ShieldHealthMonitor::record_success() {
   failures_ = 0;
   comparisons_ = 0;
   if (!is_bypassed_) return false;
-  // Allow the next trial request to the shield at once. Only failed trials add load on the origin, because
-  // only they are repeated.
+  // After a successful trial request, allow the next one at once. Only failed trials need rate limiting: they
+  // are retried without the shield, which adds load on the origin.
   trial_ms_ = kNever;
   if (++successes_ < kSuccessesToReturn) return false;
   is_bypassed_ = false;

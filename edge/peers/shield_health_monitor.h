@@ -16,16 +16,17 @@ class ShieldHealthMonitor {
   static constexpr unsigned kComparisonsToBypass = 2;
   static constexpr unsigned kSuccessesToReturn = 3;
   static constexpr std::int64_t kTrialMs = 1000;
-  // Replaces kTrialMs, the interval between trial requests, for a cache key that has failed both with and
-  // without the shield. It is longer, so that one broken URL does not use up all trials.
+  // Interval between trial requests for a cache key that has failed both with and without the shield. It is
+  // longer than the usual kTrialMs, so that one broken URL does not use up all trials.
   static constexpr std::int64_t kBrokenKeyTrialMs = 5000;
 
   // Returns true if a request may go to the shield. While this edge bypasses a failing shield, returns true
   // only for occasional trial requests, which test whether the shield works again.
   bool should_use_shield(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms);
 
-  // Records a failure at the shield. Returns true if the request should be repeated without the shield.
-  // `is_stale` is true if the shield sent a stale response instead of the error; that request is repeated
+  // Records a failure at the shield. Returns true if the request should be retried without the shield.
+  //
+  // `is_stale` is true if the shield hid the error by sending a stale response. Such a request is retried
   // only if the shield is already bypassed.
   bool record_failure(bool is_stale, std::uint64_t key_hash, std::int64_t now_ms);
   // Records a successful fetch by the shield. Returns true if this ends the bypass.

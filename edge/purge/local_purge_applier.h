@@ -22,8 +22,8 @@ class LocalPurgeApplier {
     index_.set_applied_seq(seq);
     return seq;
   }
-  // Sets whether another process of this edge may be serving too, as during an upgrade. That process's purges
-  // are unknown here, so every cached response is then revalidated before use.
+  // Sets whether a second process of this edge may be serving, as during an upgrade. While that is so, every
+  // cached response is revalidated before use, because this process does not see the other's purges.
   void set_other_process_running(bool on) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     has_other_process_ = on;

@@ -28,8 +28,8 @@ bool is_word(char c) {
 
 bool is_mark(char c) { return c >= kBegin && c <= kAnyCharacter; }
 
-// Expands an expression into the strings that it matches: "^a(b|c)" yields "ab" and "ac", each preceded by
-// kBegin.
+// Expands a regular expression into the list of strings that it matches. For example, "a(b|c)" yields "ab"
+// and "ac". Anchors and wildcards become marker bytes, such as kBegin for "^".
 class ExpressionReader {
  public:
   explicit ExpressionReader(std::string_view expression) : rest_(expression) {}
@@ -44,7 +44,7 @@ class ExpressionReader {
 
  private:
   struct Group {
-    Texts finished;  // strings matched by this group's earlier alternatives
+    Texts finished;  // expansions of the "|" alternatives of this group that are already parsed
     Texts current = {""};
   };
 
@@ -120,9 +120,10 @@ class ExpressionReader {
     return true;
   }
 
-  // Extends each string of the current "|" branch by each of `items`. If the next character is "?", the items
-  // are optional. Returns false if that "?" is followed by a word character or "%", because it then looks
-  // like the start of a URL query. Also returns false above kMaxBytes.
+  // Appends each of `items` to each string of the current "|" alternative. If a "?" follows, the items are
+  // optional. Returns false in two cases:
+  // - A word character or "%" follows that "?", which then looks like the start of a URL query.
+  // - The expansion exceeds kMaxBytes.
   bool append(Texts items) {
     if (rest_.starts_with('?')) {
       rest_.remove_prefix(1);

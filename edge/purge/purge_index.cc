@@ -30,8 +30,8 @@ bool raise(std::atomic<std::uint64_t>& to, std::uint64_t seq) {
 // Placeholder hash for records that have no URL or tag to hash, such as a purge of everything.
 constexpr std::uint64_t kNameless = 0x9E3779B97F4A7C15ULL;
 
-// Returns the hash of a directory's marker record. Purging the prefix "/img/logo" marks the directory
-// "/img/", so that lookups also try longer prefixes.
+// Returns the hash of the kWithin record for a directory. Purging the prefix "/img/logo" adds that record for
+// "/img/", which tells lookups to try prefixes longer than "/img/" too.
 std::uint64_t directory_marker_hash(std::uint64_t folder_hash) { return ~folder_hash; }
 
 std::uint64_t newest_in(const PurgeTable::RecordValue& words) {
@@ -116,9 +116,9 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const Purgeabl
   return false;
 }
 
-// Calls `visit` for each directory prefix of the key, such as "/img/". If that directory has a marker record,
-// also visits longer prefixes, such as "/img/logo". `ends` is a bit mask of the "/" positions, relative to
-// `at`.
+// Calls `visit` with the hash of each directory prefix of the key, such as "/img/". If a directory has a
+// kWithin record, also visits the key's longer prefixes, such as "/img/logo". `ends` is a bit mask of the "/"
+// positions in the key, relative to offset `at`.
 template <class Look>
 bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends,
                                      PrefixHasher& hashes, const Look& visit) const {
@@ -219,7 +219,8 @@ void PurgeIndex::apply(std::span<const SequencedPurge> purges) {
   MutexLock lock(writers_);
   for (const SequencedPurge& each : purges) {
     challenges_.add(each.purge.challenge);
-    // Purges up to `floor_` need no record: objects fetched before them are revalidated anyway.
+    // Skip a purge at or below `floor_`, the newest evicted purge. Objects fetched before `floor_` are
+    // revalidated anyway.
     if (each.seq <= floor_.load(std::memory_order_relaxed)) continue;
     const PurgeStamp mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
     for (const wire::PurgeTarget& target : each.purge.targets) {
@@ -276,8 +277,8 @@ void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheK
   if (target.scope == PurgeScope::kUrl)
     return upsert_purge_record(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
   if (!renamed) return add_prefix(url, site, mark);
-  // The prefix ends inside a query whose parameters the site sorts or drops in cache keys. It cannot be
-  // matched against those keys, so purge this path with every query.
+  // The purged prefix ends inside the query. The site sorts or drops query parameters in its cache keys, so
+  // the prefix cannot be matched against them. Purge the path with any query instead.
   const std::size_t query = url.find('?');
   upsert_purge_record(Kind::kUrl, hash_bytes(url.substr(0, query)), site, mark);
   add_prefix(url.substr(0, query + 1), site, mark);
@@ -314,8 +315,8 @@ void PurgeIndex::PrefixLengthSet::evict_up_to(std::uint64_t floor) {
 void PurgeIndex::upsert_purge_record(Kind kind, std::uint64_t hash, std::uint32_t site,
                                      const PurgeStamp& mark) {
   records_.upsert_record(make_record_key(kind, hash, site), [&](PurgeTable::RecordValue& words) {
-    // If records of two sites hash to the same key, they share one entry. Assign it to no site, so that
-    // evicting one site's records cannot lose the other's purge.
+    // After a hash collision, purges of two sites share one record. Assign that record to neither site
+    // (kAnySite), so that evicting one site's records cannot lose the other site's purge.
     const std::uint32_t owner = newest_in(words) == 0 || record_site(words) == site ? site : kAnySite;
     std::int64_t time_s = record_time_s(words);
     if (mark.hard) {
@@ -376,15 +377,16 @@ void PurgeIndex::evict_purges_up_to_seq(std::uint64_t floor) {
   other_lengths_.evict_up_to(floor);
 }
 
-// Evicts half of the records that belong to a single site, taking the oldest from the sites that have the
-// most. Only those sites' older objects must then be revalidated, so one site's flood of purges does not
-// affect others. Returns false, and changes nothing, if that would free too few records.
+// Evicts about half of all site-specific records: the oldest records of the sites that have the most. Only
+// those sites' older objects must then be revalidated, so one site's flood of purges does not affect other
+// sites. Returns false, and changes nothing, if that would free too few records.
 bool PurgeIndex::evict_from_largest_sites() {
   std::unordered_map<std::uint32_t, std::vector<std::uint64_t>> seqs_by_site;
   records_.for_each([&](const PurgeTable::RecordValue& words) {
     if (record_site(words) != kAnySite) seqs_by_site[record_site(words)].push_back(newest_in(words));
   });
-  // Number each site's records from 0. The median of all those numbers is how many a site may keep.
+  // Find the per-site limit that keeps half of all these records. It is the median of the records' indexes
+  // within their sites.
   std::vector<std::size_t> ranks;
   for (const auto& [site, seqs] : seqs_by_site) {
     for (std::size_t rank = 0; rank < seqs.size(); ++rank) ranks.push_back(rank);
@@ -401,11 +403,11 @@ bool PurgeIndex::evict_from_largest_sites() {
     const auto newest_dropped = seqs.begin() + static_cast<std::ptrdiff_t>(share);
     std::nth_element(seqs.begin(), newest_dropped, seqs.end(), std::greater<>());
     floors[site] = *newest_dropped;
-    freed += seqs.size() - share - 1;  // one is spent on the site's kSiteFloor record
+    freed += seqs.size() - share - 1;  // minus one for the kSiteFloor record that is added for the site below
   }
   if (freed <= options_.max_records / 16) return false;
-  // Record each site's newest evicted purge before evicting, so that concurrent readers revalidate instead of
-  // missing a purge.
+  // Before evicting, store each site's newest evicted sequence number in a kSiteFloor record. Concurrent
+  // readers then revalidate older objects, and cannot miss an evicted purge.
   for (const auto& [site, seq] : floors)
     upsert_purge_record(Kind::kSiteFloor, site, kAnySite, PurgeStamp{seq, true, 0});
   records_.retain_if([&](const PurgeTable::RecordValue& words) {

@@ -49,8 +49,9 @@ struct PurgeableObjectInfo {
 // fetch began; only later purges can affect it.
 struct PurgeLogPosition {
   std::uint64_t fill_seq = 0;
-  // If the object came from a peer edge: the last purge that the peer checked it against. Otherwise equal to
-  // `fill_seq`. Used only for purges that have been evicted from the index.
+  // Sequence number of the last purge that a peer edge checked the object against. Equals `fill_seq` if the
+  // object did not come from a peer. Consulted for purges that were evicted from the index, and for
+  // invalidate_sites().
   std::uint64_t peer_checked_seq = 0;
 };
 
@@ -141,8 +142,9 @@ class PurgeIndex {
   // caller that reads it and then finds an object unpurged need not check again until it changes.
   std::uint64_t index_version() const { return changes_.load(std::memory_order_acquire); }
 
-  // For an object whose fetch began after purge `began_seq`, returns the sequence number of the newest later
-  // purge that matches it, or 0 if none does. Purges that were evicted from the index are assumed to match.
+  // Returns the sequence number of the newest purge after `began_seq` that matches the object, or 0 if there
+  // is none. `began_seq` is the last purge applied before the object's fetch began. Purges that were evicted
+  // from the index are assumed to match.
   std::uint64_t newest_matching_purge_seq(const PurgeableObjectInfo& subject, std::uint64_t began_seq) const {
     return is_newer_than_all_purges(began_seq) ? 0 : find_newest_matching_purge(subject, began_seq);
   }
@@ -165,8 +167,9 @@ class PurgeIndex {
   void record_dropped_object(std::uint64_t seq, std::uint64_t bytes);
   void record_revalidation(std::uint64_t seq) { increment_purge_hit_count(seq); }
 
-  // The number of cached objects that a purge has affected so far. recent_purge_hit_counts() returns these,
-  // unordered, for the last kRecent purges that affected any.
+  // The number of cached objects that purge `seq` has removed or caused to be revalidated.
+  // recent_purge_hit_counts() returns one entry for each of the last kRecent purges that affected any object,
+  // in no particular order.
   struct PurgeHitCount {
     std::uint64_t seq = 0;
     std::uint64_t objects = 0;
@@ -190,15 +193,15 @@ class PurgeIndex {
   enum class Kind : std::uint8_t {
     kUrl,
     kPrefix,
-    // Marks the last directory of a purged prefix that does not end in "/": "/img/" for the prefix
-    // "/img/logo".
+    // Marks a directory that contains a purged prefix not ending in "/". Purging the prefix "/img/logo" marks
+    // "/img/".
     kWithin,
     kTag,
     kAnyTag,      // the newest purge of any tag, for objects whose tag list is incomplete
     kSite,        // purge of a whole site
     kSiteCutoff,  // invalidates a site's older objects; see invalidate_sites()
     kAll,         // purge of everything
-    kSiteFloor,   // sequence number of the newest purge evicted for one site
+    kSiteFloor,  // holds the sequence number of the newest purge that was evicted from the index for one site
     kCount,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCount);
@@ -257,8 +260,8 @@ class PurgeIndex {
   Seq applied_{0};
   PurgeTable records_;
   PrefixLengthSet
-      // Lengths of purged URL prefixes up to and including their last "/". The prefixes "/img/" and
-      // "/img/logo" add the same length.
+      // Lengths of the directory parts of the purged URL prefixes. The directory part of both "/img/" and
+      // "/img/logo" is "/img/".
       folder_lengths_;
   PrefixLengthSet other_lengths_;  // lengths of purged URL prefixes that do not end with "/"
   PurgeChallengeStore challenges_;
@@ -270,8 +273,8 @@ class PurgeIndex {
   struct HitCount {
     Seq seq{0}, objects{0};
   };
-  // Objects affected per purge, indexed by sequence number modulo kRecent. A later purge takes over an older
-  // one's slot; a concurrent increment may then be lost.
+  // Number of objects that each recent purge has affected. A ring buffer, indexed by sequence number modulo
+  // kRecent. An increment may be lost while a later purge takes over a slot.
   const std::unique_ptr<HitCount[]> hits_ = std::make_unique<HitCount[]>(kRecent);
   // Guards `watchers_`, the event loops that wait for purges. Held while they are notified.
   Mutex watchers_mutex_;

@@ -20,8 +20,8 @@ namespace meridian::edge {
 // and retries.
 class PurgeTable {
  public:
-  // A record's key. The upper 32 bits select the slot. The lower 32 bits come from the purge target's hash
-  // alone and index the Bloom filter.
+  // The hash table key of a record. The upper 32 bits select the slot. The lower 32 bits index the Bloom
+  // filter; they depend only on the hash of the purged URL, tag or other target.
   using Key = std::uint64_t;
   struct RecordValue {
     std::uint64_t hard_seq = 0;
@@ -54,7 +54,7 @@ class PurgeTable {
     explicit View(const Slots& slots)
         : names_(slots.names.get()), name_mask_(slots.name_mask), slots_(&slots) {}
     // Checks the Bloom filter. Returns false if no purged URL, tag or other target has this hash. Ignores the
-    // lowest bit, which in a tag hash only names the tag's response header.
+    // lowest bit of `hash`, which for a tag only tells whether it came from Surrogate-Key or Cache-Tag.
     bool may_contain(std::uint64_t hash) const {
       const std::uint64_t word = names_[(hash >> 7U) & name_mask_].load(std::memory_order_acquire);
       return has_bit(word, hash >> 1U) && has_bit(word, hash >> 26U);

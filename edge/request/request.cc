@@ -185,8 +185,8 @@ void Request::resume(Step step) {
   is_running_ = true;
   const Row* row = &kRows[static_cast<std::size_t>(step_)];
   do {
-    // Run steps while each is a valid successor of the previous one. kWait is no step's successor, so it also
-    // ends the loop.
+    // Run steps in sequence, as long as each transition is valid. kWait also ends the loop, because it is in
+    // no step's `successors`.
     while ((row->successors >> static_cast<unsigned>(step) & 1U) != 0) {
       row = &kRows[static_cast<std::size_t>(step)];
       deferred_step_ = Step::kWait;
@@ -220,8 +220,8 @@ Step Request::choose_site() {
       if (!digest_sender_) digest_sender_ = std::make_unique<BodyDigestSender>();
       request_state_.exchange = &digest_sender_->wrap_exchange(*request_state_.exchange, *this);
     }
-    // Another edge relays this request and wants it to bypass the cache. That edge may have checked and
-    // removed credentials, so treat the request as authenticated.
+    // The relaying edge wants this request to bypass the cache. It may have checked and removed the client's
+    // credentials, so treat the request as authenticated.
     if (edge->relay == wire::PeerRelayMode::kPass) request_state_.is_identified = true;
     // Serve internal paths only to an edge's own requests, which have no scheme. Forwarded client requests
     // always carry a scheme, so they cannot reach these paths.
@@ -260,7 +260,7 @@ Step Request::wait_for_missing_purges() {
 Step Request::check_access() {
   const http::RequestHead& request = request_state_.head();
   const config::SiteConfig& config = request_state_.site->config;
-  // Close the connection after a CONNECT, because the following bytes may be tunnel data and must not be
+  // Close the connection after rejecting a CONNECT. The bytes that follow may be tunnel data, and must not be
   // parsed as a request.
   if (request.method == http::Method::kConnect) request_state_.exchange->close_after_response();
   if (request.method == http::Method::kConnect || request.method == http::Method::kTrace) {
@@ -269,8 +269,8 @@ Step Request::check_access() {
   }
   if (request.method == http::Method::kPurge) return purge_.handle_purge_request();
   if (!limits_.admit_request()) return Step::kRefuse;
-  // Refuse if the requesting edge matched other site rules than this edge. It would cache our response and
-  // reuse it for requests to which, by its rules, other settings apply.
+  // Refuse a peer request if the two edges matched different site rules for it. The requesting edge would
+  // otherwise cache a response that was produced with the wrong settings.
   if (caller_.peer_request_header() &&
       caller_.peer_request_header()->rules != request_state_.site->serialized_match)
     return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
@@ -336,8 +336,8 @@ Step Request::make_cache_key() {
   // invalidation.
   if (bypass && http::is_safe_method(request.method)) {
     request_state_.clear_cache_key();
-    // There is no cache key, but hash the path so that hash-based load balancing sends one path to one
-    // origin.
+    // Hash the path in place of the cache key, so that hash-based load balancing always sends a path to the
+    // same origin server.
     request_state_.hash = hash_cache_key(request.path);
     return Step::kFetch;
   }

@@ -36,8 +36,8 @@ void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, st
   to.first_byte[static_cast<std::size_t>(from)].observe(outcome.first_byte_ms * 1000);
 }
 
-// Records a failed request: a 5xx, or one that the client abandoned after a long wait. This edge uses the
-// data to list failing sites in its responses to health probes.
+// Records a failure for the request's site if the status is 5xx, or if the client gave up after a long wait.
+// The edge uses these records to list failing sites in its responses to health probes.
 void record_site_failure(const RequestState& request_state, int status, std::int64_t duration_ms) {
   constexpr std::int64_t kLongWaitMs = 1000;
   if (request_state.site == nullptr || request_state.site->config.hosts.empty()) return;
@@ -123,8 +123,8 @@ void RequestPool::finish_trace(Request& request, bool completed) {
   const http::Exchange& exchange = *request.request_state().exchange;
   const bool is_notable = tracer.is_failed_or_slow(exchange, request.outcome(), completed);
   if (caller.trace() == nullptr) {
-    // The sampling decision is normally made when a request goes upstream. This one did not (a cache hit, for
-    // example), so decide now.
+    // Decide now whether to sample this request's trace. That normally happens when a request goes upstream,
+    // which this one did not do (a cache hit, for example).
     const bool is_drawn = tracer.should_sample();
     if (!is_drawn && !is_notable && !caller.has_trusted_traceparent()) return;
     caller.begin_trace(is_drawn);

@@ -41,7 +41,7 @@ class RequestPool {
   // Returns the live query results collected since the last call.
   std::vector<live::PartialQueryResult> take_live_query_results();
 
-  // purge_wait_queue(), tunnels() and credential_cache() are for use by Request.
+  // Per-loop state that Request objects use.
   PurgeWaitQueue& purge_wait_queue() { return purge_wait_queue_; }
   OpenTunnels& tunnels() { return tunnels_; }
   CredentialCache& credential_cache() { return credential_cache_; }

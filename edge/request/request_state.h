@@ -70,8 +70,8 @@ class RequestRoutingState {
   std::size_t site_index = 0;
   const Site* site = nullptr;  // nullptr before site selection, or if no site serves the host
 
-  // If set, its rate limits replace those of `site`. Used when "/LOGIN" must get the limits of a rule for
-  // "/login".
+  // If not nullptr, the rate limits come from this configuration instead of `site`. Set when a rule matches
+  // another spelling of the path: "/LOGIN" gets the limits of a rule for "/login".
   const Site* limiting_site = nullptr;
   http::UrlCacheKey key;  // the cache key; empty if the request has none
   bool is_key_made = false;
@@ -80,7 +80,8 @@ class RequestRoutingState {
   bool is_in_region = false;                          // the request used the site's regional host name
   std::string region_url;  // the request's URL in the client's own region; see RegionRedirect
 
-  // True if the client is to be redirected to its region when the body is large enough.
+  // True if the client should be redirected to its own region, provided that the response body has at least
+  // `min_body_bytes`.
   bool may_redirect_to_region = false;
 
   const WorkerSite& worker_site_state() const { return *view->sites[site_index]; }

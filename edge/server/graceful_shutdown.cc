@@ -37,8 +37,8 @@ void GracefulShutdown::close_listeners() {
   const std::int64_t grace_ms =
       is_replaced_ ? std::min<std::int64_t>(kUpgradeGraceMs, config.drain_timeout_ms / 4) : 0;
   pending_tasks_ = 2;
-  // The sockets close as soon as the last worker has released them, so that new clients are refused instead
-  // of waiting in the backlog.
+  // Hand the listeners to the workers. Their sockets close when the last worker releases them, so that new
+  // clients are refused instead of waiting in the backlog.
   workers_.drain(listeners_.take_all_listeners(), grace_ms, [this] { on_task_done(); });
   cache_.flush_to_ssd(ram_to_ssd_flush_timeout_ms(config), [this] { on_task_done(); });
 }

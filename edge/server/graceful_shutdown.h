@@ -13,8 +13,8 @@
 
 namespace meridian::edge {
 
-// Returns how long a drain or an upgrade may copy RAM to the SSD tier. The rest of the drain timeout is left
-// for the disk to complete its writes.
+// Returns the time limit for copying the RAM cache to SSD during a shutdown or an upgrade: 3/4 of the drain
+// timeout. The rest is left for the disk to complete its writes.
 inline std::int64_t ram_to_ssd_flush_timeout_ms(const config::EdgeConfig& config) {
   return config.drain_timeout_ms / 4 * 3;
 }

@@ -27,16 +27,16 @@ void PurgeIndexManager::set_sites(const std::shared_ptr<const SiteTable>& sites)
   record_cache_key_rules(*sites);
 }
 
-// Saves the cache key rules, except during an upgrade to this process. If the upgrade failed, the previous
-// process would continue and need its own rules in the file.
+// Saves the cache key rules to their file. Does nothing while this process is the new process of an
+// unfinished upgrade: if the upgrade fails, the old process continues and needs its own rules in the file.
 void PurgeIndexManager::save_cache_key_rules() {
   if (!owns_files_) return;
   if (const auto saved = key_rules_.save(); !saved)
     logger_.error("cannot save the cache-key rules of the sites: " + saved.error().context);
 }
 
-// Without `control`, neither process learns of the other's purges, so both revalidate every response. That is
-// unnecessary if no site allows purging.
+// Applies only to an edge without `control`. The two processes of an upgrade then do not see each other's
+// purges, so both must revalidate every response. That is skipped if no site allows purging.
 void PurgeIndexManager::set_upgrade_in_progress(bool overlaps, const SiteTable& sites) {
   if (has_control_) return;
   bool may_purge = false;

@@ -40,7 +40,6 @@ class Server {
  public:
   // Reads the edge's configuration file, at the start and for each reload.
   using Load = ConfigLoader::Load;
-  // Logs a message for operators. Called on any thread.
 
   // Creates all components, opens the listeners and starts the workers. Leaves nothing behind on failure. In
   // an upgrade, `inherited` holds the sockets of `predecessor`, which also hands over its SSD tier.
@@ -150,8 +149,8 @@ class Server {
   const std::shared_ptr<CertificateStore> certificate_store_ = std::make_shared<CertificateStore>();
   std::unique_ptr<Listeners> listeners_;
   std::unique_ptr<WorkerPool> workers_;
-  // The threads of `passwords_` and `certificates_` post to the workers' event loops. They are destroyed
-  // after the workers' requests and before those loops.
+  // Declared after `workers_`, because the threads of these two members post to the workers' event loops, and
+  // must stop before those loops are destroyed. The workers' requests are destroyed earlier, in ~Server().
   PasswordChecker passwords_;
   CertificateThread certificates_;
   std::unique_ptr<GeoDatabases> geo_;

@@ -134,9 +134,9 @@ void TieredCache::watch_predecessor_removals(PredecessorProcess& predecessor) {
       [this](std::string_view key) { on_key_removed_by_old_process(key); });
 }
 
-// Removes a key that the previous process has removed or replaced. A worker may be reading it from SSD at
-// this moment. So record the invalidation first and remove the copies afterwards;
-// ColdTierLookup::is_still_valid() relies on that order.
+// Removes a key that the previous process has removed or replaced. Records the invalidation before it removes
+// the copies, because a worker may be reading the key from SSD right now. ColdTierLookup::is_still_valid()
+// relies on that order.
 void TieredCache::on_key_removed_by_old_process(std::string_view key) {
   const std::uint64_t primary_hash = primary_key_hash(key);
   fills_.invalidate(primary_hash);

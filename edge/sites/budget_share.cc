@@ -18,8 +18,8 @@ double origin_budget_share(const config::EdgeConfig& config, const config::SiteC
   const std::size_t all = std::max<std::size_t>(config.edges, 1);
   const std::size_t in_shield = site.shield.empty() ? 0 : edges_in(config, site.shield);
   if (in_shield == 0 || in_shield >= all) return 1.0 / static_cast<double>(all);
-  // The shield is the region through which other regions fetch. An edge there is part of it only if it has a
-  // `peers` section, without which other edges cannot reach it.
+  // An edge in the site's shield region counts as part of the shield only if it has a `peers` section.
+  // Without one, other edges cannot fetch through it.
   const bool is_in_shield = site.shield == config.region && config.peers;
   return 0.5 / static_cast<double>(is_in_shield ? in_shield : all - in_shield);
 }

@@ -30,9 +30,9 @@ std::vector<std::string> sorted_reversed_hosts(const SiteTable& table) {
   return all;
 }
 
-// Appends the host pattern to the digest input. For a wildcard, also appends every configured host under it.
-// The digest then changes when such a host moves to another site or back, so that responses that missed its
-// purges meanwhile are invalidated.
+// Appends the host pattern to `to`, the text that key_scheme_digest() hashes. For a wildcard, also appends
+// every configured host under it. While such a host belongs to another site, its purges miss this site's
+// cached responses. Moving the host therefore has to change the hash, which invalidates those responses.
 void append_host(const config::HostPattern& host, const std::vector<std::string>& all, std::string& to) {
   const std::string own = reversed_host(host);
   to.append(own).append(1, '\n');

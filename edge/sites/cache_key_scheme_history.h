@@ -11,9 +11,10 @@
 
 namespace meridian::edge {
 
-// Tracks each site's cache key scheme (hosts and query normalization), and the purge sequence number at which
-// the scheme last changed. URL and prefix purges up to that number may have used different keys, so older
-// responses must be invalidated.
+// Detects changes in how a site builds its cache keys: its hosts and query normalization, called its key
+// scheme. A URL or prefix purge from before a change may have used other keys and missed cached responses. So
+// this class records the sequence number of the last purge before each change, and older responses must be
+// invalidated.
 //
 // Persisted in a file, because the journal and the SSD tier also survive restarts. Main thread only.
 class CacheKeySchemeHistory {
@@ -25,8 +26,8 @@ class CacheKeySchemeHistory {
   // Records how each site of a new table builds its cache keys. `newest` is the sequence number of the last
   // purge applied under the previous table.
   //
-  // Returns a cutoff for each site whose hosts, name or query rules have changed. Purges up to the cutoff may
-  // have missed the site's cached responses.
+  // For each site whose hosts, name or query rules have changed, returns the sequence number of the last
+  // purge before the change. Purges up to that number may have missed the site's cached responses.
   std::vector<SitePurgeCutoff> update_key_schemes(const SiteTable& table, std::uint64_t newest);
   // Saves the current key schemes to the file.
   [[nodiscard]] Result<void> save();

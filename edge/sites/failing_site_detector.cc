@@ -29,8 +29,8 @@ void FailingSiteDetector::refresh(std::int64_t now_ms) {
     const SiteErrorCounts& now = counted[series->name()] = series->error_counts();
     const SiteErrorCounts& before = counted_[series->name()];
     if (now.errors <= before.errors) continue;
-    // A site is failing if a quarter of its uncached requests failed. Sites that share a metric series have
-    // no error rate of their own, so for them one error suffices.
+    // A site is failing if at least a quarter of its uncached requests failed. That rate is unknown for sites
+    // whose counters are combined in one shared metric series, so one error marks such a site as failing.
     if (!series->is_shared_by_sites() && 4 * (now.errors - before.errors) < now.uncached - before.uncached)
       continue;
     for (const std::uint64_t token : now.last_failed) {

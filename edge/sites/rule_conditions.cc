@@ -60,8 +60,8 @@ GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConf
   const bool lifts_deny = !denies && settings.overrides_key("deny");
   const bool demands = values.require || !values.client_certificate.names.empty() ||
                        (sets_optional && !values.client_certificate.is_optional);
-  // A rule that turns `deny` off but sets a rate limit weakens access control overall, so it does not count
-  // as adding a protection.
+  // A rate limit counts as adding a protection, unless the same rule also turns `deny` off. Such a rule
+  // weakens access control overall.
   if (demands || denies || (!values.limit.empty() && !lifts_deny))
     return is_when ? GuardEffect::kApplies : GuardEffect::kLifts;
   if (!sets_optional && !lifts_deny && !settings.overrides_key("limit")) return GuardEffect::kNone;
@@ -123,7 +123,8 @@ bool has_any(const List& list, const Fits& fits) {
   return std::any_of(list.begin(), list.end(), fits);
 }
 
-// Evaluates the condition's configured keys in turn. Returns true as soon as a key's result equals `wanted`.
+// Runs each test that is configured in the condition (scheme, methods, hosts and so on). Returns true as soon
+// as one test's result equals `wanted`.
 bool any_key_evaluates_to(const config::RuleConfig& rule, const RuleConditionConfig& condition,
                           const RuleMatchInput& subject, bool wanted) {
   const http::RequestHead& head = subject.head();

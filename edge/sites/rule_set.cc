@@ -30,8 +30,8 @@ constexpr std::array<std::string_view, 15> kClientFacingKeys = {"body_limit",
 
 bool affects_cached_response(const config::SiteOverrides& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
-    // These settings never affect a cached response. `client_certificate.` settings can forward the
-    // certificate to the origin, but such a request bypasses the cache.
+    // `https.` and `client_certificate.` settings never affect a cached response. The latter can forward the
+    // client's certificate to the origin, but such a request bypasses the cache.
     if (key.starts_with("https.") || key.starts_with("client_certificate.")) return false;
     return std::find(kClientFacingKeys.begin(), kClientFacingKeys.end(), key) == kClientFacingKeys.end();
   });
@@ -190,8 +190,8 @@ bool RuleSet::find_rate_limits(std::span<const std::string_view> readings, const
                                const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const {
   to.rules.clear();
   to.added_limits.clear();
-  // A rule overrides the rate limits of earlier rules, unless it matches by suffix, like "*.css". Otherwise a
-  // client could evade any limit by appending ";.css" or "/x.css" to the path.
+  // A matching rule replaces the rate limits of earlier rules. A rule with a suffix pattern such as "*.css"
+  // does not: a client could then evade any limit by appending ";.css" or "/x.css" to the path.
   std::uint32_t first_in_force = 0;
   const auto choose = [&](std::uint32_t rule) {
     to.rules.assign(1, rule);

@@ -21,8 +21,8 @@ class RuleSet {
   // The rules that apply to a request, as ascending indexes.
   struct Match {
     std::vector<std::uint32_t> rules;
-    // True if the response can differ between requests with the same cache key. That happens when a rule for
-    // this path tests, say, a header or cookie, and changes the origin request or the stored response. A
+    // True if requests with the same cache key can get different responses. That happens when a rule tests
+    // something outside the key, such as a cookie, and changes the origin request or the stored response. A
     // cached response may then only serve requests with the same cache_variant_key().
     bool is_selective = false;
     // True if the rules change how the query string enters the cache key.
@@ -83,8 +83,9 @@ class RuleSet {
     bool is_selective = false;
     bool changes_query = false;
     bool sets_limit = false;
-    bool matches_suffix = false;  // has a pattern such as "*.css"
-    bool sets_optional = false;   // the rule sets `client_certificate.optional`
+    // The rule has a path pattern that ends in literal text after a "*", such as "*.css".
+    bool matches_suffix = false;
+    bool sets_optional = false;  // the rule sets `client_certificate.optional`
     bool sets_names = false;
     std::uint64_t digest = 0;  // hash of the rule's settings; 0 if they do not affect cached responses
   };
@@ -103,8 +104,8 @@ class RuleSet {
   bool has_path_rate_limits_ = false;
   bool has_client_cert_rules_ = false;
   std::string cache_key_digest_;
-  // Hash of the rules. Empty if no rule makes cached responses depend on request attributes outside the cache
-  // key.
+  // Hash of the rules, with which two edges check that their rules are equal. Empty if no rule is selective
+  // (see Match::is_selective).
   std::string version_;
 };
 

@@ -36,7 +36,9 @@ struct Site {
   bool is_compression_enabled = false;  // `compress` is on and `response_headers` does not forbid compression
   bool checks_connection = false;       // `https.only` or `client_certificate` is configured
   bool edits_responses = false;         // true if `response_headers` or HSTS is configured
-  bool has_base_path = false;           // an origin URL has a base path, which requests must not escape
+
+  // True if an origin URL includes a path prefix; request paths must stay below it.
+  bool has_base_path = false;
   SiteFileCache::ErrorPages error_pages;      // the site's custom error pages
   config::HeaderValues::Value https_headers;  // `response_headers` plus Strict-Transport-Security
 
@@ -47,8 +49,8 @@ struct Site {
   // Access control requirements; nullptr if neither the site nor its rules have any.
   std::shared_ptr<const SiteAccessPolicy> access;
   std::vector<limits::RateLimit> limits;
-  // The site's RuleSet; `rules` is nullptr here. This and the following fields are set only in a Site that
-  // was derived by applying the rules in a RuleSet::Match.
+  // The rules from which this Site was derived. This and the following fields are set only in a derived Site,
+  // which is a configured site with one request's matching rules applied.
   std::shared_ptr<const RuleSet> applied_rule_set;
   std::optional<std::string> selector;
   std::string serialized_match;             // serialized rule match; see RuleSet::serialize_match()

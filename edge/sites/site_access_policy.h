@@ -15,8 +15,10 @@
 
 namespace meridian::edge {
 
-// The access control requirements of a site and its rules, by path. A requirement for "/admin" also covers
-// spellings that an origin may treat as the same, such as "/ADMIN". Other rule settings do not. Immutable.
+// The access control requirements of a site and its rules, by path. Immutable.
+//
+// A requirement for "/admin" also covers paths that an origin may treat as the same, such as "/ADMIN". A
+// rule's other settings apply only to the path as configured.
 class SiteAccessPolicy {
  public:
   // Builds the policy. Returns nullptr if the site has no access requirements. `rules` may be nullptr.

@@ -41,8 +41,8 @@ struct alignas(64) SiteCounters {
 struct SiteErrorCounts {
   std::uint64_t errors = 0;  // 5xx responses and abandoned requests
 
-  // Requests not answered from the cache: all 5xx responses, plus all other responses that came from an
-  // origin.
+  // Number of requests not served from the cache: those with a 5xx status, and those whose response came from
+  // an origin.
   std::uint64_t uncached = 0;
 
   // One entry per event loop that saw a failure: config::site_host_hash() of the site that failed most
@@ -67,7 +67,8 @@ struct SiteCounterTotals {
 struct OriginTotals {
   upstream::TargetCountersSnapshot counts;
   std::uint64_t probes = 0, failed_probes = 0;
-  // SiteMetrics' collection pass in which `probes` was last updated; prevents double counting within a pass.
+  // Value of SiteMetrics::round_ when `probes` was last updated. Keeps one metrics collection from counting
+  // the same health probes twice.
   std::uint64_t probed_round = 0;
 };
 

@@ -82,7 +82,7 @@ void add_delta(const TargetCountersSnapshot& now, TargetCountersSnapshot& seen, 
 
 void SiteMetrics::set_site_table(std::shared_ptr<const SiteTable> table) {
   const auto nothing = [](const Site&, std::vector<TargetStateSnapshot>&&) {};
-  // Attribute the counts so far to the series of the old site table.
+  // Before switching tables, add the origins' pending counter increases to the old table's metric series.
   if (table_) accumulate_origin_counters(nothing);
   table_ = std::move(table);
   accumulate_origin_counters(nothing);
@@ -113,8 +113,8 @@ void SiteMetrics::accumulate_origin_server(const TargetStateSnapshot& target,
   TargetSnapshot& seen = at->second;
   if (is_new) {
     seen.counters = target.counters;
-    // Count only health probes from now on. The server's probe counters may already include probes made for
-    // another site.
+    // Start from the server's current health probe counts, so that only later probes are counted. Earlier
+    // probes may have been made for another site.
     seen.probes = target.probes;
     seen.failed_probes = target.failed_probes;
   }
@@ -128,7 +128,7 @@ void SiteMetrics::accumulate_origin_server(const TargetStateSnapshot& target,
   add_delta(target, seen.counts, totals.counts);
   // Several rules of a site may name the same server; count its probes only once.
   const bool is_known = !series->is_shared_by_sites() && std::exchange(totals.probed_round, round_) == round_;
-  std::uint64_t counted = 0;  // dummy total that discards probes already counted in this pass
+  std::uint64_t counted = 0;  // throwaway target for add_delta() if these probes were already counted
   add_delta(target.probes, seen.probes, is_known ? counted : totals.probes);
   add_delta(target.failed_probes, seen.failed_probes, is_known ? counted : totals.failed_probes);
 }

@@ -38,8 +38,8 @@ struct SiteView {
   std::shared_ptr<const SiteTable> table;
   // The table's sites, followed by their variants with rules applied. Element addresses are stable.
   std::vector<std::unique_ptr<const WorkerSite>> sites;
-  // Per-site lookup table. The key is the set of rules that a request matched. The value is the index in
-  // `sites` of the WorkerSite with those rules applied.
+  // Maps the set of rules that a request matched to the WorkerSite with those rules applied, as an index in
+  // `sites`. Each site has one.
   struct RuleVariantIndex {
     // For requests that match exactly one rule: maps the rule's index to an index in `sites`, or to 0 if that
     // WorkerSite is not built yet.

@@ -19,8 +19,8 @@ struct BodyEncodingInfo {
   std::uint64_t stored_hash = 0;  // hash of the stored bytes
   std::uint32_t plain_bytes = 0;  // size of the body as the origin sent it
 
-  // The content coding of the stored bytes. If the object is the response itself rather than one of its
-  // encoded variants, kPlain means that compression does not shrink its body.
+  // The content coding of the stored bytes. On the primary response (as opposed to an encoded variant of it),
+  // kPlain means that compression does not shrink the body.
   coding::Coding coding = coding::Coding::kPlain;
   coding::CompressionEffort effort = coding::CompressionEffort::kFast;
   std::uint16_t unused = 0;

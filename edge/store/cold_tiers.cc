@@ -18,8 +18,8 @@ std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Objec
       std::from_chars(head.data(), head.data() + head.size(), length).ec != std::errc()) {
     return std::nullopt;
   }
-  // A slice is found through the head of the response that it is part of. Skip it if that head is not on SSD,
-  // for example after an invalidation.
+  // Skip the slice if SSD lacks the head of its response, for example after an invalidation. Lookups reach a
+  // slice only through that head.
   const std::uint64_t hash = hash_cache_key(key.object);
   if (!ssd.may_contain(hash)) return std::nullopt;
   SliceForSsd found{
@@ -103,9 +103,9 @@ void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evic
            ram.has_key(object.key_hash(), object.key());
   };
   offer.still_valid = [&] { return !is_superseded(); };
-  // Check again after the write, because the object may have been invalidated or replaced meanwhile. The
-  // thread that does so first updates its state and then removes the SSD copy. So either it finds this copy,
-  // or this check sees its update.
+  // Check again after the write, because another thread may have invalidated or replaced the object
+  // meanwhile. That thread records its change first and removes the SSD copy afterwards. So either it removes
+  // this copy, or this check sees its change.
   if (ssd->put(evicted.object, offer) && is_superseded()) ssd->remove(object.key());
 }
 

@@ -44,8 +44,8 @@ class ColdTiers {
   // Records that an SSD tier is configured but not open yet. Call before the workers start.
   void mark_ssd_as_configured() { expects_ssd_ = true; }
   // Installs the SSD tier, after replaying the removals that it missed while closed. Call once; workers pick
-  // the tier up with Store::attach_ssd_tier(). Returns false if too many removals were missed; the caller
-  // must then reopen the tier with an empty file.
+  // the tier up with TieredStore::attach_ssd_tier(). Returns false if too many removals were missed; the
+  // caller must then reopen the tier with an empty file.
   [[nodiscard]] bool set_ssd(std::unique_ptr<SsdTier> ssd) EXCLUDES(missed_mutex_);
 
   SsdTier* ssd() const { return ssd_.load(std::memory_order_acquire); }

@@ -27,8 +27,8 @@ bool add_fields(std::string_view lines, wire::HotObject& to) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(line.size());
     const std::size_t colon = line.find(':');
-    // This part of the key comes from site rules, not from a request header. Reject it, because another edge
-    // could not request this variant by sending headers.
+    // An empty line or header name marks a key part that comes from site rules. Return false, because another
+    // edge could not request this variant by sending headers.
     if (line.empty() || colon == 0) return false;
     if (colon == std::string_view::npos) continue;
     const std::string_view name = line.substr(0, colon);

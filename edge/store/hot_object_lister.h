@@ -25,9 +25,9 @@ std::optional<wire::HotObject> to_hot_object(const Object& object);
 // Lists the most requested responses in RAM, for the edges that take over this region's clients
 // (docs/concepts/steering.md). Runs on the main event loop.
 //
-// An object's hit counter stops at a small maximum, so many objects tie. If not all objects fit in the list,
-// the tie is broken by decrementing those counters and waiting half a second. Objects requested in that time
-// rank first.
+// Objects are ranked by their hit counters. These saturate at a small maximum, so many objects tie. If not
+// all objects fit in the list, the lister decrements the saturated counters and waits half a second. Objects
+// requested in that time reach the maximum again and rank first.
 class HotObjectLister {
  public:
   static constexpr std::size_t kMaxObjects = 10'000;

@@ -14,8 +14,8 @@ constexpr std::int64_t kTickMs = 20;
 constexpr std::uint64_t kTicksPerS = 1000 / kTickMs;
 // Polling interval while no sweep is needed.
 constexpr std::int64_t kIdleMs = 500;
-// Interval for repeating a sweep. A purge stays in the index while any cached object is older than it, and
-// those objects may have been evicted since the last sweep.
+// Interval for repeating a sweep when no new purge has arrived. A purge stays in the index while an older
+// object is cached. A repeated sweep notices when those objects have been evicted.
 constexpr std::int64_t kSweepAgainMs = 60'000;
 
 }  // namespace
@@ -42,8 +42,8 @@ void PurgeSweeper::on_sweep_timer() {
   timer_.arm(is_scanning_ ? kTickMs : kIdleMs);
 }
 
-// Starts a scan, and looks for the oldest cached object or running fetch; purges newer than that must stay in
-// the index. Fetches that start later are newer than all current purges, so they do not matter.
+// Starts a scan, which also determines the oldest cached object or running fetch. Purges newer than that must
+// stay in the index. Fetches that start later can be ignored, because no current purge applies to them.
 void PurgeSweeper::begin_scan() {
   walked_seq_ = purges_.newest_purge_seq();
   min_fill_seq_ = std::min(purges_.applied_seq(), min_purge_seq_on_ssd());
@@ -73,17 +73,19 @@ void PurgeSweeper::remove_if_purged(const Object& object) {
   const PurgeCheckResult purge_check = check_purges(purges_, object);
   if (purge_check.status == PurgeStatus::kHardPurged)
     return remove_purged(ram_, &cold_, purges_, object, purge_check);
-  // These objects need not keep purges in the index, so leave them out of `min_fill_seq_`. Slices and encoded
-  // variants are purged through their response. Vary variant lists are never served.
+  // Leave slices and markers out of `min_fill_seq_`, because no purge has to stay in the index for them.
+  // Slices and encoded variants are purged with their response, and Vary variant lists are never served.
   if (is_slice(object.meta()) || is_vary_index_or_hit_for_miss(object.meta())) return;
   std::uint64_t seq = object.meta().fill_seq;
   if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).purge_checked_seq);
   min_fill_seq_ = std::min(min_fill_seq_, seq);
 }
 
-// Ends the scan. Purges that are older than every cached object can no longer match, so it evicts them from
-// the index. Checks SSD again, so that an object that moved between SSD and RAM during the scan is seen in at
-// least one tier.
+// Ends the scan, and drops from the index the purges that are older than every cached object, since they can
+// no longer match.
+//
+// SSD is checked at both the start and the end of the scan. An object that moved between SSD and RAM
+// meanwhile is thus seen in at least one tier.
 void PurgeSweeper::end_scan() {
   ++completed_scans_;
   walked_ms_ = loop_.now_ms();

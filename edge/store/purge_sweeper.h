@@ -22,8 +22,8 @@ class PurgeSweeper {
     std::uint64_t objects_per_s = 0;
     bool has_ssd = false;  // an SSD tier is configured, even if not open yet
   };
-  // Each running fetch records the last purge sequence number applied when it began. This query calls `done`,
-  // on the same event loop, with the lowest of those numbers.
+  // Callback that finds the oldest running fetch. It calls `done`, on the same event loop, with the sequence
+  // number of the last purge applied before that fetch began.
   using QueryOldestFetch = std::function<void(std::function<void(std::uint64_t)> done)>;
   PurgeSweeper(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
                QueryOldestFetch query_oldest_fetch);
@@ -53,7 +53,8 @@ class PurgeSweeper {
   std::uint64_t walked_seq_ = 0;  // newest purge sequence number when the last RAM scan began
   std::int64_t walked_ms_ = 0;    // when the last scan ended
 
-  // Purge sequence number at which the oldest object in this scan was fetched.
+  // Lowest ObjectMeta::fill_seq found in this scan. Purges with a higher sequence number must stay in the
+  // index.
   std::uint64_t min_fill_seq_ = 0;
   std::uint64_t completed_scans_ = 0;
   RamTier::ScanCursor scan_cursor_;

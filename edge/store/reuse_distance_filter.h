@@ -14,11 +14,11 @@ namespace meridian::edge {
 // that share a slot replace each other. Use on one event loop only.
 class ReuseDistanceFilter {
  public:
-  // Records a hit on an object of size `bytes`. Returns true, meaning promote it, if at most `window_bytes`
-  // were served since the key's previous hit. The key is then forgotten, so the next true takes two more
-  // hits.
+  // Records a hit on an object of size `bytes`. Returns true if the object should be promoted to RAM: at most
+  // `window_bytes` were served since its previous hit. The key's slot is then cleared, so another promotion
+  // needs two more hits.
   bool record_hit(std::uint64_t hash, std::uint64_t bytes, std::uint64_t window_bytes) {
-    // Allocated on first use, which never comes without an SSD tier.
+    // Allocate the slots lazily, because an edge without an SSD tier never uses them.
     if (slots_.empty()) slots_.resize(kSlots);
     Slot& slot = slots_[hash % kSlots];
     const std::uint64_t tag = hash >> kTagShift;

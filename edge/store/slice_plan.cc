@@ -90,9 +90,9 @@ void append_slice_request_headers(const ByteSpan& requested, std::string_view va
 
 namespace {
 
-// A slice's key is its object's key, this separator, the fill id and the offset. It cannot equal another kind
-// of key. A primary key contains no line feed, and in a Vary variant's key two line feeds would mean an empty
-// header name.
+// A slice's cache key consists of its object's key, this separator, the fill id and the offset. The two line
+// feeds prevent collisions with other keys: a primary key has no line feed, and a Vary variant's key never
+// has an empty header name.
 constexpr std::string_view kSliceKeySeparator = "\n\nslice ";
 constexpr int kHex = 16;
 

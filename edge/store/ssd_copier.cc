@@ -107,8 +107,8 @@ void SsdCopier::flush_ssd_tier(SsdTier& ssd) {
 }
 
 void SsdCopier::on_flushed(bool is_written) {
-  // Act only on the last outstanding flush. Also do nothing while a shutdown scan is running, because that
-  // scan ends with a flush of its own.
+  // Wait for the last outstanding flush. During a drain, also wait for the running scan, which ends with a
+  // flush of its own.
   if (--flushes_ > 0 || (is_draining() && is_scanning_)) return;
   if (is_draining()) return end_drain(is_written);
   if (is_written) ++completed_scans_;
@@ -251,9 +251,11 @@ bool SsdCopier::continue_copy() {
   return true;
 }
 
-// Returns true if the object is still cached in RAM and not purged or invalidated. The SSD log calls this
-// before and after it makes a copy visible. A concurrent removal changes RAM first and SSD afterwards. So
-// either the second call fails, or the removal finds the copy.
+// Returns true if the object is still cached in RAM and not purged or invalidated.
+//
+// The SSD log calls this before and after it makes the SSD copy visible. A concurrent removal changes RAM
+// first and SSD afterwards. So either the second call returns false, or the removal finds and deletes the SSD
+// copy.
 bool SsdCopier::is_still_cached(const Object& object) const {
   return ram_.contains_same_object(object) && !cold_.is_hard_purged(object) &&
          !cold_.recent_removals().was_removed_since(primary_key_hash(object.key()),

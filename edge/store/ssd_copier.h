@@ -20,13 +20,13 @@ namespace meridian::edge {
 
 enum class CopyPhase : std::uint8_t { kBackground, kDrain };
 
-// Returns true if an SSD copy is likely to serve a request after a restart.
+// Returns true if a copy of the object on SSD is likely to serve a request after a restart.
 //
-// Background copying accepts only objects that stay fresh for a while, because others would be rewritten
+// In the background phase, the object must stay fresh for a while. Otherwise it would be rewritten
 // constantly.
 //
-// `is_outdated` means that SSD has an older response head, which must not be served after a restart. During a
-// drain, such an object is copied regardless of its freshness.
+// `is_outdated` means that SSD has the object with an older response head, which must not be served after a
+// restart. In the drain phase, such an object is copied however stale it is.
 bool is_worth_copying_to_ssd(const ObjectMeta& meta, const PurgeCheckResult& purge_check, std::int64_t now_s,
                              CopyPhase when, bool is_outdated);
 

@@ -11,11 +11,11 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::uint64_t kMaxChunksSampled = 256;
-// An object is promoted from SSD to RAM if, between two of its hits, SSD served at most (RAM capacity /
-// kWindowShare) bytes.
+// Sets the promotion window to RAM capacity / kWindowShare. An object moves from SSD to RAM if SSD served at
+// most that many bytes between two hits on it.
 //
-// Copying an object to RAM costs about as much as three RAM hits save (bench/tiers, 64 KiB). So promotion
-// pays only if the object is likely to get three hits before it is evicted.
+// The window is short because promotion pays only if the object gets three hits before it is evicted: the
+// copy costs about as much as three RAM hits save (bench/tiers, 64 KiB).
 constexpr std::uint64_t kWindowShare = 4;
 // Minimum freshness lifetime for rewriting a revalidated object to a cold tier. With less, it would be stale
 // again before it is read from there.
@@ -46,8 +46,8 @@ Ref<const Object> deep_copy(const Object& object, const std::shared_ptr<PageFile
   return copy;
 }
 
-// Returns the re-encoded copy of `response` that a compression thread has put in RAM in its place, or an
-// empty Ref if there is none.
+// Returns the RAM object under the key of `response` if it is the same response in another content coding,
+// else an empty Ref. A compression thread may have swapped it in.
 Ref<const Object> find_reencoded(RamTier& ram, const Object& response) {
   if (!ram.has_key(response.key_hash(), response.key())) return {};
   Ref<const Object> now = ram.find(response.key_hash(), response.key());
@@ -113,7 +113,8 @@ Ref<Object> TieredStore::with_updated_head(const Object& stale, const ObjectMeta
   if (const std::optional<BodyEncodingInfo> encoding_info = body_encoding_info(stale))
     set_body_encoding_info(*encoding_info, noted_head, noted_meta);
   Ref<Object> fresh = stale.with_new_head(noted_meta, noted_head);
-  // Decide whether to write the new head to SSD immediately. Otherwise it is written on eviction from RAM.
+  // If the new head is to be written to SSD immediately, mark_stored_in_cold_tier() below makes replace() do so.
+  // Otherwise the head is written on eviction from RAM.
   if (!fresh) return fresh;
   const bool writes_through =
       ssd_ && fresh->detached_body() == nullptr && meta.lifetime_s >= kMinRewriteLifetimeS &&
@@ -133,8 +134,8 @@ void TieredStore::replace_revalidated(const Object& stale, const Ref<const Objec
     if (borrows) kept = deep_copy(*fresh, pages_);
     if (!ram_.put_if_absent(kept, still_valid)) return;
   }
-  // Update the cold tiers only if no newer object has entered RAM meanwhile. RAM should now hold `kept`, or
-  // nothing if `kept` is too large for it.
+  // Update the cold tiers only if no newer object has entered RAM meanwhile. Without a newer object, RAM
+  // holds `kept`, or nothing if `kept` is too large.
   const Object* const expected = kept->footprint_bytes() <= ram_.max_object_bytes() ? kept.get() : nullptr;
   update_cold_tier_heads(
       fresh, [&] { return still_valid() && ram_.find(fresh->key_hash(), fresh->key()).get() == expected; });
@@ -208,8 +209,8 @@ void TieredStore::lookup_cold_tiers(std::uint64_t hash, std::string_view key, Co
     if (!found) return lookup_memcached(std::move(wanted), std::move(done));
     if (found.object) return done(found.object);
     const SsdChunkedObject& large = *found.large;
-    // Read a body that the edge compressed in one go. If a chunk turned out to be lost mid-response, it could
-    // not be refetched, because the origin has only the uncompressed bytes.
+    // If the edge compressed the body, read all of it before serving. A chunk found missing mid-response
+    // could not be refetched, because the origin has only the uncompressed bytes.
     if (is_stored_compressed(large.meta)) return read_whole_from_ssd(found.large, std::move(done));
     done(Object::make_with_detached_body(large.key, large.meta, large.head, large.length,
                                          DetachedBody::create(found.large)));
@@ -243,8 +244,8 @@ void TieredStore::on_ssd_fill_committed(std::string_view key) {
 bool TieredStore::has_whole_body_on_ssd(const Object& object) const {
   if (!ssd_ || !get_detached_body(object).is_on_ssd()) return false;
   const SsdChunkedObject& large = get_ssd_object(object);
-  // The SSD log evicts adjacent chunks together, so checking a sample of the chunks suffices for a very large
-  // body. The accepted risk is that the sample overlooks a missing chunk; the client then gets a truncated
+  // For a very large body, check only a sample of the chunks. That is usually enough, because the SSD log
+  // evicts adjacent chunks together. If the sample overlooks a missing chunk, the client gets a truncated
   // response.
   const std::uint64_t last = large.chunk_count() - 1;
   const std::uint64_t step = std::max<std::uint64_t>(1, last / kMaxChunksSampled);

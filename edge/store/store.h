@@ -84,9 +84,9 @@ class TieredStore {
   // Returns a copy of `stale` with an updated response head, for replace_revalidated(). Returns an empty Ref
   // if the head is too large.
   Ref<Object> with_updated_head(const Object& stale, const ObjectMeta& meta, std::string_view head) const;
-  // Replaces the `stale` object, found in any tier, with its revalidated version `fresh`. SSD and memcached
-  // copies get the new headers too: immediately if that is cheap or worthwhile, otherwise on eviction from
-  // RAM.
+  // Replaces the `stale` object, found in any tier, with its revalidated version `fresh`. Copies on SSD and
+  // in memcached get the new headers too. If an immediate write is not worth its cost, that happens when the
+  // object is evicted from RAM.
   void replace_revalidated(const Object& stale, const Ref<const Object>& fresh,
                            const std::function<bool()>& still_valid);
   std::uint64_t max_object_bytes() const { return ram_.max_object_bytes(); }
@@ -103,8 +103,8 @@ class TieredStore {
   // Removes the older copies of `key` from RAM and memcached. Call after committing an SSD fill.
   void on_ssd_fill_committed(std::string_view key);
 
-  // Returns the location of the object's body. This and the following functions require an object whose body
-  // is stored separately (see detached_body()).
+  // Returns the location of the object's body. For this and the following functions, `object` must hold only
+  // a response head, so that Object::detached_body() is not nullptr.
   static const DetachedBody& get_detached_body(const Object& object) {
     return *static_cast<const DetachedBody*>(object.detached_body());
   }
@@ -118,21 +118,22 @@ class TieredStore {
   // Reads one chunk of a body; the read is queued if the disk is busy. Calls `done` once, possibly
   // synchronously, and without data on failure.
   SsdReadHandle read_body_chunk(const SsdChunkedObject& large, std::uint64_t chunk, SsdReader::OnChunk done);
-  // Counts a request for an object whose head is in RAM but whose body is stored separately. If the body is
-  // on SSD and fits in RAM, a second request soon after the first copies the whole object to RAM.
+  // Counts a hit on an object whose head is in RAM and whose body is on SSD. On a second hit soon after the
+  // first, copies the body to RAM if it fits.
   void record_hit_on_ssd_body(const Ref<const Object>& object);
 
   // The following functions handle large bodies that are cached slice by slice, in any order
   // (edge/store/slice_plan.h).
 
-  // Stores the response head of a large body whose slices will be stored later, and returns the object to
-  // pass to the slice functions below. `replaces` is the object now in RAM under this key, or nullptr.
-  // Returns an empty Ref if another object was stored first or no tier accepts slices of that size.
+  // Starts caching a large response slice by slice, by storing its head. Returns the object to pass to the
+  // slice functions below.
+  //
+  // `replaces` is the object now in RAM under this key, or nullptr. Returns an empty Ref if another object
+  // was stored first, or if no tier accepts slices of `slice_bytes`.
   Ref<const Object> begin_sliced_object(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                         std::uint64_t length, std::uint64_t slice_bytes,
                                         const Object* replaces, const std::function<bool()>& still_valid);
-  // Returns true if a sliced object was created while the SSD tier was not open, and that tier can now store
-  // it.
+  // Returns true if the object's slices are cached only in RAM, but the SSD tier can now store the object.
   bool should_move_to_ssd(const Object& object) const;
   // Stores only the response head in RAM. The body stays on SSD, where some of its slices may be missing.
   void put_head_without_body(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
@@ -187,8 +188,8 @@ class TieredStore {
   // Called once, possibly from within lookup_cold_tiers(), and never after the store is destroyed.
   using ColdLookupCallback = std::function<void(Ref<const Object>)>;
   void lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done);
-  // Copies a cold-tier object into RAM if it is likely to be requested again soon: any object from memcached,
-  // or one that SSD served twice in a short time. Returns the object to serve.
+  // Copies an object from memcached or SSD into RAM. An object from SSD is copied only on its second hit
+  // within a short time. Returns the object to serve.
   Ref<const Object> promote_to_ram(Ref<const Object> object, const std::function<bool()>& still_valid);
 
  private:

@@ -106,8 +106,8 @@ bool TieredStore::put_slice(const Object& object, std::uint64_t begin, const Obj
 
 void TieredStore::remove_sliced_object(const Object& object) {
   const Ref<const Object> now = ram_.find(object.key_hash(), object.key());
-  // Keep the entry if RAM now holds another version of the body. Compare fill ids, which identify the
-  // version, because a 304 creates a new Object for the same body.
+  // Do not remove the key if RAM now holds another version of the body. Compare fill ids rather than Object
+  // addresses, because a 304 creates a new Object for the same body.
   const bool another = now && (now->detached_body() == nullptr ||
                                get_ssd_object(*now).fill_id != get_ssd_object(object).fill_id);
   if (!another) remove(object.key());

@@ -139,8 +139,9 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
   return own;
 }
 
-// Returns the BodyEncodingInfo, which is the head's last record if present. It has type kVouched, like the
-// record that holds `purge_checked_seq`, and differs only in size. That way older releases skip it.
+// Returns the BodyEncodingInfo, which is the head's last record if present. The record reuses the type
+// kVouched, so that older releases skip it. Only its size distinguishes it from the kVouched record that
+// holds `purge_checked_seq`.
 std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
   RecordType what{};
   std::string_view bytes;

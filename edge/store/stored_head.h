@@ -24,8 +24,8 @@ struct EdgeOnlyFields {
   std::string tags = {};   // the response's purge tags, encoded as TagHashes
   bool more_tags = false;  // true if `tags` was truncated
 
-  // Purge log position up to which a peer edge had checked this response against purges. 0 if the response
-  // did not come from a peer.
+  // Sequence number of the last purge that the sending peer edge had checked this response against. 0 if the
+  // response did not come from a peer.
   std::uint64_t purge_checked_seq = 0;
 
   TagHashes tag_hashes() const { return {tags, more_tags}; }
@@ -64,7 +64,7 @@ inline EdgeOnlyFieldsView parse_edge_only_fields(const Object& object) {
 }
 
 // Merges `other` into `to`, when two cached byte ranges of one body are combined. The result has the purge
-// tags of both. It counts as checked against purges only as far as both were (the lower `purge_checked_seq`).
+// tags of both, and the lower of the two `purge_checked_seq` values.
 void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to);
 
 // Appends the header that passes a response's tag hashes to a peer: hexadecimal words, followed by "more" if

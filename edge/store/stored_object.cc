@@ -141,8 +141,8 @@ CacheLookupResult lookup_cached_response(TieredStore& tier, std::span<const Ref<
   found.absent = !found.object;
   if (!found.object) return found;
   if (!is_vary_index_or_hit_for_miss(found.object->meta())) {
-    // The site's rules now make this URL vary by request, but this response is not stored as a variant. So it
-    // was cached before those rules existed; ignore it.
+    // `policy.selector` means that the site's rules require a variant for this URL. This response is not a
+    // variant, so it was cached before those rules existed. Ignore it.
     if (policy.selector) found.object.reset(), found.may_use_partial = false;
     return found;
   }
@@ -220,8 +220,8 @@ std::size_t add_variant(TieredStore& tier, std::string_view key, std::string_vie
     variants = body_of_old;
     meta.fill_seq = std::max(meta.fill_seq, old->meta().fill_seq);
   }
-  // If the URL's variant list does not have this key yet, remove anything stored under it. That would be left
-  // over from an earlier list, and may have missed invalidations.
+  // If the variant's key is new to the URL's variant list, first remove any object stored under that key.
+  // Such an object is left over from an earlier list, and may have missed invalidations.
   if (!contains_list_item(variants, variant)) remove_with_partial(tier, variant);
   std::size_t dropped = 0;
   const std::string head = move_to_front(names, lists, '\n', kMaxVaryLists, [](std::string_view) {});

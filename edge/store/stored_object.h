@@ -47,9 +47,10 @@ inline bool is_hit_for_miss(const ObjectMeta& meta) {
 inline bool is_vary_index_or_hit_for_miss(const ObjectMeta& meta) {
   return (meta.flags & kObjectVaryIndex) != 0 || is_hit_for_miss(meta);
 }
-// Returns true if the object is a response whose body the edge stored compressed (body_encoding_info.h). This
-// deliberately reuses the hit-for-miss flag. Older releases, which cannot decompress the body, thus take such
-// an object from disk or memcached for a marker and never serve it.
+// Returns true if the object is a response whose body the edge stored compressed (body_encoding_info.h).
+//
+// Such a response deliberately carries the hit-for-miss flag. An older release cannot decompress the body. If
+// it reads the object from disk or memcached, it treats it as a hit-for-miss marker and never serves it.
 inline bool is_stored_compressed(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status != 0;
 }
@@ -102,7 +103,7 @@ struct AddVariantOptions {
   std::size_t max = 1;
   std::uint32_t site = 0;
   std::int64_t now_s = 0;
-  std::uint64_t fill_seq = 0;  // last purge applied when the variant's response was requested
+  std::uint64_t fill_seq = 0;  // sequence number of the last purge applied before the variant was fetched
 };
 std::size_t add_variant(TieredStore& tier, std::string_view key, std::string_view names,
                         std::string_view variant, const AddVariantOptions& with);

@@ -32,8 +32,8 @@ bool VariantListCache::contains_variant(const Ref<const Object>& list, std::uint
       std::find_if(indexed_lists_.begin(), indexed_lists_.end(),
                    [&](const IndexedList& indexed) { return indexed.list.get() == list.get(); });
   if (found == indexed_lists_.end()) {
-    // On the first lookup in a list of variant keys, scan it instead of building a hash index. Each added
-    // variant creates a new list, so many lists are queried only once or twice.
+    // On the first lookup in this list, scan it linearly; the hash index is built only on the second. Each
+    // added variant creates a new list, so many lists are queried only once or twice.
     IndexedList& indexed = indexed_lists_[next_];
     next_ = (next_ + 1) % indexed_lists_.size();
     indexed = {list, is_inline ? std::string() : joined_pieces(*list), {}};

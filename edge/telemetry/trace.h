@@ -58,7 +58,7 @@ class Trace final : public upstream::AttemptTracer {
   struct BufferedAttempt {
     http::TraceParent parent;
     std::string target;
-    // `attempt.target` is a dangling view; read the `target` member above instead.
+    // Do not read `attempt.target`, a string_view that dangles once buffered. `target` above holds a copy.
     upstream::AttemptRecord attempt;
   };
   void export_attempt_span(const http::TraceParent& parent, const upstream::AttemptRecord& attempt);

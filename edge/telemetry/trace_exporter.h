@@ -36,8 +36,8 @@ class TraceExporter {
   const RequestLogFormatter& record_formatter() const { return records_; }
   const QueryRedactor& query_redactor() const { return query_redactor_; }
   SpanQueue& span_queue() { return span_queue_; }
-  // Consumes one unit of the per-second budget for extra traces: those of slow or failed requests that random
-  // sampling (`ratio`) did not select. Returns false if the budget is exhausted.
+  // Consumes one unit of the per-second budget for tracing slow or failed requests that were not randomly
+  // sampled. Returns false if the budget is exhausted.
   bool try_consume_trace_budget(std::int64_t now_ms);
 
  private:

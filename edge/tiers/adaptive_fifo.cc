@@ -12,8 +12,8 @@ constexpr std::size_t kMinRemembered = 64;
 // Number of ghost queue entries (two bytes each) per cached object. A longer ghost queue recognizes more
 // objects that are requested again after eviction, but also more that are not worth caching.
 constexpr std::size_t kGhostEntriesPerObject = 2;
-// `refused_by_main_` and `displaced_` each get one entry per this many cached objects. They are short, so
-// that `admission_bonus_`, which is tuned by hits in them, adapts quickly.
+// Sizes the ghost queues `refused_by_main_` and `displaced_`: one entry per this many cached objects. Hits in
+// these queues tune `admission_bonus_`, and short queues let it adapt quickly.
 constexpr std::size_t kObjectsPerHistoryEntry = 10;
 // The admission test applies only once the main queue is at least this full.
 constexpr double kNearlyFull = 0.8;

@@ -8,8 +8,8 @@
 namespace meridian {
 namespace {
 
-// Amounts added to the frequency sketch when an object is offered for writing: 1 for the request that fetched
-// it, or 2 if it also had RAM hits.
+// Amounts added to an object's count in the frequency sketch when it is offered for writing. It gets 1 for
+// the request that fetched it, or 2 if it also had RAM hits.
 constexpr unsigned kSeen = 1;
 constexpr unsigned kSeenAndReused = 2;
 constexpr double kMinRequests = 2;
@@ -51,8 +51,8 @@ bool SizeAwareAdmission::admit(const Candidate& offer, double scarcity) {
   any_ = true;
   const double beside_usual = std::exp((log_bytes - usual_log_bytes_) / 2);
   const double more = scarcity * (kMaxRequests + 1 - kMinRequests) * beside_usual;
-  // Small objects need fewer requests to be admitted. This lower bound makes even them need many when the
-  // write budget is nearly exhausted.
+  // `more` is low for small objects. This lower bound on it ensures that small objects too need many requests
+  // when the write budget is nearly exhausted.
   const double min_more = scarcity * scarcity * (kMaxRequests + 1 - kMinRequests);
   return count_and_test_frequency(sketch_, offer, kMinRequests + std::max(more, min_more));
 }

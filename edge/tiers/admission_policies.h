@@ -36,9 +36,9 @@ class SecondHitAdmission final : public AdmissionPolicy {
   GhostQueue refused_;
 };
 
-// The admission policy's frequency sketch is halved after this many additions per object in the tier. Most
-// objects are offered only once. Halving often clears their counts, which would otherwise collide with those
-// of other keys.
+// The admission policy halves its frequency sketch after this many additions per object in the tier. The
+// value is small because most objects are offered only once. Frequent halving clears their counts, which
+// would otherwise inflate the counts of colliding keys.
 inline constexpr std::size_t kAdmissionSketchWindow = 3;
 
 // Admission policy that accepts objects requested at least twice recently, or more often when the write

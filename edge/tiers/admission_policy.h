@@ -13,8 +13,9 @@ namespace meridian {
 // Tiers use a policy through WriteAdmission (write_admission.h), which adds a write budget.
 class AdmissionPolicy {
  public:
-  // A candidate for writing: an object evicted from RAM, or fetched from the origin and too large for RAM. An
-  // object is offered once for each time that it missed this tier and was fetched upstream.
+  // An object that may be written to the tier: one evicted from RAM, or one fetched from the origin that is
+  // too large for RAM. The same object becomes a candidate again each time it misses this tier and is
+  // refetched.
   struct Candidate {
     std::uint64_t hash = 0;   // hash of the object's cache key
     std::uint64_t bytes = 0;  // bytes to write, including head and overhead

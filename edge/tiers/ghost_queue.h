@@ -30,7 +30,7 @@ class GhostQueue {
   Bucket& bucket_for_hash(std::uint64_t hash) { return buckets_[hash & (buckets_.size() - 1)]; }
 
   std::vector<Bucket> buckets_;  // hash buckets; their number is zero or a power of two
-  std::size_t ways_ = 0;         // number of slots in use per bucket
+  std::size_t ways_ = 0;         // number of fingerprint slots used in each bucket, at most kWays
 };
 
 }  // namespace meridian

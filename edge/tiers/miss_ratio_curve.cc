@@ -117,7 +117,7 @@ void MissRatioCurve::mark_most_recent(std::uint32_t slot, std::uint64_t bytes) {
 }
 
 void MissRatioCurve::compact_positions() {
-  // Skip keys with position 0: they are being moved to the most recent position.
+  // Skip keys with position 0. That marks a key which mark_most_recent() is about to give a new position.
   std::vector<std::pair<std::uint32_t, std::uint32_t>> order;  // (position, slot) pairs
   order.reserve(sampled_keys_.size());
   for (std::uint32_t slot = 0; slot < sampled_keys_.size(); ++slot) {
@@ -178,9 +178,9 @@ MissRatioCurve::Curve MissRatioCurve::estimate_miss_ratios(std::span<const std::
   curve.samples = sampled_keys_.size();
   curve.rate = static_cast<double>(threshold_) * 0x1p-64;
   if (requests_ < 1 || sampled_weight_ == 0) return curve;
-  // SHARDS-adj correction. The number of requests estimated from the sample differs from the real number,
-  // depending on whether a few hot keys were sampled. Hot keys hit at any cache size, so add the difference
-  // to the hits.
+  // Apply the SHARDS-adj correction: count the difference between the real and the estimated number of
+  // requests as hits. The difference depends on whether a few hot keys were sampled, and hot keys hit at any
+  // cache size.
   const double missing = requests_ - sampled_weight_;
   for (const std::uint64_t size : sizes) {
     const std::size_t last = histogram_bucket(static_cast<double>(size));

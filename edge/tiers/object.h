@@ -12,7 +12,8 @@ namespace meridian {
 // The metadata of an object in a tier, besides its key and bytes. Plain data, written unchanged to disk and
 // to memcached. The layer above interprets the numbers (freshness, status).
 struct ObjectMeta {
-  // Last purge that the fetching edge had applied when it sent the origin request; never changes.
+  // Sequence number of the last purge that the fetching edge had applied when it sent the origin request.
+  // Only later purges can invalidate the object. Never changes.
   std::uint64_t fill_seq = 0;
   std::int64_t response_time_s = 0;      // wall-clock time when the response arrived
   std::uint32_t initial_age_s = 0;       // corrected_initial_age of RFC 9111 section 4.2.3
@@ -85,12 +86,12 @@ class Object final : public RefCounted {
   bool is_stored_in_cold_tier() const {
     return (head_and_copy_.load(std::memory_order_relaxed) & kColdCopyBit) != 0;
   }
-  // Marks a copy of an object that another edge owns: cold tiers do not store it. Call this before the object
-  // is shared.
+  // Marks the object as a local replica of a response that a peer edge owns. SSD and memcached do not store
+  // replicas. Call this before other threads can see the object.
   void mark_as_peer_replica() { packed_ |= kHotCopyBit; }
   bool is_peer_replica() const { return (packed_ & kHotCopyBit) != 0; }
-  // Returns the stamp in which the purge check caches its last result for this object. Thread-safe, initially
-  // 0, and never persisted.
+  // Returns PurgeIndex::index_version() as of the last purge check that this object passed. The check is
+  // skipped until that count changes. Thread-safe, initially 0, and never persisted.
   std::uint64_t purge_index_version_checked() const {
     return purge_check_stamp_.load(std::memory_order_relaxed);
   }

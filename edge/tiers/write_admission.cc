@@ -5,7 +5,8 @@ namespace meridian {
 bool WriteAdmission::admit(const AdmissionPolicy::Candidate& offer, std::int64_t now_ms) {
   ++counts_.offered;
   counts_.offered_bytes += offer.bytes;
-  // Consult the policy even when the budget is exhausted, so that it keeps counting the offers.
+  // Call the policy even when the write budget is exhausted, so that its per-object request counts stay up to
+  // date.
   if (!policy_->admit(offer, budget_.used_fraction(now_ms))) {
     ++counts_.refused_by_policy;
     return false;

@@ -27,8 +27,8 @@ SsdHandover::~SsdHandover() {
 
 void SsdHandover::release_tier(std::int64_t copy_ms, std::function<void(bool)> done) {
   if (state_ != State::kOurs) {
-    // The successor of an earlier upgrade failed, and this process is still taking the SSD tier back from it.
-    // Repeat this call once that has finished.
+    // This process is still reclaiming the SSD tier after a failed earlier upgrade. Retry this call once it
+    // owns the tier again.
     taken_back_ = [this, copy_ms, done = std::move(done)] { release_tier(copy_ms, done); };
     return;
   }

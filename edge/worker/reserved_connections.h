@@ -16,7 +16,8 @@ namespace meridian::edge {
 // seconds. The worker owns the connections. Runs on the worker's event loop.
 class ReservedConnections final : public http::ServerConnectionOwner {
  public:
-  // `pressure` is the load-shedding state that the worker's requests read.
+  // `pressure` is the worker's current load-shedding level. on_request() raises it temporarily, so that
+  // requests on these connections get 503.
   ReservedConnections(EventLoop& loop, http::ServerConnectionOwner& worker, limits::ShedLevel& pressure)
       : loop_(loop),
         worker_(worker),

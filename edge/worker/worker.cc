@@ -140,8 +140,8 @@ void Worker::prefetch_for_draining_peers(const std::set<DrainTarget>& places, co
   const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainTarget& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
-  // A draining edge's keys pass to other edges. If one of those then drains too, some of the keys pass on to
-  // this edge. So restart the prefetches for all draining edges when a new one starts draining.
+  // Restart the prefetches for all draining edges when another edge starts draining. That edge may have taken
+  // over cache keys from the other draining edges, and some of those keys now pass to this edge.
   std::erase_if(prefetches_, [&](const auto& each) {
     return !places.contains(each.first) || (has_new_edge && !each.first.edge.empty());
   });
@@ -160,8 +160,8 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
     stream->reset_on_close();
     return;
   }
-  // Few connections may use the file descriptors kept in reserve. At that limit, close the oldest, so that
-  // idle clients cannot occupy them all.
+  // Only a few connections may use reserved file descriptors. If that limit is reached, close the oldest such
+  // connection, so that idle clients cannot occupy them all.
   if (is_reserved && reserved_.size() >= max_reserved_connections()) detach_connection(reserved_.oldest());
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   counters_.add(stats::kAccepted, transport);

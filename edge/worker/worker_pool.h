@@ -65,8 +65,8 @@ class WorkerPool {
   void attach_ssd_tier();
   // Starts prefetching for draining regions or edges. One worker does this for the whole edge.
   void prefetch_for_draining_peers(std::set<DrainTarget> places);
-  // Calls `done` with the lowest purge sequence number at which any in-flight fetch started, or UINT64_MAX if
-  // there is no fetch.
+  // Each fetch records the sequence number of the latest purge when it starts. Calls `done` with the lowest
+  // such number among all in-flight fetches, or UINT64_MAX if there is none.
   void query_oldest_fetch_purge_seq(std::function<void(std::uint64_t)> done);
 
   // Makes the health URL report that this edge is draining.

@@ -80,8 +80,8 @@ void AcmeAccount::send_order(const QueuedRequest& call) {
     const std::int64_t its_ms = loop_.now_ms() + *clock_offset_ms_;
     const std::int64_t days = (loop_.wall_ms() - its_ms) / kSkewDayMs;
     if (days > 0 && call.due_ms > its_ms) {
-      // The renewal only looks due because the local clock is ahead of the CA's. Fail only this order: the
-      // next response from the CA measures the clock offset again.
+      // Fail this order: the renewal only looks due because the local clock is ahead of the CA's. Later
+      // orders may proceed, because every response from the CA updates the clock offset.
       return complete_request(failed_http_result("the renewal is not due: the clock of this machine is " +
                                                  std::to_string(days) +
                                                  " d ahead of the authority's; set it"));
@@ -140,8 +140,8 @@ void AcmeAccount::find_account() {
 }
 
 void AcmeAccount::on_account_response(const HttpResponseOrError& answer) {
-  // Register after any permanent lookup error: some CAs that require an external account binding do not
-  // return "accountDoesNotExist".
+  // If the account lookup failed with any permanent error, register a new account. Some CAs that require an
+  // external account binding do not report a missing account as "accountDoesNotExist".
   if (!std::exchange(needs_registration_, false) && !answer.error.empty() && !answer.is_transient()) {
     needs_registration_ = true;
     return;

@@ -121,8 +121,9 @@ void AcmeOrder::on_authorization(const HttpResponseOrError& answer) {
 void AcmeOrder::prepare_challenge(const wire::Json& challenge) {
   has_started_challenge_ = true;
   challenge_url_ = get_json_string_member(challenge, "url");
-  // Only a TLS-ALPN-01 challenge must be stored for the edges. They answer HTTP-01 from the account key's
-  // thumbprint, and DNS-PERSIST-01 uses a TXT record that the operator publishes once.
+  // Save the challenge for the edges only if it is TLS-ALPN-01. The other types need no saved state: edges
+  // compute the HTTP-01 response from the account key's thumbprint, and DNS-PERSIST-01 uses a TXT record that
+  // the operator publishes once.
   if (get_json_string_member(challenge, "type") != kTlsChallenge) return propagation_timer_.arm(0);
   const std::string token = get_json_string_member(challenge, "token");
   if (!is_challenge_token(token)) return fail_attempt("the token of the challenge is malformed");
@@ -150,8 +151,9 @@ void AcmeOrder::send_finalize_request(const std::string& url) {
       [this](const HttpResponseOrError& sent) { on_challenge_or_finalize_response(sent); });
 }
 
-// Handles the response to a validation or finalize request. An error is not final until the order status
-// confirms it, because the CA also rejects a step that an earlier process already performed.
+// Handles the response to a challenge validation or finalize request. After a rejection, polls the order
+// status instead of failing. The CA also rejects a request that an earlier process already made, so the order
+// may still succeed.
 void AcmeOrder::on_challenge_or_finalize_response(const HttpResponseOrError& answer) {
   if (answer.is_transient()) return fail_attempt(answer.error, true, answer.retry_after_ms);
   refusal_ = answer.error;

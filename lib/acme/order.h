@@ -60,7 +60,7 @@ class AcmeOrder {
   bool has_started_challenge_ = false;
   bool has_finalized_ = false;
   bool is_invalid_ = false;
-  std::string refusal_;  // the CA's error for the order or for one of its steps
+  std::string refusal_;  // error text that the CA returned for the order, its challenge or its finalization
   std::string challenge_url_;
   std::int64_t pause_ms_ = 50;
   std::int64_t waited_ms_ = 0;  // time spent waiting for the challenge to reach the edges

@@ -194,7 +194,8 @@ void RenewalController::on_order_failed(const std::string& name, const OrderFail
                                parts_.loop.random().next_u64());
   ++parts_.counts.failed;
   parts_.logger.error("cannot obtain a certificate for " + record.name + ": " + record.error);
-  // Hold the job slot until the failure is stored, so that failures cannot flood the log.
+  // Keep this host counted against kMaxOrders until its failure is stored. This slows down failing orders, so
+  // that they cannot flood the log.
   const std::weak_ptr<RenewalJob> job = jobs_.at(record.name) = std::make_shared<RenewalJob>();
   parts_.record_store.save(record, [this, job, host = record.name](const Result<void>&) {
     if (!job.expired()) end_renewal_job(host);
@@ -222,8 +223,8 @@ void RenewalController::on_renewal_info(const std::string& name, const HttpRespo
   host.next_poll_ms =
       parts_.loop.now_ms() + std::clamp(answer.retry_after_ms > 0 ? answer.retry_after_ms : usual_ms,
                                         settings_->retry_ms, kMaxRenewalPollMs);
-  // The CA is unavailable: postpone the renewal information requests for all hosts that use it. Otherwise
-  // certificate orders would queue behind those failing requests.
+  // The CA is unavailable, so postpone the renewal information polls of all its hosts. An account sends one
+  // request at a time, so certificate orders would otherwise wait behind the failing polls.
   if (answer.is_transient()) {
     for (auto& [other_name, other] : hosts_) {
       if (other.record.ca_url != host.record.ca_url || other.next_poll_ms >= host.next_poll_ms) continue;

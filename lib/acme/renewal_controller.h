@@ -62,8 +62,8 @@ class RenewalController {
 
  private:
   using HostPriority = std::tuple<std::uint64_t, bool, std::int64_t, bool>;
-  // Renewal state of one host. `next_poll_ms`, `attempt_ms` and `rank` are its sort keys in the scheduling
-  // queues.
+  // Renewal state of one host. `next_poll_ms` is its sort key in `renewal_polls_`, `attempt_ms` in
+  // `waiting_`, and `rank` in `due_`.
   struct Host {
     Record record;
     std::int64_t next_poll_ms = 0;  // time of the next renewal information poll, on the steady clock

@@ -9,8 +9,8 @@ namespace {
 constexpr std::uint64_t kMaxDoublings = 6;
 // An order is abandoned after this many transient errors, so that another CA is tried.
 constexpr std::uint64_t kMaxInterruptions = 3;
-// Minimum time between renewals, as a multiple of the configured retry interval. Prevents a CA's responses
-// from causing a tight loop of orders.
+// Minimum time between two renewals of a certificate, as a multiple of AcmeSettings::retry_ms. Prevents a tight
+// loop of orders if the CA keeps reporting that a renewal is due.
 constexpr std::int64_t kMinRenewalPause = 30;
 
 // Upper bound on any backoff or Retry-After delay.
@@ -58,8 +58,8 @@ bool needs_certificate(const Record& record, const AcmeSettings& settings) {
 
 bool is_record_obsolete(const Record& record, const AcmeSettings& settings, std::int64_t now_ms) {
   if (settings.names.contains(record.name)) return false;
-  // Keep a record without a certificate for an hour after its creation, because OnDemandQuota counts it
-  // against the limit on new hosts per hour.
+  // A record that has no certificate becomes obsolete one hour after its creation. Until then, OnDemandQuota
+  // needs it to enforce the limit on new hosts per hour.
   return record.chain.empty() ? !is_recent(record, now_ms) : now_ms > record.not_after_ms;
 }
 

@@ -24,9 +24,9 @@ inline constexpr std::int64_t kHourMs = 3'600'000;
 // Returns the initial record for a host that now needs a certificate.
 Record new_certificate_record(std::string name, bool is_on_demand, bool prefers_tls, std::int64_t now_ms);
 
-// Returns true if the host should have a certificate. With `on_demand` enabled, a host that was removed from
-// the configuration still qualifies if it has a certificate. The operator's `permission_url` is then asked
-// before each renewal.
+// Returns true if the host should have a certificate: it is configured, or `on_demand` is enabled and covers
+// it. `on_demand` also covers a host that was removed from the configuration but still has a certificate.
+// Each renewal of such a host needs approval from the operator's `permission_url`.
 bool needs_certificate(const Record& record, const AcmeSettings& settings);
 // Returns true if the record can be dropped. A removed host's certificate is kept until it expires, because
 // the host may be added again.

@@ -6,8 +6,9 @@
 
 namespace meridian {
 
-// Tells a deferred callback whether its owner still wants it. May be copied to any thread and may outlive its
-// source. A token does not keep the owner alive: use the owner only on the thread that destroys it.
+// Lets a deferred callback check whether it was cancelled, for example because its owner was destroyed. May
+// be copied to any thread and may outlive its CancellationSource. A token does not keep the owner alive, so
+// access the owner only on the thread that destroys it.
 class CancellationToken {
  public:
   bool is_cancelled() const { return is_cancelled_->load(std::memory_order_acquire); }

@@ -5,11 +5,14 @@
 
 namespace meridian {
 
-// A circuit breaker that keeps requests away from a failing server. It opens for `open_ms` after `failures`
-// consecutive failures, if the first was at least `span_ms` ago. Then one trial request is admitted
-// (half-open), whose outcome closes or reopens the breaker.
-// The `span_ms` condition keeps a brief glitch from counting as an outage: concurrent requests fail together,
-// for example when a server restarts a process. Thread-safe and lock-free.
+// A circuit breaker that keeps requests away from a failing server. Thread-safe and lock-free.
+//
+// The breaker opens after `failures` consecutive failures that span at least `span_ms`. The minimum span
+// keeps a brief glitch, such as a process restart that fails many concurrent requests, from counting as an
+// outage.
+//
+// After `open_ms`, one trial request is admitted (half-open). Its success closes the breaker, and its failure
+// reopens it.
 class CircuitBreaker {
  public:
   enum class State : std::uint8_t { kClosed, kOpen, kHalfOpen };

@@ -63,8 +63,8 @@ void on_fatal_signal(int number) {
   }
   std::array<void*, kMaxFrames> frames{};
   ::backtrace_symbols_fd(frames.data(), ::backtrace(frames.data(), kMaxFrames), STDERR_FILENO);
-  // Re-raise the signal with its default action. It stays blocked until the handler returns, so a core dump
-  // shows the faulting instruction.
+  // Re-raise the signal with its default action. The signal is delivered only after this handler returns, so
+  // a core dump shows the faulting instruction and not the handler.
   std::signal(number, SIG_DFL);
   std::raise(number);
 }

@@ -26,8 +26,9 @@ class Unexpected {
 template <class T, class E>
 class Expected;
 
-// True for Expected and Unexpected. ValueFor uses this to reject them as the value of another Expected.
-// Otherwise a failed Expected could convert to a successful Expected<bool, E> that holds `false`.
+// True if T is an Expected or an Unexpected. The ValueFor concept uses this to forbid constructing an
+// Expected's value from such a type. Otherwise a failed Expected could convert through operator bool into a
+// successful Expected<bool, E> that holds `false`.
 template <class T>
 inline constexpr bool kIsExpectedType = false;
 template <class E>

@@ -61,10 +61,11 @@ std::string LogFormatter::format(LogLevel level, std::string_view message, std::
     return bytes;
   }
   if (!program.empty()) bytes.append(program).append(": ");
-  // The text ends at a NUL, which would make tools treat the log as binary.
+  // Truncate the message at its first NUL byte, because a NUL would make tools treat the log as binary.
   for (const char c : message.substr(0, message.find('\0'))) {
     bytes.push_back(c);
-    // The journal makes an entry of each line.
+    // Repeat the syslog priority prefix after each newline, because journald treats every line as a separate
+    // entry.
     if (c == '\n') bytes.append(priority);
   }
   bytes.push_back('\n');

@@ -63,8 +63,8 @@ void configure_process_logger(std::string_view program, const LogOptions& option
 // Callers must rate-limit messages that requests can trigger.
 Logger process_logger();
 
-// Logs an error like process_logger(), but in the text format without the program's name, because the
-// message starts with a source location.
+// Logs an internal error to standard error, like process_logger(). In the text format it omits the program
+// name, because the message starts with a source location.
 void log_internal_error(const std::string& message);
 
 }  // namespace meridian

@@ -44,8 +44,8 @@ std::size_t largest_shmem_page_bytes(const std::string& settings) {
 std::shared_ptr<PageFile> PageFile::create(const char* huge_page_settings) {
   const int fd = ::memfd_create("meridian-pages", MFD_CLOEXEC);
   if (fd < 0) return nullptr;
-  // Grow the file before reading its page size from st_blksize. With huge=within_size, the kernel reports the
-  // huge page size only once the file is large enough.
+  // Grow the file before reading its page size from st_blksize. If shared memory uses the transparent huge
+  // page mode within_size, st_blksize reports the huge page size only for a file that is large enough.
   if (::ftruncate(fd, static_cast<off_t>(kWindowBytes)) == 0) {
     const std::size_t page_bytes =
         std::max({static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)), file_block_bytes(fd),
@@ -120,7 +120,8 @@ void PageFile::release_range(std::uint64_t offset, std::size_t bytes) {
   if (joins_before) bytes += remove_free_range(begin);
   const bool has_empty_window =
       !free_by_size_.empty() && std::prev(free_by_size_.end())->first == kWindowBytes;
-  // Keep one empty window mapped, to avoid remapping when a single body is repeatedly stored and freed.
+  // Unmap a window that has become empty only if another empty window exists. Keeping one avoids repeated
+  // mmap() calls when a single body is stored and freed again and again.
   if (bytes < kWindowBytes || !has_empty_window) return add_free_range(begin, bytes);
   const auto window = windows_.find(begin);
   ::munmap(window->second, kWindowBytes);
@@ -157,7 +158,8 @@ void PageExtent::release_unused_capacity() {
 }
 
 void PageExtent::destroy() const noexcept {
-  // If hole punching fails, never reuse the range: a socket may still reference its pages.
+  // Free the written pages by punching a hole in the file. If that fails, never reuse the range, because a
+  // socket may still be sending from those pages.
   const std::size_t written = file_->round_up_to_pages(size_);
   const bool is_free =
       written == 0 || ::fallocate(file_->fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,

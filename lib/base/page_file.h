@@ -59,8 +59,8 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   bool map_new_window() REQUIRES(mutex_);
   void add_free_range(std::uint64_t offset, std::size_t bytes) REQUIRES(mutex_);
   std::size_t remove_free_range(std::uint64_t offset) REQUIRES(mutex_);
-  // Returns a range to the free list. If its mapping window becomes empty and another empty window exists,
-  // unmaps the window.
+  // Returns a range to the free list. The file is mapped in fixed-size windows: if this range's window
+  // becomes empty, it is unmapped, unless it is the only empty one.
   void release_range(std::uint64_t offset, std::size_t bytes) EXCLUDES(mutex_);
 
   const int fd_;
@@ -68,9 +68,9 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   // Guards the free lists and the windows. Held while a range is reserved or released, and occasionally while
   // a window is mapped or unmapped.
   Mutex mutex_;
-  // Address of each mapped window, by file offset.
+  // The file is mapped in windows of kWindowBytes. Maps each window's file offset to its memory address.
   std::map<std::uint64_t, char*> windows_ GUARDED_BY(mutex_);
-  std::uint64_t end_ GUARDED_BY(mutex_) = 0;  // end offset of the last window
+  std::uint64_t end_ GUARDED_BY(mutex_) = 0;  // file offset at which the next window will be mapped
 
   // The free ranges of all windows, indexed by offset and by size.
   std::map<std::uint64_t, std::size_t> free_ GUARDED_BY(mutex_);

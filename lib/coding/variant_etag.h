@@ -19,7 +19,8 @@ namespace meridian::coding {
 void append_variant_etag(std::string_view origin_tag, Coding coding,
                          std::optional<std::uint64_t> content_hash, std::string& to);
 
-// A parsed entity tag. A tag without a coding suffix belongs to the uncompressed response.
+// An entity tag split into the origin's tag and the content coding that append_variant_etag() added. `coding`
+// is kPlain if the tag has no coding suffix.
 struct VariantEtag {
   std::string_view opaque;  // the origin's tag, without quotes
   bool is_weak = false;     // true if the origin's entity tag is weak

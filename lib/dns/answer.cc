@@ -67,7 +67,8 @@ void write_edns(const DnsQuery& query, const DnsReply& reply, std::size_t option
   }
 }
 
-// Writes the records with the addresses rotated by `rotation`, which should differ between messages.
+// Writes the records, rotating the order of the address records by `rotation` positions. The caller should
+// vary `rotation` between replies.
 void write_rotated(const EncodedRecordSections& answer, std::size_t rotation, Output& to) {
   const std::string_view records = answer.records;
   const std::size_t size = records.size() / answer.answers;
@@ -140,8 +141,9 @@ void AnswerBuilder::append_name(std::string_view wire) {
         answer_.pointers.push_back(static_cast<std::uint16_t>(to.size()));
       return append_u16(to, kPointer | known->second);
     }
-    // Remember this name as a compression target only if a 14-bit pointer can reach it. Leave a margin of
-    // kMaxNameBytes, because reusing the answer for a longer query name shifts all offsets.
+    // Record this name's offset for later compression, if the offset fits into a 14-bit pointer. Leave a
+    // margin of kMaxNameBytes, because all offsets grow when a wildcard answer is reused for a longer query
+    // name.
     const std::size_t at = begin_ + to.size();
     if (at + kMaxNameBytes <= kMaxPointed) name_offsets_.emplace(wire, at);
     const std::size_t label = static_cast<std::size_t>(wire[0]) + 1;

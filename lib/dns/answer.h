@@ -21,11 +21,11 @@ struct EncodedRecordSections {
   // Offsets of the compression pointers in `records` (RFC 1035 section 4.1.4), which must be adjusted for a
   // longer question.
   std::vector<std::uint16_t> pointers;
-  // Number of leading address records that are rotated round-robin, because some clients only try the first.
-  // Only for answers that hold addresses of a single family.
+  // Number of A or AAAA records at the start of `records` whose order is rotated between replies, because
+  // some clients only try the first address. Use only if all addresses have the same family.
   std::uint16_t rotated_records = 0;
-  // Size of the optional additional section, which a reply may omit to avoid truncation (RFC 2181 section 9);
-  // 0 if the section is required.
+  // Size of the additional section if it is optional, and 0 if it is required. A reply omits an optional
+  // section if it would otherwise be truncated (RFC 2181 section 9).
   std::size_t optional_bytes = 0;
 };
 
@@ -55,15 +55,15 @@ class AnswerBuilder {
   std::map<std::string, std::size_t, std::less<>> name_offsets_;
 };
 
-// The content of a reply besides the question.
+// The contents of a DNS response, except the question, which is copied from the query.
 struct DnsReply {
   Rcode rcode = Rcode::kNoError;
   bool is_authoritative = false;
   bool is_truncated = false;                      // sets the TC flag, so that the client retries over TCP
   const EncodedRecordSections* answer = nullptr;  // nullptr if the reply has no records
 
-  // Bytes to add to the compression pointers in `answer`. Nonzero when an answer built for a wildcard is
-  // reused for a longer name: the query name's length minus the wildcard name's length.
+  // Offset to add to the compression pointers in `answer`. Nonzero if `answer` was built for a wildcard name
+  // and is reused for a longer query name. It then equals the difference between the two names' lengths.
   std::size_t pointer_shift = 0;
   std::uint8_t scope = 0;            // client subnet scope prefix length (RFC 7871)
   std::string_view server_cookie{};  // DNS server cookie (RFC 7873); empty if none is sent

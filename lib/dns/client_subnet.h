@@ -10,7 +10,8 @@ namespace meridian::dns {
 
 // The EDNS Client Subnet option (RFC 7871), in which a resolver sends its client's network.
 struct ClientSubnet {
-  IpBytes address;  // client network address, with the bits after `source_bits` zero; size 0 if none was sent
+  // The client's network address; bits beyond `source_bits` are zero; `size` is 0 if no address was sent.
+  IpBytes address;
   std::uint8_t source_bits = 0;  // source prefix length; 0 means no subnet, even if there is an address
 
   bool has_prefix() const { return source_bits > 0; }

@@ -38,8 +38,8 @@ void GeoFieldCoverage::merge(const GeoFieldCoverage& other) {
 }
 
 std::string_view GeoFieldCoverage::missing_address_family() const {
-  // Minimum number of address ranges needed to report a missing family. A short list of the operator's own
-  // networks need not cover both IPv4 and IPv6.
+  // Report a missing address family only if the other family has at least this many ranges. A short list of
+  // the operator's own networks need not cover both IPv4 and IPv6.
   constexpr std::size_t kLarge = 1000;
   if (ipv4_ranges_ == 0 && ipv6_ranges_ >= kLarge) return "IPv4";
   return ipv6_ranges_ == 0 && ipv4_ranges_ >= kLarge ? "IPv6" : "";

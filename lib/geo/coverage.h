@@ -19,11 +19,12 @@ class GeoFieldCoverage {
   bool has_countries() const { return !countries_.empty(); }
   bool has_continents() const { return has_continents_; }
   bool has_asns() const { return has_asns_; }
-  // Returns "IPv4" or "IPv6" if the sources map no address of that family to a country. Returns "" if both
-  // families are covered, or if the sources have too few address ranges to tell.
+  // Returns the name of the address family ("IPv4" or "IPv6") for which the geolocation data has no countries
+  // at all. Returns "" if both families are covered, or if there are too few address ranges to tell.
   std::string_view missing_address_family() const;
-  // Returns true if at least a quarter of the country's address ranges have coordinates. The threshold keeps
-  // a small geofeed from making a country-only database count as having coordinates.
+  // Returns true if at least a quarter of the country's address ranges have coordinates. Without this
+  // threshold, a small geofeed added to a database without coordinates would make the whole country count as
+  // covered.
   bool has_coordinates_for(Country country) const;
 
  private:

@@ -34,8 +34,10 @@ class DatabaseReloader {
     GeoDatabase database;    // last successfully loaded contents; empty before the first load
     std::string load_error;  // why the current version of the file was rejected; "" if it is in use
     std::uint64_t failed_loads = 0;
-    FileStatSnapshot seen = {};   // file stamp at the last poll
-    FileStatSnapshot tried = {};  // file stamp at the last load attempt
+    // The file's FileStatSnapshot at the last poll, used to detect that it is still changing.
+    FileStatSnapshot seen = {};
+    // The file's FileStatSnapshot at the last load attempt, used to detect a new version.
+    FileStatSnapshot tried = {};
     bool is_age_logged = false;
   };
   // Callback that receives each new GeoLocator.

@@ -18,8 +18,8 @@ struct GeoLocation {
   std::optional<Coordinates> coordinates;  // coordinates of the locality, not of the individual client
   std::uint32_t asn = 0;                   // autonomous system number; 0 if unknown
 
-  // The region that must serve clients at this location; empty if the configuration names none. The view
-  // points into the Locator that did the lookup.
+  // The CDN region that the configuration assigns to clients at this location; empty if it assigns none. The
+  // view points into the Locator that did the lookup.
   std::string_view region;
   auto operator<=>(const GeoLocation&) const = default;
 };

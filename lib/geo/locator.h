@@ -23,7 +23,7 @@ class GeoLocator {
   // Looks up an address. An IPv6 address that embeds an IPv4 address (see extract_embedded_ipv4()) is looked
   // up as IPv4, ignoring any data for its IPv6 network.
   LocatedNetwork find(const SocketAddress& address) const;
-  // Callback that receives one network and its location. for_each_network() calls it for every network in the
+  // Callback for for_each_network(), which calls it with each network and its location. The calls cover the
   // whole address space of `family` (AF_INET or AF_INET6), in ascending order.
   using OnNetwork = std::function<void(const Cidr&, const GeoLocation&)>;
   void for_each_network(int family, const OnNetwork& call) const;

@@ -48,8 +48,8 @@ class Record {
     if (place.country.is_unknown()) {
       place.continent = parse_continent(text(kContinent));
       const Country registered = Country::parse(text(kRegisteredCountry));
-      // Fall back to the registered country only if the continent agrees: a network may be used far from its
-      // owner's country.
+      // The record has no country. Use the country in which the network is registered, unless it conflicts
+      // with the record's continent: a network may be used far from its owner's country.
       if (place.continent.empty() || place.continent == registered.continent()) place.country = registered;
     }
     if (!place.country.is_unknown()) place.continent = place.country.continent();

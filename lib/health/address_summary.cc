@@ -35,8 +35,8 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
     const FamilyEvidence evidence = collect_family_evidence(region, family),
                          other = collect_family_evidence(region, other_family);
     other_has_answered = other_has_answered || other.has_answered;
-    // Skip the probing node's own region: a local response over IPv4 or IPv6 does not prove that the same
-    // protocol reaches other regions.
+    // Ignore the probing node's own region. A response from the local network does not prove that this
+    // address family can reach other regions.
     if (region.is_own && regions.size() > 1) continue;
     if (evidence.answers) return false;
     has_answered = has_answered || evidence.has_answered;
@@ -58,9 +58,11 @@ struct HostState {
   std::string why;
   bool has_unknown_port = false;
   bool is_draining = false;
-  bool is_steady = false;         // true if any port is stably healthy
-  bool answers_steadily = false;  // true if any port responds consistently and has not just recovered
-  bool is_improving = false;      // true if the last probe of any port succeeded
+  bool is_steady = false;  // true if ProbeState::is_stably_healthy() holds for any port of this address
+
+  // True if any port of this address answered all recent probes and has not just recovered.
+  bool answers_steadily = false;
+  bool is_improving = false;  // true if the last probe of any port succeeded
 
   void add(const AddressProbeResults& reading) {
     const ProbeState& probes = *reading.probes;
@@ -70,9 +72,9 @@ struct HostState {
     answers_steadily =
         answers_steadily || (probes.is_consistently_responding() && !probes.has_just_recovered());
     is_improving = is_improving || probes.was_last_probe_successful();
-    // Treat a just-recovered address as still ill (slow or returning errors). A region counts as ill only
-    // while none of its addresses is up. A short outage hits them at slightly different times, so it could
-    // otherwise go unnoticed.
+    // Count an address that has just recovered as still ill (slow or returning errors). A region is ill only
+    // while none of its addresses is up. In a short outage, one address may recover before the last one
+    // fails, which would hide the outage.
     const RegionHealthState seen = probes.has_just_recovered() ? RegionHealthState::kIll : probes.state();
     if (state && *state <= seen) return;
     state = seen;
@@ -87,10 +89,10 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
   const auto any = [&](const auto& test) {
     return std::any_of(hosts.begin(), hosts.end(), [&](const auto& each) { return test(each.second); });
   };
-  // Blame individual addresses only if another address of the region is a steady reference. Otherwise the
-  // whole region, or the path to it, may be failing or recovering. The reference must normally pass its
-  // probes consistently. If the whole region is ill (slow or returning errors), it only has to respond
-  // consistently.
+  // Report faults of individual addresses only if the region has a stable address to compare them with.
+  // Without one, the whole region or the network path to it may be failing or recovering. A stable address is
+  // one that passes all recent probes. If the region is ill (slow or returning errors), answering them is
+  // enough.
   const bool has_reference = any([&to](const HostState& host) {
     return to.state == RegionHealthState::kIll ? host.answers_steadily : host.is_steady;
   });
@@ -132,8 +134,8 @@ std::optional<wire::HealthObservation> summarize_region_probes(
   HostStates hosts;
   if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
   for (const AddressProbeResults& address : readings.addresses) {
-    // Ignore addresses of the `unusable` family, for which this node seems to have no connectivity. Still
-    // count one that answered its last probe.
+    // Ignore an address of the `unusable` family, because this node seems to have no connectivity for that
+    // family. If the address answered its last probe, use its results anyway.
     const bool is_unusable_here = unusable != AddressFamily::kNone &&
                                   host_address_family(address.host) == unusable &&
                                   !address.probes->was_last_probe_answered();
@@ -174,8 +176,9 @@ std::optional<wire::HealthObservation> summarize_region_probes(
 
 bool do_probes_contradict_state(const RegionProbeResults& readings, RegionHealthState state) {
   const auto& all = readings.addresses;
-  // A response from any address contradicts kDead. Any other `state` holds only if some address is in that
-  // state or a healthier one, and that address's recent probes agree with its state.
+  // kDead is contradicted if any address answered its last probe. Any other `state` is contradicted unless
+  // some address confirms it. An address confirms it if it is at least that healthy and its recent probes
+  // agree with its own state.
   if (state == RegionHealthState::kDead)
     return std::any_of(all.begin(), all.end(), [](const AddressProbeResults& each) {
       return each.probes->was_last_probe_answered();

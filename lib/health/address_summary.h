@@ -17,7 +17,8 @@ AddressFamily host_address_family(const std::string& host);
 
 // The probe results for one port of one address.
 struct AddressProbeResults {
-  std::string host;  // an IP address or a host name; empty if the probes alternate between several
+  // The probed IP address or host name; empty if the probes alternate between several hosts.
+  std::string host;
   const ProbeState* probes = nullptr;
   bool is_draining = false;  // true if the last probe response reported that the edge is draining
 };
@@ -27,18 +28,18 @@ struct RegionProbeResults {
   std::vector<AddressProbeResults> addresses;
   bool is_own = false;  // true if the node that sends the probes is itself in `region`
 
-  // True if the probing node does not know its own region. It then cannot tell whether an address family
-  // works beyond its local network. So if this region has only ever responded over one family (say IPv4), the
-  // node reports no opinion on the region's addresses of the other family.
+  // True if the probing node does not know its own region. A response may then come from its local network,
+  // which proves nothing about wider connectivity. So if this region has only ever responded over IPv4, the
+  // node does not judge its IPv6 addresses, and vice versa.
   bool needs_history = false;
 };
 
-// Returns the address family for which the probing node has no connectivity, or kNone. For example, IPv6 is
-// unusable if all of these hold:
+// Returns the address family that this node cannot use, judging by its probes, or kNone. IPv6 is unusable if
+// all of these hold (and likewise for IPv4):
 // - some IPv4 address has responded;
-// - no IPv6 address in another region responds now;
-// - no such IPv6 address has ever responded, or at least two regions with IPv6 addresses respond only over
-//   IPv4.
+// - no IPv6 address outside this node's region responds now;
+// - either none of those IPv6 addresses has ever responded, or at least two dual-stack regions respond
+//   only over IPv4.
 AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions);
 
 // Summarizes the probe results of a region, or returns nullopt if there are too few. The region gets the

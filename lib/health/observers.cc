@@ -42,7 +42,8 @@ std::vector<std::string> ObserverAssignment::observers_for_region(std::string_vi
 
 std::vector<std::string> ObserverAssignment::regions_observed_by(std::string_view member) const {
   std::vector<std::string> seen;
-  // Only the first kMaxPerRegion nodes of each region are ever chosen to probe other regions.
+  // Shortcut: a node can be an observer only if it is among the first kMaxPerRegion candidates of its own
+  // region.
   const bool may_observe = std::any_of(regions_.begin(), regions_.end(), [member](const auto& region) {
     const std::vector<std::string>& names = region.second;
     const auto end = names.begin() + static_cast<std::ptrdiff_t>(std::min(names.size(), kMaxPerRegion));

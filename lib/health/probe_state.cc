@@ -42,8 +42,8 @@ void ProbeState::record_probe(const ProbeResult& probe) {
 
 void ProbeState::update_latency_baseline(const ProbeResult& probe, bool is_good) {
   if (is_good) {
-    // Lower the baseline immediately but raise it slowly, so that it does not track a region that is slowing
-    // down.
+    // Lower the baseline latency immediately, but raise it only slowly. Otherwise it would follow a gradual
+    // slowdown, which would then go undetected.
     const bool is_quicker = !baseline_ms_ || probe.latency_ms < *baseline_ms_;
     baseline_ms_ = is_quicker ? probe.latency_ms : *baseline_ms_ + (probe.latency_ms - *baseline_ms_) / 32;
     has_ever_succeeded_ = true;

@@ -25,13 +25,13 @@ struct ProbeResult {
   std::string why = {};  // reason why there was no response
 };
 
-// The health state of one address, derived from one observer's probes. The address stops being up when `fall`
-// of the last 2 x fall - 1 probes failed. The failures need not be consecutive, so that a region that fails
-// every other request is detected too. A value type that does no I/O.
+// The health state of one address, derived from one observer's probes. The address is marked ill or dead once
+// `fall` of its last (2 * `fall` - 1) probes have failed. The failures need not be consecutive, so an address
+// that fails every other probe is detected too. A value type that does no I/O.
 class ProbeState {
  public:
-  // If all responses are slow for this long, their latency becomes the new baseline, because the network path
-  // has changed.
+  // If all responses stay slow for this long, the network path is assumed to have changed, and their lowest
+  // latency becomes the new baseline latency.
   static constexpr std::int64_t kBaselineResetMs = 600'000;
 
   explicit ProbeState(const HealthCheckRules& rules) : rules_(rules) {}
@@ -50,10 +50,10 @@ class ProbeState {
   bool is_stably_healthy() const {
     return has_ever_succeeded_ && good_in_a_row_ >= rules_.rise + kSteadyProbes;
   }
-  // Returns true if all recent probes got a response, with any status. Checks kSteadyProbes more probes than
-  // the `rise` successes that an address needs to recover.
+  // Returns true if each of the last `rise` + kSteadyProbes probes got a response, with any status.
   bool is_consistently_responding() const;
-  // Returns true if the state has just changed from ill to up.
+  // Returns true if the address has recovered from a spell of kIll to kUp, but is_stably_healthy() does not
+  // hold yet.
   bool has_just_recovered() const {
     return state_ == wire::RegionHealthState::kUp && was_ill_ && !is_stably_healthy();
   }
@@ -64,7 +64,8 @@ class ProbeState {
   }
   // Returns true if recent probes contradict the current state.
   bool do_probes_contradict_state() const;
-  // Returns the time between probe starts: the interval, or a quarter of it while the state is in doubt.
+  // Returns the time between the starts of two probes: the configured interval, or a quarter of it while
+  // recent probes contradict the current state.
   std::int64_t probe_interval_ms() const {
     return do_probes_contradict_state() ? rules_.interval_ms / 4 : rules_.interval_ms;
   }
@@ -87,7 +88,8 @@ class ProbeState {
   bool has_probed_ = false;
   // Number of consecutive successful probes; saturates at kNeverFailed.
   unsigned good_in_a_row_ = kNeverFailed;
-  // True after a change from kUp to kIll; cleared by kDead or once is_stably_healthy() holds.
+  // Set when the state changes from kUp to kIll. Cleared when the state becomes kDead or is_stably_healthy()
+  // becomes true.
   bool was_ill_ = false;
   bool has_ever_succeeded_ = false;          // true if any probe has succeeded since startup
   std::optional<std::int64_t> baseline_ms_;  // baseline latency, close to that of the fastest good responses

@@ -10,7 +10,7 @@ namespace meridian::health {
 struct SiteProbeSettings {
   std::string name;
   std::string host;                        // sent as Host and SNI
-  std::string path = "/";                  // may include a query
+  std::string path = "/";                  // request path of the probe; may include a query string
   std::vector<std::string> regions;        // regions that may serve the site; empty means all
   std::vector<std::uint64_t> host_hashes;  // hashes of the site's host names, from config::site_host_hash()
 };

@@ -29,9 +29,9 @@ class ProbeResultHistory {
 // the address. A value type that does no I/O.
 class SiteFaultDetector {
  public:
-  // A suspect address is compared with a reference: another address that serves the same site. The reference
-  // must succeed this many times in a row before the suspect is declared faulty. This keeps a flaky origin
-  // from being blamed on the address: one that fails half of all requests rarely succeeds so often in a row.
+  // Number of consecutive successful probes needed from the reference (another address that serves the same
+  // site) before this address is declared faulty. This keeps a flaky origin from being blamed on the address:
+  // an origin that fails half of all requests rarely succeeds this often in a row.
   static constexpr unsigned kCleanReferences = 8;
 
   // Records one probe of the site at the address being checked. `failure` is the error text, or empty for a
@@ -45,8 +45,8 @@ class SiteFaultDetector {
   // Returns true if the site recently failed at this address. The caller must then probe the same site at
   // another address (the reference), to tell an address fault from an origin outage.
   bool needs_reference_probe(const HealthCheckRules& rules) const;
-  // Returns the delay between probes of the address: short while the result may be about to change, and long
-  // otherwise, to spare a failing origin.
+  // Returns the delay between probes of this address. The delay is short while is_faulty() may be about to
+  // change. Otherwise it is long, to avoid loading an origin that is failing.
   std::int64_t probe_interval_ms(const ProbeResultHistory& reference, const HealthCheckRules& rules) const;
 
  private:

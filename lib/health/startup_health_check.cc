@@ -9,8 +9,9 @@ StartupHealthCheck::StartupHealthCheck(std::set<std::string> regions, const Heal
                                        std::int64_t now_ms)
     : pending_(std::move(regions)),
       answer_at_ms_(now_ms + kMaxWaitMs),
-      // End the startup check once any dead region must have been declared dead. That takes `fall` failed
-      // probes, plus two probe intervals for which a single observer's report must persist.
+      // End the startup check after the longest time that the fleet needs to declare a region dead. That is
+      // the time for `fall` failed probes, plus the two probe intervals that the fleet waits before it trusts
+      // a single observer.
       end_at_ms_(answer_at_ms_ + rules.fall * rules.timeout_ms + (rules.fall + 3) * rules.interval_ms),
       may_answer_(pending_.empty()) {}
 
@@ -26,8 +27,8 @@ void StartupHealthCheck::apply_health_results(std::span<const wire::HealthObserv
     if (each.state == wire::RegionHealthState::kDead) pending_.erase(each.region);
   }
   if (now_ms >= end_at_ms_) pending_.clear();
-  // Delay answering DNS queries while an address of a live region has failed a probe or has no result yet.
-  // The fleet may be about to declare that address faulty.
+  // Keep delaying DNS answers while any address in a responding region has a fault or no probe result yet,
+  // because the fleet may be about to declare that address faulty.
   const bool has_doubt = std::any_of(observations.begin(), observations.end(), [](const auto& each) {
     return each.state != wire::RegionHealthState::kDead &&
            (!each.abstains.empty() || (each.faults && !each.faults->empty()));

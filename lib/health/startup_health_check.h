@@ -10,9 +10,9 @@
 
 namespace meridian::health {
 
-// Keeps a newly started name server from directing clients to dead regions before the first health verdicts
-// arrive, which can take several probe timeouts. Until then, it excludes the regions that have responded
-// neither to this node nor to a neighbour. Does no I/O; the caller passes monotonic time.
+// Keeps a newly started name server from directing clients to dead regions. The fleet's first health verdicts
+// can take several probe timeouts to arrive. Until then, this class excludes every region that has answered
+// no probe from this node or from a neighbouring node. Does no I/O; the caller passes monotonic time.
 class StartupHealthCheck {
  public:
   // Maximum time after startup for which the name server delays answering queries.
@@ -22,14 +22,15 @@ class StartupHealthCheck {
   StartupHealthCheck() = default;
   StartupHealthCheck(std::set<std::string> regions, const HealthCheckRules& rules, std::int64_t now_ms);
 
-  // Applies the current observations of this node and its neighbours, and the current verdicts.
+  // Updates the excluded regions and may_answer_queries(). `observations` are the probe results of this node
+  // and its neighbours. `verdicts` are the fleet's decisions on each region's health.
   void apply_health_results(std::span<const wire::HealthObservation> observations,
                             std::span<const wire::RegionHealthVerdict> verdicts, std::int64_t now_ms);
 
   // Returns true once the node may answer DNS queries.
   bool may_answer_queries() const { return may_answer_; }
-  // Returns the regions that have not responded yet, to be treated as dead. Returns none until at least one
-  // region has responded, because this node's own network may be at fault.
+  // Returns the regions that have not answered a probe yet; the caller treats them as dead. Returns an empty
+  // set until at least one region has answered, because this node's own network may be down.
   std::set<std::string> excluded_regions() const { return has_answer_ ? pending_ : std::set<std::string>(); }
 
  private:

@@ -9,8 +9,7 @@
 namespace meridian::http {
 namespace {
 
-// Maps a directive name to its CacheControl members: a flag, seconds, field names, or a flag plus one of the
-// other two.
+// Maps a cache directive's name to the CacheControl members that it sets. Unused member pointers are null.
 struct Directive {
   std::string_view name;
   bool CacheControl::*flag;

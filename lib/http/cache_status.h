@@ -13,8 +13,10 @@ namespace meridian::http {
 struct CacheStatus {
   bool hit = false;
   MissReason forward_reason =
-      MissReason::kNone;  // reason for a miss; gives `fwd`, and the default `detail` if `fwd` is less precise
-  int fwd_status = 0;     // status that the next server returned (`fwd-status`); 0 omits the parameter
+      // Miss reason; determines the `fwd` parameter, and `detail` if that is empty and the reason is more
+      // specific.
+      MissReason::kNone;
+  int fwd_status = 0;  // status that the next server returned (`fwd-status`); 0 omits the parameter
   std::optional<std::int64_t> ttl_s;  // remaining freshness lifetime; negative if the response is stale
   bool stored = false;
   bool collapsed = false;

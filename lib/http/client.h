@@ -107,7 +107,8 @@ class HttpClient {
   const Limits limits_;
   UnresponsiveAddresses unanswered_;
   std::vector<IdleConnection> idle_;
-  // Incremented by discard_pooled_connections(); connections opened before that are not pooled.
+  // Incremented by discard_pooled_connections(). A connection is returned to the pool only if this value has
+  // not changed since its request began.
   std::uint64_t generation_ = 0;
 };
 

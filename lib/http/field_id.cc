@@ -42,7 +42,8 @@ constexpr bool is_perfect(std::uint32_t factor) {
 
 constexpr std::uint32_t find_factor() {
   std::uint32_t factor = 0x9e3779b1U;
-  while (!is_perfect(factor)) factor += 0x3c6ef372U;  // stays odd, as a multiplicative hash requires
+  // An even step keeps the factor odd, as a multiplicative hash requires.
+  while (!is_perfect(factor)) factor += 0x3c6ef372U;
   return factor;
 }
 constexpr std::uint32_t kFactor = find_factor();

@@ -107,7 +107,8 @@ void write_forwarded(const RequestHead& request, const ForwardingHeaderPolicy& p
   to.end_field();
 }
 
-// Returns the port that the client requested, which is part of the cache key like the host and scheme.
+// Returns the port in the client's Host header, or else the scheme's default port. Like the host and scheme,
+// this port is part of the cache key.
 std::string_view requested_port(const ForwardedClientInfo& client_info) {
   const std::string_view host = client_info.host;
   std::size_t digits_at = host.size();
@@ -152,8 +153,8 @@ void write_via(const FieldList& fields, Version version, std::string_view via_na
 // are dropped.
 FieldIdSet fields_not_copied(const ForwardingHeaderPolicy& policy, const ForwardedClientInfo& client_info,
                              const FieldIdSet& without) {
-  // Headers used between edges must not leak to other servers. They are written separately for each peer
-  // request.
+  // Never copy these headers. The Meridian-* headers are internal and must not leak to other servers; each
+  // request to another edge gets its own.
   constexpr FieldIdSet kRewritten = {FieldId::kHost,        FieldId::kContentLength, FieldId::kExpect,
                                      FieldId::kVia,         FieldId::kMeridianFill,  FieldId::kMeridianHop,
                                      FieldId::kMeridianTags};

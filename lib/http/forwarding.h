@@ -19,19 +19,19 @@ struct ForwardingHeaderPolicy {
   bool forwarded = true;                   // whether to add the Forwarded header (RFC 7239)
   bool x_forwarded = true;                 // whether to add X-Forwarded-For, -Proto, -Host and -Port
 
-  // True if the client is a trusted proxy, whose X-Forwarded-For, Forwarded, X-Real-IP and similar headers
-  // are kept and extended. Otherwise they are all dropped: a header that a client can set, and that is not
-  // part of the cache key, must not reach the origin.
+  // True if the client is a trusted proxy. Its X-Forwarded-For, Forwarded, X-Real-IP and similar headers are
+  // then kept and extended. For any other client they are dropped, because a client-controlled header that is
+  // not in the cache key could poison the cache.
   bool trusted_client = false;
-  // True if the response may be cached and served to other clients. Of a trusted proxy's forwarding headers,
-  // only those that identify the client are then kept. The others are dropped, because the proxy passes on
-  // whatever its own clients send. The forwarded host, scheme and port are always those of the cache key.
+  // True if the response may be cached and served to other clients. In that case, a trusted proxy's
+  // forwarding headers are dropped unless they identify the client, because the proxy's own clients may have
+  // forged them. The host, scheme and port sent to the origin are always those of the cache key.
   bool for_cache = true;
-  // Whether to add this CDN to CDN-Loop. Only the edge that contacts the origin does; peer requests leave the
-  // header unchanged.
+  // Whether to append this CDN to the CDN-Loop header. True only for requests to the origin; requests to
+  // another edge leave the header unchanged.
   bool cdn_loop = true;
-  // The header in which trusted proxies name the client; empty for X-Forwarded-For. If set, all other address
-  // headers are dropped, because the proxy may have passed them on from its client.
+  // Name of the header in which trusted proxies send the client's address; empty means X-Forwarded-For. If
+  // set, all other client address headers are dropped, because the proxy's client may have forged them.
   std::string_view address_header = {};
 };
 
@@ -41,8 +41,8 @@ struct ForwardedClientInfo {
   std::string_view host;            // the client's Host value, possibly with a port
   std::string_view request_id;      // value for X-Request-ID; "" omits the header
 
-  // Address of the original client behind a trusted proxy, or "unknown"; empty if there is no proxy. Becomes
-  // the first entry of X-Forwarded-For and Forwarded if the proxy did not send these headers.
+  // If the request came through a trusted proxy, the address of that proxy's client, or "unknown". Otherwise
+  // empty. Used as the first entry of X-Forwarded-For and Forwarded if the proxy did not send these headers.
   std::string_view proxied_client = {};
 };
 

@@ -44,8 +44,8 @@ bool is_compression(std::string_view coding) {
   return false;
 }
 
-// Summarizes a Transfer-Encoding list. Empty members are kept, because recipients disagree on lists such as
-// ", chunked".
+// Summarizes a Transfer-Encoding list. An empty member, as in ", chunked", makes the list malformed, because
+// recipients disagree on how to read it.
 struct CodingList {
   std::size_t members = 0;
   std::size_t chunked = 0;
@@ -198,7 +198,8 @@ ParseResult parse_response_framing(const ResponseHead& head, bool to_head, Messa
   }
   const bool no_body = to_head || head.status < 200 || head.status == 204 || head.status == 304;
   if (no_body) {
-    // Keep the length, which is the size of the body that a GET would return.
+    // The response has no body. Leave `framing.length` set: for HEAD, it is the size of the body that a GET
+    // would return.
     framing.kind = MessageFraming::Kind::kNone;
   } else if (framing.kind == MessageFraming::Kind::kNone) {
     framing.kind = MessageFraming::Kind::kUntilClose;

@@ -54,7 +54,8 @@ void H1Connection::drain() {
   if (requests_ == 0 && !head_begun_) {
     set_deadline(read_deadline_ms_, std::min(limits_.idle_timeout_ms, kFirstRequestGraceMs));
   }
-  schedule_state_machine();  // deferred, because the host may be iterating over its connections
+  // Not run directly, because it may close the connection while the caller iterates over its connections.
+  schedule_state_machine();
 }
 
 // Schedules run_state_machine(), unless it is already running.
@@ -117,7 +118,8 @@ bool H1Connection::flush_and_update_events() {
     is_drain_callback_pending_ = false;
     if (handler_ != nullptr && is_response_writable()) {
       DestructionGuard guard(*this);
-      soon_.schedule();  // flush the handler's new output later, after other connections have run
+      // Send whatever on_drained() queues in a later pass, so that other connections run first.
+      soon_.schedule();
       handler_->on_drained();
       if (guard.is_destroyed()) return false;
     }
@@ -245,9 +247,9 @@ void H1Connection::on_timer() {
   if (is_stalled) notify_if_stalled();
 }
 
-// Calls the handler's on_stalled() if queued output is still waiting for the client. The queue may be empty
-// by now: for speed, draining it does not cancel the stall deadline. Output that waits for the event loop's
-// batched send is not stalled, because no write has been attempted yet.
+// Calls the handler's on_stalled() if the client is not reading the queued output. Does nothing if the queue
+// is empty, which can happen because draining it does not cancel the stall deadline (for speed). Also does
+// nothing if the output awaits the event loop's batched send, because no write has been attempted yet.
 void H1Connection::notify_if_stalled() {
   stall_ms_ = 0;
   if (out_.empty() || batched_.is_scheduled() || phase_ != Phase::kExchange || handler_ == nullptr) return;

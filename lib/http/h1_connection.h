@@ -76,8 +76,8 @@ class H1Connection final : public ServerConnection,
   Tunnel upgrade(const OutgoingResponseHead& start) override;
   std::uint64_t bytes_sent() const override;
   std::uint64_t body_bytes_sent() const override;
-  // Returns the number of request bytes consumed since the last call. Buffered bytes are counted by a later
-  // call, or by the tunnel that receives them.
+  // Returns the number of request bytes consumed since the last call. Bytes still in the input buffer are
+  // excluded: a later call counts them, or after an upgrade the tunnel does.
   std::uint64_t collect_received_byte_count() override {
     return std::exchange(received_bytes_, in_.size()) - in_.size();
   }
@@ -110,7 +110,7 @@ class H1Connection final : public ServerConnection,
     kLinger,    // lingering close: input is discarded so that the client can read the complete response
     kClosed,    // the stream is closed, or about to be
   };
-  // How the exchange ends if its handler did not finish the response.
+  // How the handler ended the exchange without finish(): by abort(), truncate_response() or upgrade().
   enum class EarlyTermination : std::uint8_t { kNone, kAbort, kTruncate, kTunnel };
   enum class StepResult : std::uint8_t { kAgain, kWait, kConnectionClosed };
 
@@ -168,8 +168,8 @@ class H1Connection final : public ServerConnection,
   void flush_batched_output();
   void update_poll_events();
 
-  // Sets a deadline `delay_ms` from now (a deadline of 0 means none). All deadlines share one timer, which is
-  // rearmed only for an earlier one.
+  // Sets `deadline_ms` to `delay_ms` from now. A `deadline_ms` of 0 means no deadline. All deadlines share
+  // one timer, which is rearmed only if the new deadline is the earliest.
   void set_deadline(std::int64_t& deadline_ms, std::int64_t delay_ms);
   void arm_timer_at(std::int64_t deadline_ms);
   void update_half_close_deadline();

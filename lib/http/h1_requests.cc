@@ -40,7 +40,8 @@ H1Connection::StepResult H1Connection::parse_next_request() {
       set_deadline(read_deadline_ms_, limits_.header_timeout_ms);
     }
   }
-  // While draining, still serve a new connection's first request, which may be in transit.
+  // Close if the client has half-closed, or if the connection is draining and idle. A draining connection
+  // that has had no request yet stays open, because its first request may be in transit.
   if (client_ended_ || (draining_ && in_.empty() && requests_ > 0)) {
     if (!flush()) return close();
     if (out_.empty()) return close();

@@ -22,8 +22,8 @@ bool frames_message(std::string_view name) {
   return id == FieldId::kContentLength || id == FieldId::kTransferEncoding;
 }
 
-// Returns true for a malformed name that other parsers might read as a framing header, such as
-// "Content-Length\x0b".
+// Returns true if other parsers might read this malformed header name as Content-Length or Transfer-Encoding,
+// as with "Content-Length\x0b".
 bool may_frame_message(std::string_view name) {
   std::string letters;
   std::copy_if(name.begin(), name.end(), std::back_inserter(letters), is_token_char);

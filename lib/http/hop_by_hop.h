@@ -26,10 +26,12 @@ inline constexpr FieldIdSet kHopByHop = {
 };
 inline bool is_hop_by_hop(FieldId id) { return kHopByHop.has(id); }
 
-// The field names that a Connection field lists (RFC 9110 section 7.6.1). Some names are not removed even if
-// Connection lists them, because a client could use that to remove headers that others rely on: Host,
-// Content-*, Cache-Control, Authorization, Cookie, Set-Cookie, the conditionals, Range, Age, Date, Expires,
-// Vary, ETag, Last-Modified, X-Forwarded-*, Forwarded, Via.
+// The parsed options of a Connection header: the names of the fields that a proxy must remove (RFC 9110
+// section 7.6.1).
+//
+// These fields are kept even if listed, so that a client cannot strip headers that others rely on: Host,
+// Content-*, Cache-Control, Authorization, Cookie, Set-Cookie, the conditional headers, Range, Age, Date,
+// Expires, Vary, ETag, Last-Modified, X-Forwarded-*, Forwarded, Via.
 class ConnectionOptions {
  public:
   explicit ConnectionOptions(const FieldList& fields);

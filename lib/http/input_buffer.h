@@ -39,7 +39,7 @@ class InputBuffer {
   // The buffer before a reallocation, kept until unpin() so that views into it stay valid.
   std::unique_ptr<char[]> pinned_buffer_;
   std::size_t capacity_ = 0;
-  std::size_t floor_ = 0;  // bytes below this offset are still referenced and must not move until unpin()
+  std::size_t floor_ = 0;  // end of the pinned bytes; bytes before this offset must not move until unpin()
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   bool pinned_ = false;

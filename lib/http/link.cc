@@ -45,7 +45,8 @@ void find_early_hint_links(std::string_view value, std::vector<std::string_view>
     const std::size_t closed = value.find('>', begin);
     if (closed == std::string_view::npos) return;
     at = std::min(value.find_first_not_of(" \t", closed + 1), value.size());
-    std::optional<bool> is_hint;  // only the first `rel` parameter counts (RFC 8288 section 3.3)
+    // Whether the link is an early hint; set by its first `rel` parameter only (RFC 8288 section 3.3).
+    std::optional<bool> is_hint;
     while (at < value.size() && value[at] == ';') {
       const std::optional<std::size_t> end = end_of_link_parameter(value, at + 1);
       if (!end) return;

@@ -37,8 +37,8 @@ std::optional<std::string_view> strip_origin_prefix(std::string_view location, s
   if (!equals_ignoring_case(target.scheme, origin.scheme) || target.port_number() != origin.port_number())
     return std::nullopt;
   // An origin may build Location from the client's Host header and its own port, as in
-  // http://www.example.test:8080/. Recognize this only if the port is explicit. Without a port, the origin
-  // may really mean the public URL.
+  // http://www.example.test:8080/. Treat such a URL as the origin's only if it has an explicit port. Without
+  // a port, it may be an intended redirect to the public site.
   const bool is_client_host = !target.port.empty() &&
                               split_authority(client_authority, client_host, client_port) &&
                               equals_ignoring_case(target.host, client_host);

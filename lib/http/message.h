@@ -124,7 +124,8 @@ struct RequestHead {
   std::string_view method_name;
   std::string_view scheme;  // "http" or "https", from an absolute request target or else from the connection
 
-  // Host and port, from an absolute target or else from Host; "" for HTTP/1.0 without Host.
+  // Host and port, taken from an absolute-form request target or else from the Host header. Empty for an
+  // HTTP/1.0 request without Host.
   std::string_view authority;
   std::string_view path;  // path and query as received, beginning with '/'; or "*"
   FieldList fields;

@@ -30,10 +30,13 @@ struct MetricsPage {
   std::string_view fields;  // additional header lines (see append_field())
 };
 
-// Renders responses to metrics scrapes. The registry's sources are read on the event loop, and the text is
-// rendered on a separate thread, started at the first scrape. Scrapes that arrive during a rendering share
-// the next one, so only one runs at a time and no client gets values older than its request. Use from one
-// event loop only. The registry must outlive this object.
+// Renders responses to metrics scrapes. Use from one event loop only. The registry must outlive this object.
+//
+// The registry's sources are read on the event loop. The text is then rendered on a separate thread, which
+// starts at the first scrape.
+//
+// Only one rendering runs at a time. Scrapes that arrive meanwhile wait and share the next rendering, so no
+// client gets values older than its request.
 class MetricsRenderer {
  public:
   using PageCallback = std::function<void(const MetricsPage&)>;

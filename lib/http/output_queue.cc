@@ -108,8 +108,8 @@ IoResult::Kind OutputQueue::apply_batched_send_result(const IoResult& result) {
   return size_ == 0 ? IoResult::Kind::kOk : on_partial_write();
 }
 
-// After a partial write, copies a small unsent remainder and releases its buffer. Otherwise a few bytes would
-// keep a whole block alive.
+// After a partial write, if little data remains, copies it and releases the shared buffer that held it.
+// Otherwise a few unsent bytes would keep a large buffer alive.
 IoResult::Kind OutputQueue::on_partial_write() {
   if (size_ <= kCopyBytes && parts_[first_].slice.data != nullptr) drop_tail(0);
   return IoResult::Kind::kWouldBlock;

@@ -31,9 +31,9 @@ class OutputQueue {
   // Writes queued data to the stream. Returns kOk once the queue is empty, otherwise kWouldBlock or kError.
   IoResult::Kind flush(Stream& stream);
 
-  // Returns true if the queue is small enough for a batched send. It must hold one short run of copied bytes,
-  // such as a response head, followed by at most one shared buffer, such as a body. That buffer must not be
-  // one that would be sent with sendfile().
+  // Returns true if the queue can be written in the event loop's batched send. The queue must hold one short
+  // run of copied bytes (such as a response head), followed by at most one shared buffer (such as a body).
+  // Returns false if that buffer is too large or would be sent with sendfile().
   bool fits_batched_send(std::size_t min_file_bytes) const;
   // peek_data_for_batched_send() returns the bytes for a batched send. apply_batched_send_result() applies
   // the result of that send, and returns the same status as flush().
@@ -59,7 +59,8 @@ class OutputQueue {
     FileLocation file = {};  // file location of the bytes, if they are file-backed
   };
   static constexpr int kVectorParts = 64;
-  // Once `text_` exceeds this size, small buffers are no longer copied.
+  // Size limit of `text_`, the buffer of copied bytes. Beyond it, append() queues even small SharedBytes by
+  // reference.
   static constexpr std::size_t kTextCopyMax = 64 * 1024;
 
   // Fills `parts` for the next write, stopping at the first part to be sent with sendfile(), which is

@@ -100,7 +100,8 @@ void PageServer::on_request(Exchange& exchange) {
 
 // Aborts the oldest unread responses until a new response of `bytes` fits the limit.
 void PageServer::abort_unread_responses(std::size_t bytes) {
-  if (bytes <= Exchange::kHighWater) return;  // the connection limit already bounds small responses
+  // Skip small responses: kMaxConnections already bounds their total size.
+  if (bytes <= Exchange::kHighWater) return;
   for (const auto& [id, call] : active_requests_) bytes += call->unread_bytes();
   for (const auto& [id, call] : active_requests_) {
     if (bytes <= kMaxUnreadBytes) return;

@@ -23,8 +23,8 @@ struct BufferedResponse {
   std::string text = {};
   std::string fields = {};  // additional header lines (see append_field())
 
-  // If true, the response is the program's rendered metrics, and the other members are ignored. Rendering
-  // does not block other requests.
+  // If true, the server responds with the program's metrics and ignores the other members. The metrics are
+  // rendered on another thread, so other requests are not blocked.
   bool is_metrics = false;
 };
 // Turns the page into a 405 response whose Allow header is `allowed`.
@@ -37,8 +37,9 @@ class PageServer final : ServerConnectionOwner {
  public:
   // Maximum concurrent connections from operators and scrapers.
   static constexpr std::size_t kMaxConnections = 256;
-  // Limit on the total unread response bytes of all clients. Above it, the oldest responses are aborted; a
-  // client that keeps reading will have finished long before.
+  // Limit on the response bytes that are queued but unread, summed over all clients. Above it, the oldest
+  // responses are aborted. This affects only stalled clients, because a client that keeps reading finishes
+  // long before.
   static constexpr std::size_t kMaxUnreadBytes = 32 * 1024 * 1024;
 
   using RequestHandler = std::function<BufferedResponse(const RequestHead&)>;

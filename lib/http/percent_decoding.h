@@ -34,7 +34,7 @@ inline char consume_percent_decoded(std::string_view& text, PlusSign plus = Plus
   return c == '+' && plus == PlusSign::kSpace ? ' ' : c;
 }
 
-// Leaves a "%" that starts no valid escape unchanged.
+// Decodes all percent-escapes in `text`. A "%" that is not followed by two hex digits is kept unchanged.
 std::string percent_decode(std::string_view text, PlusSign plus = PlusSign::kLiteral);
 // Returns nullopt if a "%" starts no valid escape.
 std::optional<std::string> percent_decode_strict(std::string_view text, PlusSign plus = PlusSign::kLiteral);

@@ -139,8 +139,8 @@ RangeSelection select_ranges(std::string_view range_value, std::uint64_t length,
       coalesce(answer.ranges, *range);
   }
   if (answer.ranges.empty()) {
-    // A suffix range of an empty representation selects all of it, which Content-Range cannot express, so
-    // respond with 200.
+    // No range could be resolved, which normally means 416. Suffix ranges on an empty body are the exception:
+    // they are satisfiable, but Content-Range cannot express an empty range, so respond with 200.
     answer.kind =
         length == 0 && all_suffixes ? RangeSelection::Kind::kWhole : RangeSelection::Kind::kUnsatisfiable;
     return answer;

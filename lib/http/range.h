@@ -43,7 +43,7 @@ std::optional<ByteRange> resolve_range_spec(const RangeSpec& spec, std::uint64_t
 // The result of evaluating a Range header against a representation of known length.
 struct RangeSelection {
   enum class Kind : std::uint8_t {
-    kWhole,          // 200: no Range, or one that is ignored
+    kWhole,          // send the whole representation with status 200; Range is absent or ignored
     kSingle,         // 206 with Content-Range
     kMultiple,       // 206 multipart/byteranges
     kUnsatisfiable,  // 416 with Content-Range: bytes */length

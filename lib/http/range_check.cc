@@ -35,7 +35,8 @@ bool is_partial_with_status_200(int status, const FieldList& fields) {
 RangeResponseValidator::Result RangeResponseValidator::check_head(const ResponseHead& head,
                                                                   RangeUnit requested,
                                                                   std::optional<std::uint64_t> length) {
-  // A 203 is a 200 that a proxy has transformed (RFC 9110 section 15.3.4).
+  // Only 200, 203 and 206 need checking. A 203 is treated like a 200, because it is a 200 that a proxy has
+  // transformed (RFC 9110 section 15.3.4).
   if (head.status != 200 && head.status != 203 && head.status != 206) return Result::kConsistent;
   if (head.status != 206 && requested == RangeUnit::kNone && !head.fields.has(FieldId::kContentRange))
     return Result::kConsistent;
@@ -47,13 +48,13 @@ RangeResponseValidator::Result RangeResponseValidator::check_head(const Response
   }
   const Result result =
       range && range->has_range ? check_length_against_range(head, *range, length) : Result::kConsistent;
-  // A 206 to a request without a Range header can still be served to this client. The client may have asked
-  // for a range through another header, such as x-ms-range.
+  // If the request had no Range header, still pass a 206 on to this client, but mark it kUnrequested. The
+  // client may have asked for a range through another header, such as x-ms-range.
   return result == Result::kConsistent && requested == RangeUnit::kNone ? Result::kUnrequested : result;
 }
 
-// Checks a 200 response without a usable byte range. Its Content-Range may use another unit: APIs paginate
-// with values such as "items 0-24/319".
+// Checks a 200 response whose Content-Range is absent or is not a valid byte range. The header may
+// legitimately use another unit: APIs paginate with values such as "items 0-24/319".
 RangeResponseValidator::Result RangeResponseValidator::check_200_without_range(const ResponseHead& head,
                                                                                RangeUnit requested) {
   if (requested == RangeUnit::kNone) return Result::kConsistent;
@@ -90,16 +91,17 @@ RangeResponseValidator::Result RangeResponseValidator::check_200_with_range(
 RangeResponseValidator::Result RangeResponseValidator::check_length_against_range(
     const ResponseHead& head, const ContentRange& range, std::optional<std::uint64_t> length) {
   if (length == range.range.size()) return Result::kConsistent;
-  // A proxy that compresses on the fly keeps the Content-Range of the uncompressed bytes. So serve a
-  // compressed body even if its length differs from the range. If the declared length differs, do not share
-  // it with other clients.
+  // Accept a compressed body even if its length differs from the range, because a proxy that compresses on
+  // the fly keeps the Content-Range of the uncompressed bytes. If the head declares a different length,
+  // return kInconsistent, so that the response is not shared with other clients.
   if (head.fields.has(FieldId::kContentEncoding)) return length ? Result::kInconsistent : Result::kConsistent;
   if (!length) {
     expected_bytes_ = range.range.size();
     return Result::kConsistent;
   }
   if (*length == 0 || *length > range.range.size() || !range.complete_length) return Result::kInvalid;
-  // Correct Content-Range to the bytes actually sent, so that the client knows which are missing.
+  // The body is shorter than Content-Range claims. Rewrite Content-Range to match the body, so that the
+  // client knows which bytes are missing.
   Correction& correction = create_corrected_head(head, 206);
   const ByteRange sent{range.range.first, range.range.first + *length - 1};
   correction.head.fields.remove(FieldId::kContentRange);

@@ -21,10 +21,12 @@ RangeUnit requested_range_unit(const FieldList& request);
 class RangeResponseValidator {
  public:
   enum class Result : std::uint8_t {
-    kConsistent,    // status, headers and length agree, possibly after a correction
-    kUnrequested,   // a 206 to a request without Range; must not be shared with other clients
+    kConsistent,  // status, headers and length agree, possibly after a correction
+
+    // The server sent 206 although the request had no Range; do not share the response with other clients.
+    kUnrequested,
     kInconsistent,  // status, headers and length disagree; must not be shared with other clients
-    kInvalid,       // the body cannot be described correctly, even by a corrected head; must not be served
+    kInvalid,       // the head does not match the body and cannot be corrected; do not serve the response
   };
 
   // Checks that a response's status, Content-Range and length agree. Prepares any fix for corrected_head() to

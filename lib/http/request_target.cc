@@ -12,7 +12,8 @@ namespace meridian::http {
 namespace {
 
 #if defined(__SSE2__)
-// Bitmasks over 16 bytes: which bytes are dots, and which are invalid in a host name.
+// Classification of 16 bytes of a host name, one bit per byte. `dots` marks the dots, and `others` marks
+// invalid characters.
 struct NameBits {
   unsigned dots;
   unsigned others;
@@ -64,7 +65,8 @@ constexpr std::array<bool, 256> kNameChars = [] {
 // Fast path: returns true for a host name or IPv4 address with an optional port. If it returns false, the
 // caller must run the full check.
 bool is_plain_authority(std::string_view text) {
-  // Longest port suffix accepted here: a colon and four digits, so that the port is always in range.
+  // Maximum length of ":port" in this fast path. Four digits cannot exceed 65535, so no range check is
+  // needed.
   constexpr std::ptrdiff_t kPortBytes = 5;
   const char* const end = text.data() + text.size();
   const char* p = text.data();

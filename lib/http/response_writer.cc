@@ -36,7 +36,8 @@ constexpr std::string_view kClose = "Connection: close\r\n";
 constexpr std::string_view kKeepAlive = "Connection: keep-alive\r\n";
 constexpr std::string_view kEnd = "\r\n";
 
-// Buffers the framing and Connection headers that follow the sender's headers.
+// A fixed buffer for the header lines that ResponseWriter adds to a response: Content-Length,
+// Transfer-Encoding and Connection.
 class FramingLines {
  public:
   void add(std::string_view text) { end_ = std::copy_n(text.data(), text.size(), end_); }

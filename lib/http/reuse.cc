@@ -22,16 +22,16 @@ bool never_stale(const StoredFreshness& stored) {
   return stored.has_flag(kStoredMustRevalidate) || stored.has_flag(kStoredNoCache);
 }
 
-// Returns the stale-while-revalidate window. s-maxage implies proxy-revalidate, which disables the default
-// window but not one that the origin sets explicitly.
+// Returns the stale-while-revalidate window: the origin's directive if present, otherwise the policy's
+// default. The default does not apply to a response with s-maxage, which implies proxy-revalidate.
 std::int64_t revalidate_window_s(const StoredFreshness& stored, const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
   if (stored.has_flag(kStoredHasStaleRevalidate)) return stored.stale_revalidate_s;
   return stored.has_flag(kStoredSMaxage) ? 0 : policy.stale_while_revalidate_s;
 }
 
-// Returns the stale-if-error window (RFC 5861 section 4). Directives from the origin or the client override
-// the policy.
+// Returns the stale-if-error window (RFC 5861 section 4). A stale-if-error directive in the response or the
+// request overrides the policy's default.
 std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& request,
                             const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
@@ -43,9 +43,9 @@ std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& r
                   is_client_requested ? *request.stale_if_error_s : 0);
 }
 
-// Returns true if the request's directives reject the stored response as too old (RFC 9111 section 5.2.1).
-// max-age=0 always forces revalidation. It needs a special case because ages are whole seconds: a response
-// stored under a second ago has age 0 and would pass.
+// Returns true if the request's no-cache, max-age or min-fresh rejects the stored response (RFC 9111 section
+// 5.2.1). max-age=0 always rejects it. Comparing ages would not ensure that, because a response stored less
+// than a second ago has age 0.
 bool client_refuses(const CacheControl& request, std::int64_t age_s, std::int64_t ttl_s) {
   if (request.no_cache) return true;
   if (request.max_age_s && (*request.max_age_s == 0 || age_s > *request.max_age_s)) return true;

@@ -72,9 +72,11 @@ class ExchangeHandler {
   // Called when the client has read none of the queued data for `stalled_ms`: first after one second, then
   // each time that duration doubles. See Exchange::withdraw_unsent_body().
   virtual void on_stalled(std::int64_t stalled_ms) { static_cast<void>(stalled_ms); }
-  // Called when the exchange ends; the handler must not use it afterwards. `completed` is true if the whole
-  // response was passed to the kernel, or is queued to be sent with the response to a pipelined request.
-  // Otherwise the client disconnected or the connection failed. Never called from inside an Exchange method.
+  // Called when the exchange ends; the handler must not use the exchange afterwards. Never called from inside
+  // an Exchange method.
+  //
+  // `completed` is true if the whole response was passed to the kernel, or is queued to go out together with
+  // the next pipelined response. It is false if the client disconnected or the connection failed.
   virtual void on_closed(bool completed) = 0;
 
  protected:
@@ -95,9 +97,11 @@ class Exchange {
   // destroyed with it. Null until the application sets it.
   virtual std::unique_ptr<ConnectionData>& connection_data() = 0;
 
-  // Returns true if the request has a body. The body is not read until read_body() is called; each call
-  // allows one more on_request_body(), which provides backpressure. The first call answers Expect:
-  // 100-continue. An unread body is discarded or closes the connection.
+  // Returns true if the request has a body.
+  //
+  // To receive the body, call read_body(). Each call leads to at most one on_request_body(), which provides
+  // backpressure. The first call also answers Expect: 100-continue. If the handler does not read the body, it
+  // is discarded or the connection is closed.
   virtual bool has_request_body() const = 0;
   // Returns the request's Content-Length, if it has one.
   virtual std::optional<std::uint64_t> request_content_length() const = 0;
@@ -117,8 +121,8 @@ class Exchange {
   // wait for on_drained().
   virtual std::size_t queued_bytes() const = 0;
   static constexpr std::size_t kHighWater = 256 * 1024;
-  // Requests on_drained() once at most `queued` bytes remain, for a sender that pauses below the high-water
-  // mark.
+  // Requests an on_drained() call once at most `queued` bytes remain queued. Needed only by a sender that
+  // pauses before kHighWater is reached; at kHighWater the call is requested automatically.
   virtual void notify_when_drained_to(std::size_t queued) = 0;
   // Frees the memory held for a stalled client. Removes up to `bytes` of body from the end of the output
   // queue, and returns the number removed. The bytes that stay queued are copied, so that the sender's
@@ -149,7 +153,8 @@ class Exchange {
   // In HTTP/2 the tunnel uses the request's own stream; see lib/http/h2/websocket.h.
   struct Tunnel {
     std::unique_ptr<Stream> stream;
-    SharedBytes early;  // bytes that the client sent after its request head
+    // Input already read beyond the request head; these are the tunnel's first bytes from the client.
+    SharedBytes early;
 
     // Leftover output, usually empty; the caller must write it to `stream` before any other data.
     SharedBytes unsent;
@@ -208,10 +213,12 @@ class ServerConnection {
   // Closes the connection gracefully: immediately if idle, otherwise after the current response, with
   // Connection: close. A new client gets a short grace period for its first request.
   virtual void drain() = 0;
-  // Signals that the server will close this connection in `left_ms`. HTTP/2 can warn the client early with
-  // GOAWAY, which still lets in-flight requests finish. HTTP/1.1 has no such message and waits for drain().
+  // Announces that the server will close this connection in `left_ms`. An HTTP/2 connection sends GOAWAY in
+  // advance and lets in-flight requests finish. An HTTP/1.1 connection ignores this call and waits for
+  // drain().
   virtual void announce_shutdown(std::int64_t left_ms) { static_cast<void>(left_ms); }
-  // Returns the approximate memory held by the bodies of the connection's streams. Only HTTP/2 reports this.
+  // Returns the approximate number of request and response body bytes that this connection buffers. Always 0
+  // for HTTP/1.1.
   virtual std::size_t buffered_body_bytes() const { return 0; }
   virtual bool is_idle() const = 0;
   // Returns the start of the idle period on the loop's monotonic clock, or nullopt if the connection is not

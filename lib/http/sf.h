@@ -10,8 +10,8 @@
 // field. Join the lines of a multi-line field with ", " before parsing.
 namespace meridian::http::sf {
 
-// Size limits, set to the minimums that RFC 8941 requires parsers to support. They bound the cost of the
-// duplicate key check.
+// Parser size limits, equal to the minimum sizes that RFC 8941 requires parsers to support. They also bound
+// the quadratic cost of checking for duplicate keys.
 inline constexpr std::size_t kMaxMembers = 1024;
 inline constexpr std::size_t kMaxInnerItems = 256;
 inline constexpr std::size_t kMaxParameters = 256;

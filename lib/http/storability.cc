@@ -69,8 +69,8 @@ NotStoredReason check_vary(const StoreContext& c) {
   }
 }
 
-// Returns true for statuses that depend on how or how often this client made requests. They are useless to
-// other clients, and some RFCs forbid storing them.
+// Returns true for statuses caused by one client's request or request rate, such as 408, 413 and 429. Such
+// responses do not apply to other clients, and the RFCs forbid storing some of them.
 bool is_request_specific_status(int status) {
   switch (status) {
     case 407:
@@ -132,11 +132,12 @@ bool is_assumed_public(const StoreContext& c) {
 
 // Checks that the response has a freshness lifetime, or is otherwise safe to store.
 //
-// A response without cache directives may be personalized, such as a file behind a login. Unless the site's
-// policy assumes that it is public, it is not stored, even for revalidation. A stored copy could reach
-// another user in two ways:
+// A response without cache directives may be personalized, such as a file behind a login. It is stored only
+// if the site's policy assumes that it is public. Even a copy kept only for revalidation could reach another
+// user in two ways:
 // - an origin that compares only dates would answer that user's revalidation with 304;
 // - the copy would be served stale when the origin fails.
+//
 // For the same reasons, a response that must always be revalidated is not stored if the request may identify
 // its user.
 NotStoredReason check_lifetime(const StoreContext& c) {
@@ -256,7 +257,8 @@ std::string_view reason_explanation(NotStoredReason reason) {
 
 StorabilityDecision decide_storability(const StorabilityInput& input, const StorePolicy& policy) {
   StoreContext c{input, policy, parse_response_directives(input.response.fields), {}};
-  // Skip the lifetime computation for no-store and private responses.
+  // Compute the freshness lifetime only if the response may be stored. Skip no-store and private responses,
+  // unless they have must-understand, which can override no-store.
   const bool for_one = c.control().no_store || c.control().is_private;
   if (!for_one || c.control().must_understand) {
     const auto check = [&](AllowDefaultLifetime guess) {

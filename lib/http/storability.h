@@ -25,9 +25,11 @@ std::string_view reason_explanation(NotStoredReason reason);
 // every user the same session.
 enum class SetCookiePolicy : std::uint8_t {
   kExplicit,  // the response is stored only if the origin gives it an explicit lifetime
-  kPublic,    // stored only with public, s-maxage or a targeted field
-  kNever,     // never stored
-  kStrip,     // stored without its Set-Cookie
+
+  // The response is stored only if it has public, s-maxage or a targeted field such as CDN-Cache-Control.
+  kPublic,
+  kNever,  // never stored
+  kStrip,  // the response is stored with its Set-Cookie headers removed
 };
 
 struct StorePolicy {
@@ -40,8 +42,8 @@ struct StorePolicy {
   bool honour_request_no_store = true;
   bool store_partial = true;  // store single-range 206 responses that have a valid Content-Range
 
-  // Maximum lifetime of a 400 response, which may be caused by one client's header. A 400 is stored only with
-  // an explicit lifetime.
+  // Maximum time for which a 400 response is cached. It is short because one client's bad header may have
+  // caused the error. A 400 is stored only if the origin gives it an explicit lifetime.
   std::int64_t bad_request_max_s = 60;
   // Do not cache an error response if its request had a header value longer than this. That header may have
   // caused the error, which other clients must not get.
@@ -76,9 +78,9 @@ struct StorabilityDecision {
 
 StorabilityDecision decide_storability(const StorabilityInput& input, const StorePolicy& policy);
 
-// Returns true if the request has no overlong or non-ASCII header values and no method override. An error
-// response is cached only if this holds. Such a header may have caused the error but is not in the cache key,
-// so other clients would get the error too.
+// Returns true if an error response to this request may be cached: the request has no overlong or non-ASCII
+// header values and no method override header. Such a header may have caused the error. It is not in the
+// cache key, so other clients would get the cached error too.
 bool may_cache_error_for_request(const RequestHead& request, const StorePolicy& policy);
 
 // Returns true if this cache implements the caching rules of the status (RFC 9110 section 15), as

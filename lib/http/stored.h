@@ -8,9 +8,11 @@ namespace meridian::http {
 // Flag bits of the caching metadata. They are stored on disk, so their values must not change.
 enum StoredFlag : std::uint16_t {
   kStoredMustRevalidate = 1U << 0U,  // must-revalidate or proxy-revalidate: never served stale
-  kStoredNoCache = 1U << 1U,         // must be revalidated before each use
+  kStoredNoCache = 1U << 1U,         // no-cache: the response must be revalidated before each use
   kStoredSMaxage =
-      1U << 2U,  // s-maxage: served stale only if the origin allows it (RFC 9111 section 5.2.2.10)
+      // The response has s-maxage; it is served stale only with the origin's permission (RFC 9111 section
+      // 5.2.2.10).
+  1U << 2U,
 
   // The response has no cache directives and the site's policy assumes that it is public. It is served only
   // to anonymous requests.
@@ -21,7 +23,9 @@ enum StoredFlag : std::uint16_t {
   kStoredImmutable = 1U << 7U,           // the response has Cache-Control: immutable (RFC 8246)
   kStoredHasStaleIfError = 1U << 8U,     // the origin sent stale-if-error, possibly with the value 0
   kStoredHasStaleRevalidate = 1U << 9U,  // the origin sent stale-while-revalidate, possibly with the value 0
-  kStoredFirstFree = 1U << 10U,          // this and higher bits are reserved for the cache store
+
+  // First unused bit; the cache store defines its own flags from this bit upwards.
+  kStoredFirstFree = 1U << 10U,
 };
 
 struct StoredFreshness {

@@ -13,15 +13,16 @@
 namespace meridian::http {
 namespace {
 
-// Character classes for paths and queries. The first three need no encoding in a query.
+// Character classes for normalizing paths and queries. In a query, kPlain, kDot and kQuestion are copied
+// unchanged.
 enum Class : std::uint8_t {
   kPlain,     // copied unchanged: unreserved, sub-delims, ":", "@", "/"
-  kDot,       // copied unchanged, but may form a dot segment
+  kDot,       // ".": copied unchanged, unless it is part of a "." or ".." path segment
   kQuestion,  // "?", which ends the path
   kEncode,    // not a URI character, so it is percent-encoded
   kPercent,   // starts a percent-encoding
   kRefuse,    // invalid in a URI: control characters and space
-  kHash,      // starts a fragment, which is invalid in a request
+  kHash,      // "#", which starts a fragment and is invalid in a request target
 };
 
 constexpr std::array<Class, 256> make_classes() {
@@ -77,8 +78,8 @@ UriError append_normal(std::string_view text, bool is_query, std::string& to, bo
   return UriError::kNone;
 }
 
-// Appends one normalized query parameter. A parameter with an invalid "%" is kept unchanged, because purges
-// refer to it that way.
+// Appends one normalized query parameter. If it has a "%" without two hex digits, appends it unchanged,
+// because purge requests spell it the same way.
 UriError append_parameter(std::string_view parameter, std::string& to) {
   const std::size_t begin = to.size();
   bool broken = false;
@@ -134,9 +135,9 @@ bool is_dropped(std::string_view parameter, const UriPolicy& policy) {
       [&](const std::string& pattern) { return matches_pattern(pattern, parameter_name(parameter)); });
 }
 
-// Separates the normalized cache key from the URL as the client sent it. Two line feeds cannot occur
-// elsewhere in a key: URLs contain none, and in the key of a Vary variant each line feed is followed by a
-// header name.
+// Separator in UrlCacheKey::key_with_raw_target, between the normalized key and the target as the client sent
+// it. It is unambiguous because two consecutive line feeds occur nowhere else in a key. URLs contain no line
+// feeds, and a Vary key has a header name after each one.
 constexpr std::string_view kSpelling = "\n\nas ";
 
 void begin_spelling(std::string_view sent, UrlCacheKey& key) {
@@ -148,8 +149,8 @@ struct QueryParameter {
   std::string_view normal;
 };
 
-// Appends the query parameters that `policy` keeps to the cache key. Sorts them by normalized name if
-// `policy.sort_query` is set. `path` is the path as received.
+// Appends the query to the cache key, without the parameters that `policy` drops. If `policy.sort_query` is
+// set, sorts the parameters by normalized name. `path` is the path as the client sent it.
 UriError append_chosen(std::string_view path, std::string_view query, const UriPolicy& policy,
                        UrlCacheKey& key) {
   std::string normal;  // all normalized parameters; reserved for the worst case, so views into it stay valid

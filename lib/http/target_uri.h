@@ -48,15 +48,16 @@ std::string_view extract_original_target(std::string_view spelled);
 // A cache key and the offsets of its parts. Reusing the object reuses its strings' memory.
 struct UrlCacheKey {
   std::string text;
-  // Storage key for a URL that the client did not send in normalized form: the normalized key `text`, a
-  // separator, and the path and query as sent. Empty if the URL was already normalized.
+  // Storage key used if the client's URL is not in normalized form. It consists of `text` (the normalized
+  // key), a separator, and the path and query as the client sent them. Empty if the URL was already
+  // normalized.
   std::string key_with_raw_target;
   std::uint32_t host_begin = 0;  // offset of the host in `text`, just after "://"
   std::uint32_t path_begin = 0;
   bool has_query = false;  // true if path() may have a query; false guarantees that it has none
 
-  // The normalized scheme and authority of the previous key, cached because the next request usually has the
-  // same.
+  // Normalized "scheme://authority" from the previous make_cache_key() call on this object. The next request
+  // usually has the same one and can then skip normalizing it.
   std::string last_origin;
 
   std::string_view scheme() const { return std::string_view(text).substr(0, host_begin - 3); }

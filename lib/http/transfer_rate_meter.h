@@ -36,7 +36,8 @@ class TransferRateMeter {
 
  private:
   std::uint64_t bytes_ = 0;
-  std::int64_t waited_ms_ = 0;  // waiting time accumulated before `since_ms_`
+  // Total length of the earlier waits in this measurement; the current wait began at `since_ms_`.
+  std::int64_t waited_ms_ = 0;
   std::int64_t since_ms_ = 0;
   bool is_waiting_ = false;
 };

@@ -19,8 +19,8 @@ struct UrlParts {
   bool is_bare_origin() const { return has_scheme && (rest.empty() || rest == "/"); }
 };
 
-// The characters that end the authority. With kSlash, a "?" or "#" before the path stays in the authority,
-// where split_authority() rejects it.
+// Selects which characters end the authority in split_url(). With kSlash, a "?" or "#" before the first "/"
+// becomes part of the authority, so split_authority() later rejects the URL.
 enum class AuthorityEnd : std::uint8_t { kSlash, kSlashOrQuery, kSlashQueryOrFragment };
 
 // Splits a URL at its first "://" and at the end of its authority. Does not validate, normalize or allocate.

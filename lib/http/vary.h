@@ -13,34 +13,36 @@ namespace meridian::http {
 
 struct VaryPolicy {
   std::size_t names_max = 8;
-  // Accept-Encoding is normalized to the acceptable subset of these codings, in this order, because the
-  // origin's choice depends only on that. An empty list disables normalization.
+  // The content codings that matter for variant selection. Accept-Encoding is rewritten to list only those of
+  // them that the client accepts, in this order, because the origin's choice depends on nothing else. An
+  // empty list disables this normalization.
   std::vector<std::string> encodings = {"zstd", "br", "gzip"};
   // Whether to sort the Accept-Language members that have equal weight. Off by default, because some origins
   // use the first member.
   bool sort_languages = false;
-  // Identifies the site rules that matched the request and that change its response. If set, even to "", it
-  // becomes part of the variant key, like a request header named in Vary.
+  // An id for the set of response-changing site rules that matched the request. If set, even to "", it is
+  // added to the variant key, so that requests matching different rules get different cached responses.
   std::optional<std::string> selector;
-  // Headers whose client values are not forwarded to the origin. They are treated as absent when selecting a
-  // variant.
+  // Names of request headers that the edge replaces or removes before contacting the origin. The client's
+  // values are ignored when selecting a variant.
   std::vector<std::string> replaced;
   // Patterns of cookie names that do not affect the variant; see lib/http/cookies.h.
   std::vector<std::string> ignored_cookies;
 };
 
-// Pseudo-header name that stands for VaryPolicy::selector (the site rules that matched the request) in a
-// canonical Vary list. No real header can have this name.
+// Pseudo-header name added to a canonical Vary list when responses vary by VaryPolicy::selector, that is, by
+// the site rules that matched the request. The colon keeps it distinct from real header names.
 inline constexpr std::string_view kSelectorName = ":selector";
-// Returns true if a stored Vary list is usable under this policy. If `policy.selector` is set, responses also
-// vary by the site rules that matched, so the list must include kSelectorName.
+// Returns true if the stored Vary list `names` can select variants under this policy. Returns false if
+// `policy.selector` is set but the list lacks kSelectorName, because the stored variants then do not
+// distinguish the matched site rules.
 bool is_vary_list_usable(std::string_view names, const VaryPolicy& policy);
 
 enum class VaryKind : std::uint8_t {
   kNone,     // the response does not vary
   kNames,    // the response varies by the named headers
   kStar,     // "Vary: *", which matches no request
-  kTooMany,  // more names than the limit, or a name that is not a token
+  kTooMany,  // Vary lists more than `names_max` headers, or has an invalid header name
 };
 // Fills `names` with the canonical Vary list: lowercase, sorted, deduplicated and joined by ",".
 VaryKind parse_vary(const FieldList& response, const VaryPolicy& policy, std::string& names);

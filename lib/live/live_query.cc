@@ -24,8 +24,8 @@ void write(const LiveQuery& query, wire::JsonWriter& writer) {
 std::vector<UnparsedRequestFilter> read_filter(const wire::Json& json) {
   std::vector<UnparsedRequestFilter> filter;
   for (std::size_t i = 0; i < json.items().size(); ++i) {
-    // Keep a non-string filter value, as a newer version might send, as JSON text. Compiling the filter then
-    // rejects it.
+    // A newer control node may send a filter value that is not a string. Keep it as JSON text, so that
+    // RequestFilter::compile() can reject it.
     const wire::Json& value = json.items()[i];
     filter.push_back(
         {json.member_names()[i], value.is_kind(wire::Json::Kind::kString) ? value.text() : value.to_text()});
@@ -93,7 +93,7 @@ Result<std::vector<ParsedLiveQuery>> parse_live_queries(std::string_view text) {
   const wire::Json* const list = fields.read_array("questions", kMaxQueriesPerEdge);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     queries.push_back(read_live_query(list->items()[i]));
-    // Drop a query without a valid id, because its error could not be reported.
+    // Drop a query that has no valid id, because the edge needs the id to report a result or an error.
     if (queries.back().query.id.size() != kIdBytes) queries.pop_back();
   }
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());

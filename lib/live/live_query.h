@@ -29,7 +29,8 @@ struct LiveQuery {
   std::string id;            // query id, as 16 hex digits
   std::optional<TopBy> top;  // what to rank in a top-keys query; nullopt for a query that samples log lines
   std::vector<UnparsedRequestFilter> filter;
-  std::uint64_t limit = 0;  // maximum number of keys if `top` is set; otherwise maximum log lines per second
+  // For a top-keys query, the maximum number of keys; otherwise the maximum log lines per second.
+  std::uint64_t limit = 0;
   bool operator==(const LiveQuery&) const = default;
 };
 

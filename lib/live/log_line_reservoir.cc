@@ -36,8 +36,8 @@ LogLine LogLineReservoir::pop_random_line() {
   return line;
 }
 
-// Draws uniformly from the requests of both samples: picks a sample in proportion to its request count, then
-// one of its lines at random.
+// Builds a uniform sample of the requests of both reservoirs. Each draw picks one reservoir, with a
+// probability proportional to its remaining request count, and takes a random line from it.
 void LogLineReservoir::merge(LogLineReservoir other) {
   std::uint64_t ours = requests_;
   std::uint64_t theirs = other.requests_;

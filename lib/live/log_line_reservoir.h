@@ -44,7 +44,7 @@ class LogLineReservoir {
   std::size_t capacity_;
   std::uint64_t random_;
   std::uint64_t requests_ = 0;
-  std::size_t next_slot_ = 0;  // index at which the next selected line is stored
+  std::size_t next_slot_ = 0;  // index in `lines_` at which store_line() puts the next line
   std::vector<LogLine> lines_;
 };
 

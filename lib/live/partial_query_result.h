@@ -20,7 +20,7 @@ struct PartialQueryResult {
 
   std::string id;  // id of the query
 
-  // A sample of the requests since the previous partial result.
+  // Sampled log lines of the requests since results were last collected.
   LogLineReservoir lines;
   // For a top-keys query, the number of requests since the query started.
   std::uint64_t requests = 0;

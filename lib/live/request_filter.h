@@ -50,8 +50,8 @@ class RequestFilter {
            matches_non_status_fields(request);
   }
   const Statuses& matching_status_codes() const { return statuses_; }
-  // Returns true if the client address passes the filter. Call after matches(), because finding the address
-  // costs more than all other checks.
+  // Returns true if the client address passes the filter. Call this last, after matches(), because
+  // determining the client address costs the caller more than all other checks.
   bool matches_client(const SocketAddress& client) const { return !client_ || client_->contains(client); }
 
  private:

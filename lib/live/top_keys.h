@@ -38,8 +38,9 @@ class TopKeys {
     std::string key;
     std::uint64_t hash = 0;
     std::uint64_t count = 0;
-    std::uint64_t taken_over = 0;  // part of the count inherited from evicted keys
-    std::size_t place = 0;         // index in `heap_`
+    // The count that this counter had when the key took it over from an evicted key.
+    std::uint64_t taken_over = 0;
+    std::size_t place = 0;  // index in `heap_`
   };
   void sift_up(std::size_t place);
   void sift_down(std::size_t place);

@@ -96,7 +96,8 @@ Result<std::string> make_host_csr(std::string_view key, const std::string& name)
   const KeyPtr own = read_key_pem(key);
   if (own == nullptr) return make_certificate_error("the key cannot be read");
   const X509RequestPtr request(X509_REQ_new());
-  // Leave the subject empty, because a common name is limited to 64 bytes (RFC 5280 section 4.2.1.6).
+  // Put the host name only in subjectAltName (RFC 5280 section 4.2.1.6) and leave the subject empty, because
+  // a common name is limited to 64 bytes.
   const ExtensionPtr names = name_extension(name, true);
   STACK_OF(X509_EXTENSION)* const extensions = sk_X509_EXTENSION_new_null();
   const BioPtr bio = make_memory_bio();

@@ -179,8 +179,8 @@ SocketAddress extract_embedded_ipv4(const SocketAddress& address) {
   const auto begins = [bytes](const unsigned char(&prefix)[12]) {
     return std::memcmp(bytes, prefix, sizeof prefix) == 0;
   };
-  // `is_low` matches ::0 to ::ff. These addresses, such as :: and ::1, have the IPv4-compatible prefix but do
-  // not embed an IPv4 address.
+  // Exclude ::0 to ::ff, which include :: and ::1. They have the IPv4-compatible prefix but do not embed an
+  // IPv4 address.
   const bool is_low = bytes[12] == 0 && bytes[13] == 0 && bytes[14] == 0;
   const bool is_last = begins(kMappedPrefix) || begins(kNat64) || (begins(kCompatible) && !is_low);
   const bool is_6to4 = bytes[0] == 0x20 && bytes[1] == 0x02;
@@ -237,8 +237,8 @@ bool Cidr::contains(const SocketAddress& address) const {
   } else {
     return false;
   }
-  // A short IPv6 prefix such as ::/0 matches only IPv6, even though it numerically contains the IPv4-mapped
-  // range.
+  // An IPv4 address never matches an IPv6 network such as ::/0, even though that network contains the
+  // IPv4-mapped range.
   const bool v4 = std::memcmp(bytes, kMappedPrefix, sizeof kMappedPrefix) == 0;
   if (v4 && prefix_bits_ < kMappedBits) return false;
   return same_prefix(bytes, bytes_, prefix_bits_);

@@ -45,8 +45,8 @@ Result<std::vector<CertificateFiles>> list_certificate_files(const std::string& 
                 "cannot read the folder of certificates " + folder + ": " + failed.message());
   }
   std::vector<CertificateFiles> found;
-  // If this is a certbot directory for one certificate, use only fullchain.pem and privkey.pem. Its other
-  // files duplicate parts of them.
+  // If `folder` is itself a certbot directory, use only fullchain.pem and privkey.pem. Certbot's other PEM
+  // files only repeat parts of the chain.
   const std::string chain = std::filesystem::path(folder) / "fullchain.pem";
   const std::string its_key = std::filesystem::path(folder) / "privkey.pem";
   if (paths.contains(chain) && paths.contains(its_key))

@@ -94,8 +94,8 @@ class CertificateStore {
 
   const Clock& clock_;
   const std::unique_ptr<SessionTicketKeys> ticket_keys_;
-  // Guards all members below. Held while a map is read or changed. An event loop's post lock and the ticket
-  // keys' lock may be acquired while it is held.
+  // Guards all members below. Held while a map is read or changed. Lock order: this mutex first, then the
+  // lock in EventLoop::post() or the one in SessionTicketKeys.
   mutable Mutex mutex_;
   Certificates managed_ GUARDED_BY(mutex_);
   Certificates challenges_ GUARDED_BY(mutex_);

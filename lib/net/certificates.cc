@@ -62,8 +62,8 @@ bool add_names(X509* certificate, const std::vector<std::string>& names) {
   return X509_add1_ext_i2d(certificate, NID_subject_alt_name, list.get(), 0, 0) == 1;
 }
 
-// Adds the X.509 extensions of a CA certificate. The path length allows a chain of successor CAs, each signed
-// by the previous one; see cross_sign_ca().
+// Adds the X.509 extensions of a CA certificate. pathlen is 8 so that the CA can be rotated several times,
+// with each new CA cross-signed by the previous one; see cross_sign_ca().
 bool add_ca_extensions(X509* certificate, X509* issuer) {
   return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE,pathlen:8") &&
          add_extension(certificate, issuer, NID_key_usage, "critical,keyCertSign,cRLSign") &&

@@ -136,10 +136,11 @@ PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_agai
   return wall_ms < until_ms ? VerifyResult::kValid : VerifyResult::kInvalid;
 }
 
-// Verifies the client's chain against a CA store other than the one used in the handshake, so that a
-// connection survives a reload that adds a CRL or a CA. A failure other than revocation returns kNotRequested
-// rather than kInvalid: the client was never asked for a certificate from these CAs, and may present one in a
-// new handshake.
+// Verifies the client's chain against `ca`, which differs from the CA store used in the handshake. This lets
+// a connection survive a reload that adds a CRL or a CA.
+//
+// Returns kNotRequested instead of kInvalid for any failure except revocation. The client was never asked for
+// a certificate from these CAs, and may present one in a new handshake.
 PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_chain_again(
     const ClientCaStore& ca) const {
   X509* const certificate = SSL_get0_peer_certificate(connection_);

@@ -52,8 +52,8 @@ class PresentedClientCertificate {
   PresentedClientCertificate(const ssl_st* connection, const ClientCaStore& handshake_cas);
 
   bool is_present() const { return !der_base64_.empty(); }
-  // Checks the certificate against `authority`. The result is cached, and the chain is verified again only if
-  // the CAs or CRLs changed.
+  // Verifies the certificate against the CAs in `ca`. The result is cached; the chain is verified again only
+  // if the CAs or CRLs have changed.
   VerifyResult verify_against_cas(const ClientCaStore& ca, std::int64_t wall_ms) const;
   // Returns the certificate's common name, and the DNS names, e-mail addresses and URIs among its alternative
   // names.

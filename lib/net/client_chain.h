@@ -8,9 +8,11 @@
 
 #include "lib/net/x509.h"
 
-// Verification of client certificate chains. OpenSSL keeps only the leaf certificate in a TLS session. The
-// intermediates, and the time until which the verified chain stays valid, are therefore stored as session
-// application data, which session tickets carry.
+// Verification of client certificate chains.
+//
+// OpenSSL keeps only the leaf certificate in a TLS session. A resumed session also needs the intermediates
+// and the chain's expiry time. Both are therefore stored as the session's application data, which session
+// tickets carry.
 namespace meridian {
 
 // Verifies the chain, checking every certificate against the store's CRLs if it has any. On success, stores

@@ -8,8 +8,9 @@
 namespace meridian {
 namespace {
 
-// Ranks the errors of a host's addresses; the highest is reported. A failed TLS handshake reached the server.
-// kIo is usually "Network is unreachable", for an address family that this machine lacks.
+// Ranks a connect error by how informative it is. If all of a host's addresses fail, the highest-ranked error
+// is reported. A TLS error ranks highest, because the server was reached. kIo ranks lowest, because it
+// usually means only that this machine lacks the address family ("Network is unreachable").
 int connect_error_rank(ErrorCode code) {
   return code == ErrorCode::kTls ? 2 : code == ErrorCode::kIo ? 0 : 1;
 }

@@ -15,7 +15,8 @@
 namespace meridian {
 namespace {
 
-// Attempts per server. c-ares doubles the timeout on the second attempt.
+// Number of attempts per name server. c-ares doubles the timeout for the second attempt, so both together
+// take three times the base timeout.
 constexpr int kRounds = 2;
 constexpr std::int64_t kSharesOfAllRounds = 3;
 // Largest UDP response that avoids IP fragmentation on practically all paths (dnsflagday.net/2020).
@@ -27,8 +28,8 @@ bool library_is_ready() {
   return ready;
 }
 
-// Maps the wildcard address to loopback. "0.0.0.0" reaches this machine, but the replies would come from a
-// different source address.
+// Returns loopback in place of a wildcard name server address. A query to "0.0.0.0" would reach this machine,
+// but the reply would come from a different source address.
 SocketAddress reachable(const SocketAddress& server) {
   if (!server.is_unspecified()) return server;
   return SocketAddress::from_ip(server.family() == AF_INET ? "127.0.0.1" : "::1", server.port()).value();

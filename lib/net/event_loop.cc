@@ -26,10 +26,11 @@ void ignore_sigpipe() {
 event_base* new_base() {
   event_config* config = event_config_new();
   if (config == nullptr) return nullptr;
-  // Disable libevent's locks: other threads reach the loop only through its own queue.
+  // Disable libevent's locks, because other threads reach the loop only through post() and stop().
   //
-  // Do not enable libevent's epoll changelist. It delays removals from the epoll set, possibly until after
-  // the descriptor is closed. If another process still holds that descriptor, it would then stay in the set.
+  // EVENT_BASE_FLAG_EPOLL_USE_CHANGELIST is deliberately not set. That flag can delay a descriptor's removal
+  // from the epoll set until after close(). If another process still holds the descriptor, it would then stay
+  // in the set.
   event_config_set_flag(config, EVENT_BASE_FLAG_NOLOCK);
   // The loop's timers wake it through a timerfd, so libevent does not need to cache the time.
   event_config_set_flag(config, EVENT_BASE_FLAG_NO_CACHE_TIME);

@@ -123,9 +123,9 @@ class EventLoop {
   void ensure_time_is_fresh() {
     if (!time_is_fresh_) update_cached_time();
   }
-  // Runs the scheduled DeferredCall callbacks now, so that an I/O handler that produces many large responses
-  // can send them while they are still in the CPU cache. Only on_fd_ready() may call this, and the callbacks
-  // must not destroy the handler's owner.
+  // Runs the scheduled DeferredCall callbacks now instead of after all I/O events. An I/O handler that
+  // produces many large responses uses this to send them while they are still in the CPU cache. Call only
+  // from on_fd_ready(). The callbacks must not destroy the object that owns that handler.
   void run_deferred_calls();
   // Size of the scratch buffer, which any code on this loop may use within one call, never across calls.
   static constexpr std::size_t kScratchBytes = 16384;

@@ -19,8 +19,9 @@ namespace meridian {
 // readable while completions are pending, so an event loop can watch it like a socket.
 class IoRing {
  public:
-  // Value of create()'s `file` argument for a ring that sends to sockets instead of reading a file. create()
-  // fails if the kernel does not allow io_uring.
+  // Pass this as create()'s `file` argument to get a ring that sends to sockets instead of reading a file.
+  //
+  // create() fails if the kernel does not allow io_uring.
   static constexpr int kNoFile = -1;
   [[nodiscard]] static Result<std::unique_ptr<IoRing>> create(int file, unsigned entries);
   ~IoRing();

@@ -89,9 +89,9 @@ class Listener::Impl final : private FdHandler {
     return false;
   }
 
-  // Moves the connection to the lowest free descriptor number and returns it, or closes it and returns -1.
-  // The kernel always assigns the lowest free number, so a descriptor's number serves as an estimate of how
-  // many are open.
+  // Closes expendable connections, then moves the client's `fd` to the lowest free descriptor number. Returns
+  // the new descriptor, or closes the connection and returns -1 if none is free. Descriptor numbers serve as
+  // an estimate of how many are open, because the kernel always assigns the lowest free one.
   int move_below(int fd) {
     descriptor_reserve_->close_expendable_connections();
     const int moved = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);

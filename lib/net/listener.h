@@ -44,9 +44,9 @@ class FdExhaustionPolicy {
  public:
   // Returns the lowest reserved descriptor number; see lib/net/descriptors.h.
   virtual int first_reserved_fd() const = 0;
-  // Called when a new client's descriptor is in the reserved range. Closes expendable connections to free
-  // lower descriptors. The client is then moved to the lowest free descriptor, and is accepted even if that
-  // one is still in the reserved range.
+  // Closes expendable connections to free low-numbered descriptors. Called when a new client gets a
+  // descriptor number of first_reserved_fd() or above. The listener then moves the client to the lowest free
+  // number, and accepts it even if that number is still reserved.
   virtual void close_expendable_connections() = 0;
   // Called when a client was rejected because no descriptor was available.
   virtual void on_client_rejected() = 0;
@@ -61,8 +61,9 @@ class FdExhaustionPolicy {
 class Listener {
  public:
   using OnStream = std::function<void(std::unique_ptr<Stream>)>;
-  // `tls` may be nullptr; it is consulted on each accept, so reloaded certificates take effect at once.
-  // `reserve` must outlive the listener; if it is nullptr, clients may use all descriptors.
+  // `tls` is nullptr for plain TCP. Each accepted connection uses its current certificate, so reloads take
+  // effect at once. `reserve` must outlive the listener. If `reserve` is nullptr, clients may use all
+  // descriptors.
   Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
            OnStream on_stream, FdExhaustionPolicy* reserve = nullptr);
   // Receives each accepted, non-blocking descriptor. Returns false if no stream could be created. The

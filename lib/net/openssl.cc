@@ -27,9 +27,10 @@ constexpr const char* kTls12Ciphers =
 constexpr const char* kTls13Ciphers =
     "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr const char* kGroups = "X25519:P-256:P-384";
-// Key exchange groups with post-quantum ML-KEM, in OpenSSL 3.5 syntax. A server prefers the groups before the
-// slash. A client sends a key share for each group with an asterisk, so that a server without ML-KEM needs no
-// extra round trip.
+// Key exchange groups including post-quantum ML-KEM, in OpenSSL 3.5 syntax:
+// - "/": a server prefers the groups before the slash.
+// - "*": a client sends a key share for this group in its ClientHello.
+// X25519 has a key share too, so that a server without ML-KEM needs no extra round trip.
 constexpr const char* kPostQuantumGroups = "*X25519MLKEM768/*X25519:P-256:P-384";
 
 // Enables the post-quantum groups if the loaded OpenSSL library supports ML-KEM, and otherwise only the

@@ -73,7 +73,8 @@ struct Entry {
   DnsAnswer v4;
   DnsAnswer v6;
   Timer deadline;
-  // Limits how long to wait for a fresh or IPv6 answer when usable addresses are available.
+  // Ends the wait for a slow DNS answer when usable addresses already exist: either stale addresses, or IPv4
+  // addresses while the AAAA answer is pending.
   Timer grace_timer;
 };
 
@@ -211,8 +212,9 @@ void DnsResolver::query_next_name(Entry& entry) {
   }
 }
 
-// Returns true if the next search list candidate should be tried. A name that resolved before and is briefly
-// missing must not be replaced by a later candidate, which might match a wildcard record.
+// Returns true if the next name from the DNS search list should be queried. While cached addresses are
+// usable, the search does not continue past the name that supplied them. Otherwise a brief outage of that
+// name could switch to a later name that matches a wildcard record.
 bool DnsResolver::should_try_next_name(const Entry& entry) const {
   using Kind = DnsAnswer::Kind;
   if (entry.v4.kind == Kind::kFound || entry.v6.kind == Kind::kFound) return false;

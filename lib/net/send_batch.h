@@ -12,8 +12,9 @@ namespace meridian {
 
 class SendBatch;
 
-// One connection's pending write, sent with those of all other connections at the end of the loop iteration.
-// Meant for messages of up to about 64 KiB; write larger messages directly. Use only on the loop's thread.
+// A pending write of one connection. At the end of the loop iteration, the pending writes of all connections
+// are sent in one batch. Meant for messages of up to about 64 KiB; write larger messages directly to the
+// stream. Use only on the loop's thread.
 class BatchedSend : private IntrusiveListNode {
  public:
   // Two consecutive buffers, such as a response head and its body. The second may be empty.
@@ -37,8 +38,8 @@ class BatchedSend : private IntrusiveListNode {
   BatchedSend(const BatchedSend&) = delete;
   BatchedSend& operator=(const BatchedSend&) = delete;
 
-  // Returns false if the loop does not batch sends or the stream is not plain TCP. The caller must then write
-  // to the stream directly.
+  // Returns true if this stream's writes can be batched: the stream is plain TCP and its loop has batching
+  // enabled. Otherwise the caller must write to the stream directly.
   bool can_batch() const { return batch_ != nullptr; }
   void schedule();
   bool is_scheduled() const { return next != this; }

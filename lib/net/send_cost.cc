@@ -48,7 +48,7 @@ class LoopbackPair {
         ::getsockname(listener, raw, &size) == 0) {
       reader_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
       ::setsockopt(reader_, SOL_SOCKET, SO_SNDTIMEO, &kSocketTimeout,
-                   sizeof kSocketTimeout);  // the send timeout also limits connect()
+                   sizeof kSocketTimeout);  // SO_SNDTIMEO also bounds the blocking connect() below
       ::setsockopt(reader_, SOL_SOCKET, SO_RCVTIMEO, &kSocketTimeout, sizeof kSocketTimeout);
       if (::connect(reader_, raw, size) == 0)
         writer_ = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);

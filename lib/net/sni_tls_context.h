@@ -31,7 +31,7 @@ struct SniSettings {
   // Thread-safe.
   std::function<std::optional<Host>(std::string_view host)> find_host;
   std::shared_ptr<const CertificateIndex> files;  // certificates loaded from files; never nullptr
-  bool has_default = false;  // true if the first certificate file is the default for hosts without their own
+  bool has_default = false;  // true if hosts without a certificate of their own get the first one in `files`
   bool serves_any_name = false;  // true to also accept SNI names that belong to no site
 
   // Host names of the load balancers in front of the listener. Their health checks send these names as SNI.
@@ -48,7 +48,6 @@ class SniTlsContext : public std::enable_shared_from_this<SniTlsContext> {
     std::vector<std::string> alpn = {"http/1.1"};
     bool operator==(const Options&) const = default;
   };
-  // Logs that a certificate is invalid. May be called from any thread.
 
   // Creates the context. Call set_settings() before accepting the first connection.
   [[nodiscard]] static Result<std::shared_ptr<SniTlsContext>> create(const Options& options,

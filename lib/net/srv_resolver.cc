@@ -22,8 +22,8 @@ struct SrvResolver::CachedService {
   std::string found_as;                // fully qualified name that resolved to `records`
   std::int64_t good_until_ms = 0;      // when the TTL of `records` expires
 
-  // After DNS has answered that the name has no records: the time at which the stale `records` are dropped. 0
-  // without such an answer.
+  // When to drop the stale `records` after a negative DNS answer (NXDOMAIN or NODATA). 0 until such an answer
+  // arrives.
   std::int64_t gone_until_ms = 0;
   std::int64_t refresh_at_ms = 0;       // the cached result is served without a new query until this time
   std::string failure;                  // why the last lookup failed; empty after a success
@@ -166,9 +166,11 @@ void SrvResolver::send_query(CachedService& service) {
              });
 }
 
-// Returns true if the next name from the DNS search list should be queried. While cached records are usable,
-// the search only moves past names that have no records, and stops at the name that supplied the cache
-// (`found_as`). Otherwise a brief outage of that name would switch to a different service.
+// Returns true if the next name from the DNS search list should be queried.
+//
+// While cached records are usable, the search continues only after a negative answer, and never past the name
+// that supplied those records (`found_as`). Otherwise a brief outage of that name would switch to a different
+// service.
 bool SrvResolver::should_try_next_name(const CachedService& service, const DnsAnswer& answer) const {
   using Kind = DnsAnswer::Kind;
   if (answer.kind == Kind::kFound || service.name_index + 1 == service.full_names.size()) return false;

@@ -60,8 +60,8 @@ struct TlsInfo {
   std::string_view client_serial;
   std::int64_t client_until_ms = 0;  // certificate expiry as Unix time
 
-  // The client's response to the certificate request, or nullptr if none was requested. SniTlsContext
-  // connections set this instead of the client fields above.
+  // The certificate that the client presented, if any, and its verification result. nullptr if the server
+  // requested none. Set only on SniTlsContext connections, which leave the other `client_` fields unset.
   const PresentedClientCertificate* client_certificate = nullptr;
 };
 
@@ -81,8 +81,8 @@ class Stream {
   virtual IoResult write(const iovec* parts, int count) = 0;
   // Returns the minimum size for which write_file() should be used, or SIZE_MAX if it is unsupported.
   virtual std::size_t min_sendfile_bytes() const { return SIZE_MAX; }
-  // Writes the parts, followed by `size` bytes of a file, which are not copied. The file's pages must never
-  // be written again.
+  // Writes the buffers in `parts`, then sends `size` bytes of the file at `place` with sendfile(). The kernel
+  // sends the file's pages without copying them, so they must never be modified afterwards.
   virtual IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size);
   // Sends FIN after all written data; a TLS stream sends close_notify first.
   virtual void shutdown_write() = 0;

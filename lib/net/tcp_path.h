@@ -9,8 +9,8 @@ namespace meridian {
 // Returns the smoothed RTT, or 0 if it is unknown or `socket` is not a TCP socket.
 std::uint64_t tcp_rtt_us(int socket);
 
-// Sets TCP_NOTSENT_LOWAT: the socket accepts no more data while it holds `bytes` unsent bytes. In-flight
-// bytes do not count.
+// Limits the socket's queue of unsent data to `bytes` (TCP_NOTSENT_LOWAT). The socket accepts no more writes
+// while that limit is reached. Bytes that are sent but unacknowledged do not count.
 void limit_unsent_bytes(int socket, std::size_t bytes);
 
 }  // namespace meridian

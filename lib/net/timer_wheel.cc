@@ -41,8 +41,9 @@ void TimerWheel::remove_from_slot(Timer& timer) {
   if (slot.head == nullptr) occupied_[index / 64] &= ~(std::uint64_t{1} << (index % 64));
 }
 
-// Returns the tick of the next non-empty slot, or 0. All timers lie within kSlots - 1 ticks after
-// `position_`, so a slot's distance around the wheel determines its tick.
+// Returns the tick of the next non-empty slot, or 0 if the wheel is empty. No timer is stored a full
+// revolution or more ahead of `position_`. A slot's tick is therefore `position_` plus the slot's distance
+// around the wheel.
 std::int64_t TimerWheel::next_occupied_tick() const {
   const std::size_t start = slot_index(position_ + 1);
   constexpr std::size_t kWords = kSlots / 64;

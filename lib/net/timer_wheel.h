@@ -8,9 +8,11 @@
 
 namespace meridian {
 
-// The timer wheel of one loop, with 10 ms slots. A timer is stored in the slot of its deadline, or in the
-// last slot if the deadline is beyond the wheel. When a slot expires, postponed timers move to their new
-// slots, so postponing and cancelling only modify the timer itself. Use only on the loop's thread.
+// The timer wheel of one event loop, with 10 ms slots. Use only on the loop's thread.
+//
+// A timer is stored in the slot of its deadline, or in the last slot if the deadline is beyond the wheel.
+// Postponing or cancelling a timer only changes its deadline field. When its old slot expires, the wheel
+// moves or drops the timer.
 class TimerWheel {
  public:
   static constexpr std::int64_t kTickMs = 10;

@@ -35,10 +35,11 @@ struct TlsServerOptions {
   bool allow_unverified_clients = false;
 };
 
-// The certificates and session tickets of one listener, shared by all workers. reload() replaces the
-// certificate for new connections without affecting existing ones. Sessions resume only by ticket, with no
-// per-client state; the ticket keys are shared by all workers, survive a reload and rotate on a schedule.
-// Thread-safe. Hides OpenSSL from code outside lib/net.
+// The server-side TLS state of one listener: its certificate and session ticket keys. Shared by all workers
+// and thread-safe. Hides OpenSSL from code outside lib/net.
+//
+// reload() replaces the certificate for new connections only. Sessions resume only by ticket, so no
+// per-client state is kept. The ticket keys rotate on a schedule and survive a reload.
 class TlsServerContext {
  public:
   // Time for which one session ticket key encrypts new tickets. The key still decrypts tickets for the same
@@ -88,8 +89,8 @@ struct TlsClientOptions {
   // The client certificate in memory instead of files.
   std::string certificate_pem = {};
   std::string key_pem = {};
-  // SHA-256 of a certificate, 64 hex digits: a certificate with this digest in the server's chain is trusted
-  // like `ca_pem`. Name and validity are still checked.
+  // Pins a certificate by its SHA-256 fingerprint (64 hex digits). If the server's chain contains that
+  // certificate, it is trusted as a CA. The server's name and validity period are still checked.
   std::string pin = {};
   // If `verify` is false, still requires the server's certificate to be within its validity period. Disables
   // session resumption, because a resumed handshake has no certificate.

@@ -23,9 +23,10 @@ TlsRecordSplitter::Record TlsRecordSplitter::peek(std::size_t min_bytes) {
   return {scratch_, coalesce_parts(min_bytes)};
 }
 
-// Copies small buffers into the scratch buffer to form one TLS record, and returns its size. If a large
-// buffer follows, copies only its first size % kRecordBytes bytes where possible. The rest of that buffer
-// then forms full records, which are sent without copying.
+// Copies small buffers into the scratch buffer to form one TLS record, and returns the record's size.
+//
+// If a large buffer follows, only its first (length % kRecordBytes) bytes are copied, where possible. The
+// rest of that buffer then divides evenly into full records, which are sent without copying.
 std::size_t TlsRecordSplitter::coalesce_parts(std::size_t min_bytes) {
   std::size_t size = 0;
   std::size_t offset = offset_;

@@ -22,8 +22,8 @@ class TlsRecordSplitter {
     const char* data = nullptr;
     std::size_t size = 0;  // record length in bytes; 0 if no data is left
   };
-  // Returns the next record without consuming it. The record has at least `least` bytes if that many remain,
-  // because OpenSSL requires a retried write to be at least as long as the original.
+  // Returns the next record without consuming it. The record has at least `min_bytes` bytes if that many
+  // remain, because OpenSSL requires a retried write to be at least as long as the original.
   Record peek(std::size_t min_bytes);
   void consume(std::size_t bytes);
 

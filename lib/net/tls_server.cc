@@ -94,8 +94,9 @@ class ServerContext final : public TlsServerContext {
     return {};
   }
 
-  // Configures client certificate verification. A resumed session takes the certificate from its ticket;
-  // other listeners' tickets cannot be decrypted here, since each context has its own keys.
+  // Configures client certificate verification. A resumed session reuses the client certificate stored in its
+  // ticket. This is safe because each context has its own ticket keys, so tickets from other listeners cannot
+  // be decrypted here.
   Result<void> configure_client_auth(SSL_CTX* context, const TlsServerOptions& options) {
     if (options.client_ca_file.empty() && options.client_ca_pem.empty()) return {};
     ERR_clear_error();

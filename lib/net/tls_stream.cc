@@ -134,8 +134,9 @@ void TlsStream::continue_handshake() {
   }
   update_poll_interest();
   if (phase_ == Phase::kHandshake) return;
-  // The handshake has ended. Notify the reader if OpenSSL has already buffered application data that arrived
-  // with the last handshake message. If the handshake failed, both the reader and the writer are notified.
+  // The handshake has succeeded or failed. Notify the handler of each event that it waits for. A read is
+  // signalled only after a failure, or if OpenSSL has already buffered data that arrived with the last
+  // handshake message.
   notify_handler(want_read_ && has_pending_read(), want_write_);
 }
 

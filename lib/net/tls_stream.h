@@ -75,8 +75,9 @@ class TlsStream final : public Stream, private FdHandler {
   StreamHandler* handler_ = nullptr;
   DestructionGuard destruction_guard_;
   Phase phase_ = Phase::kHandshake;
-  // Whether the handshake is suspended waiting for a certificate. kNotPolling means that the client sent more
-  // data meanwhile, so the socket stays readable and is no longer polled.
+  // Whether the handshake is suspended until a server certificate is available. kNotPolling is like kYes, but
+  // the client has sent more data meanwhile. That unread data keeps the socket readable, so polling is turned
+  // off.
   enum class CertificateWaitState : std::uint8_t {
     kNo,
     kYes,

@@ -15,7 +15,8 @@ namespace {
 
 // Maximum datagrams read per loop iteration, across all senders.
 constexpr int kMaxAtOnce = 64;
-// A neighbour's observation of a region expires after this long, which tolerates a few lost messages.
+// How long a neighbour's observation of a region is kept. Spans several broadcasts, so that a few lost
+// messages do no harm.
 constexpr std::int64_t kKeepMs = 4 * NeighbourGossip::kBroadcastIntervalMs;
 // Log a warning when a neighbour has sent nothing for this long.
 constexpr std::int64_t kSilentMs = 5000;
@@ -73,9 +74,11 @@ void NeighbourGossip::broadcast_observations() {
   timer_.arm(kBroadcastIntervalMs);
   NeighbourMessage message{.from = options_.self, .run_id = run_, .view = parts_.local_view()};
   message.view.next_report_within_ms = kBroadcastIntervalMs;
-  // Neighbours reject timestamps that do not increase, so keep them increasing even if the clock was set
-  // back. Exception: if the last timestamp is more than kMaxClockSkewMs ahead of the clock, restart from the
-  // clock. Neighbours have rejected timestamps that far ahead, so they do not compare against them.
+  // Make each timestamp greater than the last, even if the clock was set back, because neighbours reject
+  // other messages as replays.
+  //
+  // If the last timestamp is more than kMaxClockSkewMs ahead of the clock, use the clock's time instead.
+  // Neighbours do not use a timestamp that far in the future for their replay check.
   const std::int64_t now_us = parts_.loop.clock().wall_ms() * 1000;
   message.sent_us = last_us_ - now_us > kMaxClockSkewMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
   const std::vector<std::string> datagrams = options_.cipher.encrypt(message);
@@ -140,8 +143,9 @@ std::string NeighbourGossip::handle_message(const Result<NeighbourMessage>& mess
   const std::int64_t wall_ms = parts_.loop.clock().wall_ms();
   if (std::abs(message->sent_us / 1000 - wall_ms) > kMaxClockSkewMs)
     return "the neighbour's clock and this node's differ by more than 30 seconds; set both by NTP";
-  // Skip the replay check if the stored timestamp is far in the future. This happens when both nodes' clocks
-  // ran ahead and were then corrected. That timestamp would make every later message look like a replay.
+  // Skip the replay check if the neighbour's previous timestamp is now far in the future. This happens when
+  // both nodes' clocks ran ahead and were then corrected. Comparing with that timestamp would reject every
+  // new message as a replay.
   const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMaxClockSkewMs;
   if (is_comparable && message->sent_us <= from.last.sent_us) return from.last_error;
   const std::int64_t now_ms = parts_.loop.clock().mono_ms();

@@ -19,9 +19,13 @@
 namespace meridian::probe {
 
 // Exchanges region health observations with neighbouring nodes over UDP, twice a second and on every change.
-// Only one report is kept per source address, so a neighbour cannot gain extra votes on a region's health by
-// claiming other names. A message is accepted if it is authentic, newer than the previous one, and no older
-// than kMaxClockSkewMs. Runs on one event loop.
+// Runs on one event loop.
+//
+// A message is accepted only if it is authentic, newer than the sender's previous message, and within
+// kMaxClockSkewMs of the local clock.
+//
+// Only one report is kept per source address. A neighbour therefore cannot gain extra votes on a region's
+// health by sending under several names.
 class NeighbourGossip final : FdHandler {
  public:
   static constexpr std::int64_t kBroadcastIntervalMs = 500;
@@ -71,7 +75,7 @@ class NeighbourGossip final : FdHandler {
     std::map<std::string, std::pair<wire::HealthObservation, std::int64_t>> regions;
     std::string last_error;  // last error logged for this neighbour
     bool is_self = false;
-    bool is_alive = false;  // whether the neighbour was last logged as alive or as silent
+    bool is_alive = false;  // true from the neighbour's first valid message until it is silent for kSilentMs
   };
   // Owns the descriptor, so that it is closed only after the FdWatch is destroyed.
   struct Socket {

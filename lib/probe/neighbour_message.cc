@@ -24,9 +24,9 @@ constexpr std::size_t kMaxWhyBytes = 120;
 
 Failure bad(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }
 
-// Shortens the faults' reason texts to keep the datagram small. Consecutive faults with the same site and
-// state all get the first one's reason, because the serializer writes faults that differ only in address as
-// one JSON object.
+// Shortens the faults' `why` texts to keep the datagram small. Also gives consecutive faults with the same
+// site and state the same text. The serializer can then merge them into one JSON object with a list of
+// addresses.
 void shorten(std::vector<wire::AddressFault>& faults) {
   const wire::AddressFault* previous = nullptr;
   for (wire::AddressFault& fault : faults) {

@@ -6,8 +6,8 @@
 namespace meridian::probe {
 namespace {
 
-// Time without messages after which a neighbour's probes are reassigned to other nodes. Each region is probed
-// by at most five nodes. Until the reassignment, up to four of them may be silent neighbours.
+// If a neighbour sends nothing for this long, the regions that it probed are reassigned to other nodes. Each
+// region is assigned to at most five nodes, so until then up to four of a region's observers may be silent.
 constexpr std::int64_t kNeighbourExpiryMs = 60'000;
 // A neighbour counts as reachable if its last message is at most this old.
 constexpr std::int64_t kReachableWithinMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
@@ -124,9 +124,9 @@ wire::ObserverHealthReport GossipingHealthObserver::build_local_health_view() {
   bool reaches_region = false;
   for (const RegionHealthObserver::RegionStatus& each : *seen) {
     (each.was_reached ? reached : unreached).push_back(each.observation);
-    // Count another region as proof of connectivity only if it is up and no recent probe contradicts that. A
-    // node that is cut off marks regions dead one by one, so a region with failing probes may just not be
-    // marked yet.
+    // A healthy other region proves that this node has connectivity. Ignore a region whose recent probes have
+    // failed, even if it is still marked as up. A node that is cut off marks regions dead one by one, and
+    // that region may be next.
     reaches_region =
         reaches_region || (each.observation.region != options_.self.region &&
                            each.observation.state == wire::RegionHealthState::kUp && !each.is_in_doubt);

@@ -26,8 +26,8 @@ class GossipingHealthObserver {
     health::HealthObserverCandidate self;
     std::optional<NeighbourGossip::Options> neighbours;  // nullopt if the node observes without neighbours
 
-    // This node normally proves that it is not cut off from the network by reaching an origin server. If
-    // true, a probe response from another region is accepted as proof too.
+    // How the node checks that it is not cut off from the network. If false, it must reach an origin server.
+    // If true, a successful probe of another region is also enough.
     bool trusts_regions = false;
   };
   struct Dependencies {
@@ -68,9 +68,8 @@ class GossipingHealthObserver {
   };
   // Returns the health observations of this node (first) and of its neighbours.
   //
-  // Call this frequently, because it also drives the detection of network partitions. If probes fail and no
-  // neighbour in another region is reachable, it starts a check of whether this node can still reach an
-  // origin server.
+  // As a side effect, checks whether this node is cut off from the network, so call it frequently. The check
+  // connects to origin servers. It starts when probes fail and no neighbour in another region is reachable.
   std::vector<NodeReport> collect_health_reports();
   const NeighbourGossip* gossip() const { return gossip_.get(); }
 

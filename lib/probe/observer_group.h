@@ -22,7 +22,7 @@ struct ObserverDiscoveryResponse {
   std::string secret;
   std::string refusal;  // why the caller may not join the group of observers
   std::vector<SocketAddress> members;
-  // False if the control node has just started, so that members may be missing.
+  // False if `members` may be incomplete, because the control node has only just started.
   bool is_complete = true;
   bool operator==(const ObserverDiscoveryResponse&) const = default;
 };

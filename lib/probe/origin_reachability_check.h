@@ -54,7 +54,8 @@ class OriginReachabilityCheck {
   std::shared_ptr<Resolver> allowed_;
   std::vector<std::string> origins_;
   std::size_t next_ = 0;
-  // Addresses to try last; must outlive `attempts_`, which update it when cancelled.
+  // Origin addresses that recently did not respond, and are tried last. Declared before `attempts_`, because
+  // destroying an attempt updates this list.
   UnresponsiveAddresses unanswered_;
   std::vector<std::shared_ptr<Attempt>> attempts_;
   std::int64_t last_check_ms_ = -kTimeoutMs;

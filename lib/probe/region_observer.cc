@@ -115,7 +115,8 @@ void RegionHealthObserver::configure(const ObserverConfig& config) {
     if (is_new) watches = create_probers(region);
     watches.sites->configure(directory, addresses[region]);
     watches.addresses->set_urls(std::move(addresses[region]));
-    // Probe at once, because a name server delays its first answer until the regions have been probed.
+    // Probe a new region at once, because a name server answers no DNS queries until its first probe results
+    // are in.
     if (is_new && is_node_) watches.addresses->expedite_all_probes();
   }
   std::erase_if(probers_by_region_, [&](const auto& each) { return !watched.contains(each.first); });

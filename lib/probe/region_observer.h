@@ -34,9 +34,10 @@ struct ObserverConfig {
   std::shared_ptr<const ProbedSiteIndex::Sites> sites = {};
 };
 
-// Probes the health of the regions assigned to this program (lib/health/observers.h). A control node or name
-// server also probes its own region. That result does not count in the vote on the region's health, but it
-// helps to tell a dead region from a broken network path. Runs on one event loop.
+// Probes the health of the regions assigned to this program (lib/health/observers.h). Runs on one event loop.
+//
+// A control node or name server also probes its own region. That result is not a vote on the region's health.
+// It only helps to tell a dead region from a broken network path.
 class RegionHealthObserver {
  public:
   struct Dependencies {

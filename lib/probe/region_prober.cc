@@ -9,7 +9,8 @@
 namespace meridian::probe {
 
 struct RegionProber::Target {
-  // URLs that this prober rotates through; several only if the region has more than kMaxProbed.
+  // The URLs of this target. One is probed at a time, and a failure moves on to the next. There are several
+  // only if the region has more than kMaxProbed URLs.
   std::vector<std::string> urls;
   std::string host;  // host of the probed URL; empty if there are several URLs
   health::ProbeState probes;

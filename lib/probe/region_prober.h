@@ -15,8 +15,8 @@ namespace meridian::probe {
 // The probe does not depend on any site. Runs on one loop.
 class RegionProber {
  public:
-  // Maximum number of URLs probed concurrently. In a larger region, a failing URL is swapped for an unprobed
-  // URL.
+  // Maximum number of URLs probed concurrently. If a region has more, each prober gets several URLs, and
+  // moves on to the next when its current URL fails.
   static constexpr std::size_t kMaxProbed = 64;
 
   struct Callbacks {

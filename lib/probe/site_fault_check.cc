@@ -6,10 +6,11 @@
 namespace meridian::probe {
 namespace {
 
-// Number of reference URLs tried in quick succession before the site counts as failing everywhere.
+// A site counts as failing everywhere after this many consecutive failed probes at other edges. Until then,
+// these probes are sent at a shorter interval.
 constexpr unsigned kQuickReferences = 4;
-// Extra time, beyond the probe timeout, that the origin may take when the site is requested through another
-// edge for comparison.
+// Time added to the timeout of a comparison probe, which requests the site through another edge. Allows for a
+// slow origin.
 constexpr std::int64_t kSlowPageMs = 5000;
 
 }  // namespace
@@ -41,8 +42,8 @@ void SiteFaultCheck::mark_url_suspect(const std::string& url) {
   suspect.suspected_ms = context_.loop.clock().mono_ms();
   if (suspect.loop != nullptr) return;
   PeriodicProber::Callbacks callbacks{
-      // Extend the timeout by twice the page's latency at the comparison edge. Otherwise a page that is slow
-      // at every edge would count as a fault of `url`.
+      // Extend the timeout by twice the time that the same request took through another edge. Otherwise a
+      // page that is slow at every edge would count as a fault of `url`.
       .next =
           [this, url, &suspect] {
             suspect.was_direct = is_direct_;
@@ -111,8 +112,8 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_comparison_probe_req
   };
   const auto failing = std::find_if(suspects_.begin(), suspects_.end(), fails);
   if (failing == suspects_.end()) {
-    // No URL under test is failing, so no comparison with another edge is needed. Clear the earlier
-    // comparison results, so that old successes cannot confirm a later fault.
+    // No suspected URL is failing, so there is nothing to compare with other edges. Clear the results from
+    // other edges, or an old success there could later make a suspected URL look faulty.
     reference_results_ = {};
     return std::nullopt;
   }
@@ -124,8 +125,8 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_comparison_probe_req
     const auto suspect = suspects_.find(url);
     if (suspect == suspects_.end() || !fails(*suspect)) return build_probe_request(url, kSlowPageMs);
   }
-  // No URL is left to compare with, because the site fails at every address. Record this as a failed
-  // comparison request.
+  // The site fails at every address, so no working URL is left for comparison. Record this as if a probe at
+  // another edge had failed.
   reference_results_.add(false);
   update_fault_states();
   return std::nullopt;

@@ -14,34 +14,35 @@
 
 namespace meridian::probe {
 
-// Determines whether a site fails only at some addresses of a region. Requests the site at the suspected
-// addresses and at a reference address, and compares the results with health::SiteFaultDetector. Runs on one
-// event loop.
+// Determines whether a site fails only at some addresses of a region. Requests the site at each suspected
+// address, and for comparison at another address that serves it (the "reference"). health::SiteFaultDetector
+// compares the results. Runs on one event loop.
 class SiteFaultCheck {
  public:
   // How many probe intervals an edge URL stays under test after mark_url_suspect(). Another call restarts the
   // period. A URL that is found faulty stays under test for as long as it is faulty.
   static constexpr std::int64_t kSuspicionIntervals = 10;
 
-  // `references` are the URLs that may serve the site, best first. `context` must outlive the check.
+  // `references` are the URLs of all edges that may serve the site, in order of preference. They are probed
+  // for comparison with a failing URL. `context` must outlive the check.
   SiteFaultCheck(const SharedProbeSettings& context, health::SiteProbeSettings site,
                  std::vector<std::string> references, std::function<void()> changed);
   SiteFaultCheck(const SiteFaultCheck&) = delete;
   SiteFaultCheck& operator=(const SiteFaultCheck&) = delete;
 
-  // Applies a new configuration. `references` are the edge URLs that may now serve the site. Stops testing
-  // any URL marked by mark_url_suspect() that is not in this list.
+  // Applies a new configuration. `references` are the URLs of all edges that may now serve the site.
+  // Suspected URLs that are no longer in that list stop being probed.
   void reconfigure(health::SiteProbeSettings site, std::vector<std::string> references);
   // Marks `url` as suspected of failing for this site, or renews the mark.
   void mark_url_suspect(const std::string& url);
-  // Stops testing URLs that were marked more than kSuspicionIntervals ago and are not faulty. Returns false
-  // if no URL remains under test.
+  // Stops probing each suspected URL that has not proved faulty within kSuspicionIntervals of its last
+  // mark_url_suspect(). Returns false if no suspected URL remains.
   bool expire_suspect_urls();
 
   // Returns true if requests for the site have recently failed at all the other edges that were tried for
   // comparison.
   bool is_failing_everywhere() const;
-  // Adds a fault for each address that fails while the reference works.
+  // Appends a fault for each address at which the site fails while it works at another edge.
   void append_address_faults(std::vector<wire::AddressFault>& to) const;
 
  private:
@@ -68,9 +69,11 @@ class SiteFaultCheck {
   const SharedProbeSettings& context_;
   health::SiteProbeSettings site_;
   const std::function<void()> changed_;
-  // The route of the next probe. If true, the edge fetches directly from the origin. If false, it fetches
-  // through peers and the shield, as for a cache miss. Either route can fail alone, so probes alternate
-  // between them. After a failure they stay on that route, to confirm the fault.
+  // Selects how the edge fetches the next probe: directly from the origin if true, or through peers and the
+  // shield if false.
+  //
+  // Probes normally alternate between the two routes, because either can fail alone. After a failure they
+  // keep the failing route, to confirm the fault.
   bool is_direct_ = false;
   unsigned cached_in_a_row_ = 0;  // consecutive cache hits among the successful responses
   std::map<std::string, Suspect> suspects_;

@@ -8,7 +8,8 @@
 namespace meridian::probe {
 namespace {
 
-// After a site's check is evicted, the site is not checked again for this many probe intervals.
+// Number of probe intervals for which a site is not checked again after try_free_site_check_slot() has
+// evicted its check.
 constexpr std::int64_t kEvictedIntervals = 60;
 
 bool may_serve(const health::SiteProbeSettings& site, const std::string& region) {
@@ -95,9 +96,9 @@ void SiteFaultMonitor::start_certificate_probes(const std::string& url, Endpoint
       context_.rules.interval_ms / 2);
 }
 
-// Makes room for another site check. Returns false if there is none. At the limit of kMaxChecked, removes a
-// check whose site fails at every edge. Such a site has a dead origin, and must not keep other sites from
-// being checked.
+// Returns true if another site check can be added. If kMaxChecked checks are running, first tries to evict
+// one whose site fails at every edge. Such a site has a dead origin, and must not keep other sites from being
+// checked.
 bool SiteFaultMonitor::try_free_site_check_slot() {
   if (checks_.size() < kMaxChecked) return true;
   const auto evicted = std::find_if(checks_.begin(), checks_.end(),

@@ -36,15 +36,15 @@ class ProbedSiteIndex {
   std::unordered_map<std::uint64_t, const health::SiteProbeSettings*> by_host_hash_;
 };
 
-// Finds sites that fail at some addresses of one region but work elsewhere.
+// Finds sites that fail at some addresses of one region but work elsewhere. Runs on one event loop.
 //
-// A site is suspected if an edge reports many 5xx responses for it, or if its certificate has expired. A
-// SiteFaultCheck then tests the site. While the region is healthy, no request reaches any origin. Runs on one
-// event loop.
+// A site becomes suspect if an edge reports many 5xx responses for it, or if its certificate has expired. A
+// SiteFaultCheck then requests the site. Only these checks reach origins, so a healthy region causes no
+// origin load.
 class SiteFaultMonitor {
  public:
-  // Maximum number of sites checked at once. If an address fails for kMaxChecked different sites, it is
-  // reported as failing for all sites.
+  // Maximum number of sites checked at once. If this many sites all fail at one address, the address is
+  // reported as failing for every site.
   static constexpr std::size_t kMaxChecked = wire::EdgeHealthHeader::kMaxSites;
 
   // `context` must outlive this object. `changed` is called when the result of faults() changes.
@@ -76,8 +76,7 @@ class SiteFaultMonitor {
 
   // Running checks, keyed by the hash of the site's first host name.
   std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;
-  // When a site's check was removed to make room for another, because the site was failing at every edge.
-  // Keyed like `checks_`.
+  // The time at which each site's check was evicted to make room for another check. Keyed like `checks_`.
   std::map<std::uint64_t, std::int64_t> evicted_ms_;
 };
 

@@ -61,7 +61,8 @@ std::optional<AccessGrant> read_token_fields(std::string_view fields) {
   return grant;
 }
 
-// Percent-encodes a URL as Akamai's signers do with the "escape early" option.
+// Percent-encodes a URL like Akamai's token generators do when their "escape early" option is on: everything
+// except letters, digits, "-", "_" and ".".
 std::string escaped_early(std::string_view text) {
   std::string escaped;
   for (const char c : text) {

@@ -10,8 +10,9 @@
 #include "lib/signing/grant.h"
 #include "lib/signing/key_file.h"
 
-// Signed URLs and cookies in the format of Amazon CloudFront: a policy in JSON, signed with an RSA or EC key.
-// A "canned" policy is not sent, but follows from the URL and the time at which it expires.
+// Signed URLs and cookies in the format of Amazon CloudFront. The signature covers a JSON policy and uses an
+// RSA or EC key. A "custom" policy is sent with the request. A "canned" policy is not sent; the verifier
+// rebuilds it from the URL and its expiry time.
 namespace meridian::signing {
 
 // Indexes of the signing query parameters. Cookies use the same names with the prefix kCloudFrontCookie.

@@ -10,7 +10,8 @@ namespace {
 template <class Fold>
 bool matches_wildcards(std::string_view pattern, std::string_view text, const Fold& fold) {
   std::size_t p = 0;
-  std::size_t behind_star = 0;  // pattern index after the last "*"; 0 if there was none
+  // Where in `pattern` to backtrack to: just after the last "*", or 0 if there was none.
+  std::size_t behind_star = 0;
   std::size_t star_text = 0;
   for (std::size_t t = 0; t < text.size();) {
     if (p < pattern.size() && pattern[p] == '*') {

@@ -28,11 +28,12 @@ struct UrlPattern {
   bool matches(const SignedUrlParts& url) const;
 };
 
-// Appends to `to` the URL patterns that a signed wildcard path allows. `origin` supplies the scheme and
-// authority.
+// Converts `target`, a signed path with wildcards, to URL patterns and appends them to `to`. The scheme and
+// authority come from `origin`. In `target`:
 // - "\?" separates the path from the query.
-// - A plain "?" may be that separator or a one-character wildcard, so both patterns are added.
-// - Without a query, a path ending in "*" allows any query, and other paths allow none.
+// - A plain "?" is ambiguous: the separator, or a one-character wildcard. A pattern is added for each
+//   meaning.
+// - If there is no query, a path that ends in "*" allows any query. Other paths allow none.
 void append_url_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to);
 
 // The access that a signature allows.

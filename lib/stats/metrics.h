@@ -27,8 +27,8 @@ enum class Program : std::uint8_t { kEdge, kOrigin, kControl, kDns, kEvery };
 template <class... L>
 struct Labels {
   static constexpr std::size_t kCells = (std::size_t{1} * ... * LabelTraits<L>::kCount);
-  // Returns the row-major index of a label combination. Out-of-range values (possible only in registered
-  // sets) are clamped to the last.
+  // Returns the row-major index of a combination of label values. An out-of-range value is clamped to its
+  // label's last value. That can only happen for labels whose values are registered at run time.
   static constexpr std::size_t index(L... labels) {
     std::size_t at = 0;
     ((at = at * LabelTraits<L>::kCount +
@@ -38,8 +38,8 @@ struct Labels {
   }
 };
 
-// Casts an application's enum value to the metric label type `Registered`. The names of that label's values
-// are supplied at startup by Registry::register_labels().
+// Converts a value of an application's enum to the metric label type `Registered`. Used for labels whose
+// value names are supplied at startup by Registry::register_labels().
 template <class Registered, class E>
 constexpr Registered to_label_value(E value) {
   return static_cast<Registered>(static_cast<std::uint8_t>(value));
@@ -57,8 +57,8 @@ namespace buckets {
 #undef BUCKETS
 }  // namespace buckets
 
-// Metric handles. Each holds the index of the metric's first cell in a ThreadCounters, and has the metric's
-// labels in its type.
+// Typed handles for counter and gauge metrics. `L` lists the metric's labels. `first` is the index of the
+// metric's first counter in the ThreadCounters array.
 template <class L>
 struct Counter {
   static constexpr std::size_t kCells = L::kCells;

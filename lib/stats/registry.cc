@@ -104,8 +104,8 @@ class RegistryImpl final : public MetricsRegistry {
 
   const Program program_;
   const std::string version_;
-  // Guards the per-thread counters, sources and label names. Held while sources run and while counters are
-  // summed, so it precedes the sources' and exemplars' locks in lock order.
+  // Guards the per-thread counters, scrape callbacks and label names. Held while the callbacks run and while
+  // counters are summed. Lock order: this mutex first, then any mutex that a callback or Exemplars takes.
   Mutex mutex_;
   std::vector<std::unique_ptr<ThreadCounters>> thread_counters_ GUARDED_BY(mutex_);
   Sources sources_ GUARDED_BY(mutex_);

@@ -37,9 +37,10 @@ class MetricsRegistry {
   [[nodiscard]] virtual std::unique_ptr<SourceHandle> add_scrape_callback(
       std::function<void(MetricSink&)> read) = 0;
 
-  // A scrape has three steps: run_source_callbacks() runs the source callbacks on their thread;
-  // read_thread_counters() adds the per-thread counters and process metrics, on any thread; and to_text()
-  // formats the result.
+  // A scrape calls these functions in order:
+  // 1. run_source_callbacks() runs the add_scrape_callback() callbacks. Call it on the thread that they expect.
+  // 2. read_thread_counters() adds the per-thread counters and process metrics, on any thread.
+  // 3. to_text() formats the result.
   virtual MetricsSnapshot run_source_callbacks() = 0;
   virtual void read_thread_counters(MetricsSnapshot& to) = 0;
   // Performs a complete scrape and returns the formatted text.

@@ -31,9 +31,10 @@ class SeriesWalker {
   }
 
  private:
-  // Loads label combination `index` (row-major, as in Labels::index) into `labels_`. Some labels reserve
-  // `max_values` values, but have fewer names registered at startup. A value without a name is shown as
-  // "other". Returns false if the combination has such a value.
+  // Fills `labels_` with the label combination at `index` (row-major; see Labels::index).
+  //
+  // Returns false if a value in the combination has no name; it is then shown as "other". This happens when
+  // fewer than `max_values` names were registered for a label at startup.
   bool load_labels(const MetricDefinition& row, std::size_t index) {
     bool is_named = true;
     count_ = row.set_count;

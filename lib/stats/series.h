@@ -46,8 +46,8 @@ class SeriesVisitor {
   ~SeriesVisitor() = default;
 };
 
-// Visits every series to export: counters and gauges even at zero, so that the first event shows as an
-// increase, and labelled histograms only for combinations that have occurred.
+// Visits every time series to export. Counters and gauges are visited even at zero, so that the first event
+// shows as an increase. Histograms with labels are visited only for label combinations that have samples.
 void visit_series(const MetricsSnapshot& reading, SeriesVisitor& to);
 
 // prometheus_text() formats a scrape in the Prometheus text format; open_metrics_text() formats it as

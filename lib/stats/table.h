@@ -19,8 +19,9 @@ struct MetricDefinition {
   Program program = Program::kEvery;
   MetricType type = MetricType::kCounter;
   bool sourced = false;
-  // Per-thread metrics only. `sets` holds the metric's `set_count` labels. ThreadCounters stores the counters
-  // of all label value combinations as a row-major array, which starts at index `first`.
+  // The next three fields are set only for per-thread metrics. The first `set_count` entries of `sets` are
+  // the metric's labels. `first` is the index of the metric's first counter in ThreadCounters. The counters
+  // for all combinations of label values follow in row-major order.
   LabelSet sets[2] = {};
   std::size_t set_count = 0;
   std::size_t first = 0;

@@ -37,10 +37,13 @@ struct RegionTrafficShare {
   bool operator==(const RegionTrafficShare&) const = default;
 };
 
-// Maps clients to regions, for each geographic area and site class (the sites with the same
-// RegionConstraint). Each client network hashes to a fixed position within its area, so a map change moves as
-// few clients as possible. Immutable and thread-safe. Built by
-// control::steering::compute_next_steering_map().
+// Maps clients to regions, by geographic area and site class. A site class is the set of sites with the same
+// RegionConstraint.
+//
+// Each area's hash range is divided among the regions. A client's network always hashes to the same point, so
+// a map change moves as few clients as possible.
+//
+// Immutable and thread-safe. Built by control::steering::compute_next_steering_map().
 class SteeringMap {
  public:
   static constexpr unsigned kParts = 100;
@@ -58,8 +61,8 @@ class SteeringMap {
 
   // Creates an empty map with no regions and no classes.
   SteeringMap() = default;
-  // Creates a map from `cells`, which holds the regions' traffic shares for each site class and area, indexed
-  // by class and then by area. The shares of each cell add up to kParts.
+  // Creates a map from a table of traffic splits. `cells[site_class * number_of_areas + area]` lists each
+  // region's share of that area's clients. The shares in each cell add up to kParts.
   SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
               const std::vector<std::vector<RegionTrafficShare>>& cells, std::int64_t stepped_ms);
 
@@ -73,15 +76,16 @@ class SteeringMap {
   // when the map was built.
   std::optional<ClassId> find_site_class(RegionConstraint constraint) const;
 
-  // Returns how an area's clients are split among regions for a site class; never empty. The shares cover
-  // consecutive ranges of the client network hash, in list order. A region appears more than once if it
-  // serves several separate ranges.
+  // Returns how the clients of `area` are split among regions, for the sites of `site_class`. Never empty.
+  //
+  // Each share covers the next range of network_hash() values, in list order. A region appears more than once
+  // if it serves several separate ranges.
   std::span<const RegionTrafficShare> region_shares(ClassId site_class, geo::AreaId area) const;
   // Returns the index of the region that serves a client. `network` comes from network_hash().
   std::uint16_t region_for_client(ClassId site_class, geo::AreaId area, std::uint64_t network) const;
 
-  // Returns the time of the last gradual rebalancing step. Moving clients away from an excluded region does
-  // not count.
+  // Returns when traffic was last shifted between regions in a gradual rebalancing step. Failover away from
+  // an excluded region does not update this time.
   std::int64_t last_rebalance_ms() const { return last_rebalance_ms_; }
   // Returns true if both maps send every client to the same region.
   bool has_same_routing(const SteeringMap& other) const;

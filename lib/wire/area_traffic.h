@@ -12,7 +12,7 @@ namespace meridian::wire {
 // An edge's traffic counts for one area since the edge started. The counts are sampled, so only large values
 // are accurate.
 struct AreaTraffic {
-  std::string area;  // area name, since area IDs may differ between releases
+  std::string area;  // name of the geographic area; IDs are not sent, as they may differ between releases
   std::uint64_t requests = 0;
   // The number and the sum of RTT samples from client connections.
   std::uint64_t round_trips = 0;

@@ -11,9 +11,11 @@
 #include "lib/base/bytes.h"
 #include "lib/base/hash.h"
 
-// The format of a body between edges (docs/internals/peer-protocol.md#body-digests): a sequence of records. A
-// record's header has the size of its payload (4 bytes) and the XXH3 of the body up to the end of that
-// payload (8 bytes), both big-endian. A record without payload ends the body.
+// The checksummed framing of bodies sent between edges (docs/internals/peer-protocol.md#body-digests). A body
+// is a sequence of records, and an empty record ends it. Each record has:
+// - 4 bytes, big-endian: the payload size
+// - 8 bytes, big-endian: the XXH3 hash of the body so far, including this payload
+// - the payload
 namespace meridian::wire {
 
 inline constexpr std::size_t kRecordHeaderBytes = 12;
@@ -51,8 +53,8 @@ class BodyRecordDecoder {
 
   // Consumes input that may be split anywhere, and appends released payloads to `verified`.
   [[nodiscard]] BodyRecordError feed(const SharedBytes& input, std::deque<SharedBytes>& verified);
-  // Ends the input and appends any withheld payload to `verified`. Returns an error if the final record is
-  // missing.
+  // Signals the end of the input, and appends any verified payload that was still held back to `verified`.
+  // Returns an error if the final record is missing.
   [[nodiscard]] BodyRecordError finish(std::deque<SharedBytes>& verified);
   // Returns the number of body bytes whose digest has matched.
   std::uint64_t verified_bytes() const { return verified_bytes_; }

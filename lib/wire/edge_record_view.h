@@ -21,11 +21,12 @@ struct EdgeRecordView {
   bool has_joined = false;  // the edge has joined and has not been revoked since
   bool is_removed = false;  // true if the edge was removed; then only `name` is set
 
-  // True if the edge has just joined with a token, so it is new or has lost its disk. Set only in events, not
-  // in snapshots.
+  // True if the edge has just joined with a join token, which means that it is new or has lost its disk. Set
+  // only when parsed from an "edge" event, never from a state snapshot.
   bool has_just_joined = false;
-  // The Unix time at which the edge started or stopped being responsible for a share of its region's cache
-  // keys. 0 means unknown, and probably long ago. Set only in state snapshots, not in events.
+  // The Unix time at which the edge last started or stopped owning a share of its region's cache keys. 0
+  // means unknown, and probably long ago. Set only when parsed from a state snapshot, never from an "edge"
+  // event.
   std::int64_t since_ms = 0;
   bool can_own_cache_keys() const { return has_joined && !is_draining; }
   bool operator==(const EdgeRecordView&) const = default;

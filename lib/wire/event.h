@@ -54,9 +54,11 @@ inline constexpr std::size_t kMaxKindBytes = 32;
 std::string serialize(const ControlStreamEvent& event);
 [[nodiscard]] Result<ControlStreamEvent> parse_event(std::string_view line);
 
-// Returns the running checksum of the event history after one more delta. `payload` is the text as
-// serialized. `time_ms` is hashed too, so that a purge lost from the log differs from an identical purge
-// issued later.
+// Returns the running checksum `chain`, extended by one more log entry. `payload` is the entry's serialized
+// text.
+//
+// `time_ms` is part of the hash. If the log loses a purge and an identical purge later gets the same `seq`,
+// the checksums still differ.
 std::uint64_t extend_log_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
                                   std::string_view kind, std::string_view payload);
 

@@ -87,8 +87,8 @@ std::optional<FleetConfigVersion> FleetConfig::assemble_chunks(const ConfigLogEn
 bool FleetConfig::apply_log_entry(const ConfigLogEntry& entry) {
   if (entry.version != version_ + 1 || entry.plan.stages.empty()) return false;
   const bool is_rollback = entry.restores != 0;
-  // Only one version may be rolled out at a time, with one exception. If a roll-out is halted and there is no
-  // stable version, a rollback is impossible. A new version is then the only way to end that roll-out.
+  // A new version is normally rejected during a roll-out. Allow it if the roll-out is halted and there is no
+  // stable version to roll back to, because nothing else could end that roll-out.
   const bool is_dead_end = rollout_ && rollout_->is_halted && !stable_version_;
   if (is_rollback && (entry.restores >= entry.version || !entry.plan.stages.front().includes_all_edges()))
     return false;

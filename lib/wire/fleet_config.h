@@ -49,7 +49,8 @@ struct ConfigLogEntry {
   std::uint64_t restores = 0;
   RolloutPlan plan;  // the roll-out stages; a rollback has a single stage with all edges
 
-  // The error rate before the roll-out began, if known. The error budget is measured against it.
+  // The 5xx rate before the roll-out began, in parts per million, if known. The plan's `error_budget_ppm`
+  // limits the increase over this rate.
   std::optional<std::uint64_t> baseline_ppm;
   bool operator==(const ConfigLogEntry&) const = default;
 };
@@ -63,8 +64,8 @@ struct RolloutLogEntry {
   std::uint64_t stage = 0;  // kStage only: the stage that begins
   std::string halt_reason;  // kHalt only: why the roll-out was halted
 
-  // kStage only: the baseline error rate in parts per million. Measured on the edges that get the new version
-  // in this stage, before they get it.
+  // kStage only: the error rate of this stage's edges before they get the new version, in parts per million.
+  // Serves as the baseline for the error budget.
   std::optional<std::uint64_t> baseline_ppm;
   bool operator==(const RolloutLogEntry&) const = default;
 };

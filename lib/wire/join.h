@@ -49,8 +49,9 @@ std::string serialize(const JoinResponse& response);
 // verify. No real host exists under .invalid (RFC 6761 section 6.4), so an edge cannot impersonate a control
 // node through its choice of name.
 std::string edge_certificate_name(std::string_view edge);
-// A name that is in every edge's certificate, for clients such as Prometheus that connect to many edges but
-// can verify only one name. It is never an individual edge's name.
+// A DNS name that every edge's certificate contains in addition to the edge's own name. Meant for clients
+// such as Prometheus, which connect to many edges but can verify only one name. No edge has it as its own
+// name.
 inline constexpr std::string_view kAnyEdge = "edge.meridian.invalid";
 
 }  // namespace meridian::wire

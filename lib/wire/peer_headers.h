@@ -10,9 +10,11 @@
 // goes to, anything other than an edge.
 namespace meridian::wire {
 
-// The step that an edge-to-edge request represents on the path to the origin. The roles are ordered as listed
-// here. An edge may forward a request only with a later role than it received. So no misconfiguration can
-// cause a loop, and there are at most three peer requests between the client's edge and the origin.
+// The step that an edge-to-edge request represents on the path to the origin.
+//
+// An edge may forward a request only with a role that comes later in this list than the role it received.
+// This prevents loops, even under misconfiguration. It also limits the path from the client's edge to the
+// origin to three peer requests.
 enum class PeerRequestRole : std::uint8_t {
   kNone,        // a client's request, not a peer request
   kPeer,        // request to the edge that owns the cache key in the same region
@@ -25,14 +27,17 @@ constexpr bool may_forward_with_role(PeerRequestRole received, PeerRequestRole o
   return outgoing > received;
 }
 
-// Whether the receiving edge acts as a relay, which fetches from the origin for an edge that cannot reach the
-// origin itself. A relay request has the role kShieldPeer, the last step before the origin. It is never
-// forwarded to another relay.
+// Whether the receiving edge is asked to act as a relay. A relay fetches from the origin on behalf of an edge
+// that cannot reach the origin.
+//
+// A relay request has the role kShieldPeer, the last step before the origin, so it is never forwarded to
+// another relay.
 enum class PeerRelayMode : std::uint8_t {
   kNone,
-  kCached,  // the relay may use its cache; earlier releases treat this as an ordinary request
+  kCached,  // the relay may answer from its cache; older releases see an ordinary peer request
 
-  // The relay must bypass its cache. Sent in the header as `role=pass`, which earlier releases reject.
+  // The relay must bypass its cache. Encoded as `role=pass` in Meridian-Hop; edges that run an older release
+  // reject that value.
   kPass,
 };
 
@@ -43,36 +48,36 @@ struct PeerRequestHeader {
   std::string edge = {};    // name of the requesting edge
   std::string region = {};  // region of the requesting edge; may be empty
 
-  // The sequence number of the purge that the receiving edge must have applied before it answers from its
-  // cache.
+  // A purge sequence number. The receiving edge may answer from its cache only if it has applied all purges
+  // up to this number.
   std::uint64_t min_seq = 0;
   std::string client = {};      // the client's address, as the first edge saw it; may be empty
   std::string scheme = {};      // the client's scheme, "http" or "https"; may be empty
   std::string request_id = {};  // ID of the client's request; may be empty
 
-  // Identifies the site's configuration rules that matched the request, so that the receiving edge applies
-  // the same rules. Empty unless the rules change the cached response in a way that the cache key does not
-  // capture. See docs/internals/peer-protocol.md#rules.
+  // Identifies which of the site's rules matched the request at the first edge, so that the receiving edge
+  // applies the same rules. Set only if those rules change the cached response without changing the cache
+  // key. See docs/internals/peer-protocol.md#rules.
   std::string rules = {};
   // True if the requesting edge generated the traceparent header. False if that header came from the client.
   bool traced = false;
-  // A digest of the site's access requirements (`require` blocks) that the client passed at the first edge.
-  // Empty if the site has none.
+  // A digest of the site's `require` blocks that the client satisfied at the first edge. Empty if the site
+  // has no access requirements.
   std::string access = {};
   // If `client` is a trusted proxy: the address of the client behind it, or "unknown". Otherwise empty.
   std::string proxied_client = {};
   // True if the requesting edge can verify a body that is sent as checksummed records; see
   // lib/wire/body_records.h.
   bool accepts_digest = false;
-  // Whether the receiver must fetch from the origin on the requester's behalf. With PeerRelayMode::kPass,
-  // `role` must be kShieldPeer, because the header encodes both as `role=pass`.
+  // Whether the receiver must fetch from the origin on the requester's behalf. If this is kPass, `role` must
+  // be kShieldPeer, because the header has the single value `role=pass` for that combination.
   PeerRelayMode relay = PeerRelayMode::kNone;
   bool operator==(const PeerRequestHeader&) const = default;
 };
 
-// The Meridian-Fill header field of a response between edges. Carries the response's exact age and freshness,
-// and the last purge applied before it was fetched (`fill_seq`), so that the receiver need not estimate them.
-// Ages are durations, because edges' clocks may differ.
+// The Meridian-Fill header field of a response between edges. Carries the response's exact age, freshness and
+// purge state (`fill_seq`), so that the receiver need not estimate them. Times are sent as durations instead
+// of timestamps, because edges' clocks may differ.
 struct PeerResponseHeader {
   static constexpr std::string_view kField = "Meridian-Fill";
   // Sequence number of the last purge that the fetching edge had applied when it sent its request to the
@@ -87,19 +92,21 @@ struct PeerResponseHeader {
   // Hash of this response's primary cache key. The receiver ignores a response for a key that it did not
   // request.
   std::uint64_t key_hash = 0;
-  // The site's configuration rules applied to this response; see PeerRequestHeader::rules.
+  // Identifies which of the site's rules were applied to this response; see PeerRequestHeader::rules.
   std::string rules = {};
   bool has_digest = false;  // true if the body is sent as checksummed records
 
-  // With `has_digest`: the length of the body without the record headers, if it is known.
+  // The body's length in bytes, excluding the record headers. Set only if `has_digest` is true and the length
+  // is known.
   std::optional<std::uint64_t> length = {};
   bool operator==(const PeerResponseHeader&) const = default;
 };
 
-// Returns the Meridian-Hop header value that a client sends to check that an edge has applied its purge. The
-// client first submits the hash of a secret with the purge, and then passes the secret itself as `verifier`.
-// The edge responds normally and adds a Meridian-Fill header (PeerResponseHeader), which shows whether the
-// response predates the purge.
+// Returns the Meridian-Hop header value with which a client checks that an edge has applied its purge:
+// 1. The client submits the purge with the hash of a secret.
+// 2. The client requests an object, and sends the secret as `verifier` in this header.
+// 3. The edge responds normally and adds a Meridian-Fill header (PeerResponseHeader), which shows whether the
+//    response predates the purge.
 std::string serialize_purge_verifier(std::string_view verifier);
 std::optional<std::string> parse_purge_verifier(std::string_view value);
 
@@ -107,7 +114,7 @@ std::optional<std::string> parse_purge_verifier(std::string_view value);
 // The requester should try elsewhere.
 enum class PeerRefusalReason : std::uint8_t {
   kBehind,    // the edge has not yet applied purge `min_seq`
-  kLoop,      // forwarding the request would violate the role order that prevents loops
+  kLoop,      // forwarding could cause a loop; see may_forward_with_role()
   kOverload,  // the edge has too many requests running
   kUnable,    // the edge does not know the site, or the site's rules refuse the request
 

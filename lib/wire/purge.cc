@@ -37,8 +37,9 @@ PurgeScope detect_scope(const Json& json, JsonObjectReader& fields) {
   for (const PurgeScope scope : {PurgeScope::kUrl, PurgeScope::kPrefix, PurgeScope::kTag, PurgeScope::kAll}) {
     if (fields.has_member(name_of(scope))) return scope;
   }
-  // Only "site" is left as a scope. If it is absent too, report an empty object or name the unknown member.
-  // Otherwise a typo such as "tg" would be reported as a missing "site".
+  // The target has no "url", "prefix", "tag" or "all", so it should have "site". If that is missing too,
+  // report the empty object or its unknown member. Otherwise a typo such as "tg" would be reported as a
+  // missing "site".
   if (json.member_names().empty()) {
     fields.report_invalid("", "must have one of url, prefix, tag, site and all");
   } else if (!fields.has_member(name_of(PurgeScope::kSite))) {

@@ -45,9 +45,9 @@ struct PurgeTarget {
 struct Purge {
   PurgeMode mode = PurgeMode::kHard;
   std::vector<PurgeTarget> targets;
-  // Lets the purging client verify its purge; empty disables this. The client chooses a secret and puts its
-  // SHA-256 (64 hex digits) here. When a later request presents the secret, the edge reveals whether the
-  // response predates the purge (peer_headers.h).
+  // The SHA-256 (64 hex digits) of a secret that the purging client chose, or empty. Lets that client verify
+  // its purge: if a later request presents the secret, the edge reveals whether the response predates the
+  // purge (peer_headers.h).
   std::string challenge = {};
   bool operator==(const Purge&) const = default;
 };

@@ -24,19 +24,21 @@ struct RetainedPurge {
 // Returns the sites that a purge is restricted to, sorted. Empty if a target can match objects of any site.
 std::vector<std::string> purge_target_sites(const Purge& purge);
 
-// Returns true if a retained purge is a summary: one entry that replaces several discarded purges of some
-// sites. A summary forces revalidation of all older cached objects of those sites.
+// Returns true if a retained purge is a summary. A summary replaces several discarded purges, and forces
+// revalidation of all older cached objects of the affected sites.
 //
-// A summary is stored as a hard purge of the whole sites, marked by a reserved `time_ms`. Earlier releases
-// simply purge those sites, which is safe.
+// A summary is stored as a hard purge of those whole sites, with a reserved value in `time_ms`. Older
+// releases do not know that value and purge the sites completely, which is safe.
 bool is_purge_summary(std::int64_t time_ms, std::string_view payload);
 
 // Limits the list of retained purges by count and total size. Deterministic, so all nodes get the same
 // result.
 //
-// Discarding the oldest purge affects every site on an edge that has missed it. So once site-specific purges
-// fill a quarter of the list, the sites that use the most space give up their oldest purges instead. Those
-// are replaced by a summary: one entry that forces revalidation of the whole site.
+// By default the oldest purge is discarded. That affects every site on an edge that has missed the purge.
+//
+// To keep a few busy sites from causing this, site-specific purges are compacted first once they fill a
+// quarter of the list. The sites that use the most space lose their oldest purges. Each such site gets one
+// summary entry instead, which forces revalidation of the whole site.
 class PurgeRetentionPolicy {
  public:
   using Item = std::shared_ptr<const RetainedPurge>;
@@ -44,8 +46,9 @@ class PurgeRetentionPolicy {
   PurgeRetentionPolicy(std::size_t max_purges, std::size_t max_bytes)
       : max_purges_(max_purges), max_bytes_(max_bytes) {}
 
-  // Appends `purge` to `list`, then drops old purges until `max_purges` and `max_bytes` are met. `list` holds
-  // Items and has the interface of std::deque. Only this object may modify it.
+  // Appends `purge` to `list`, then drops old purges until the list is within `max_purges` and `max_bytes`.
+  // `List` is a container of Item with the interface of std::deque. No other code may modify `list`, because
+  // this object tracks its size in bytes.
   template <class List>
   void append(List& list, RetainedPurge purge) {
     append_without_trimming(list, std::make_shared<const RetainedPurge>(std::move(purge)));
@@ -54,26 +57,26 @@ class PurgeRetentionPolicy {
     while (is_over_limit(list.size())) discard_oldest(list);
   }
 
-  // Returns the sequence number of the newest purge that was discarded outright, with no site-wide entry to
-  // replace it (see is_purge_summary()). 0 if there is none.
+  // Returns the sequence number of the newest purge that was dropped from the front of the list, or 0 if none
+  // was. Purges that were replaced by a summary (see is_purge_summary()) do not count.
   std::uint64_t discarded_through_seq() const { return discarded_through_seq_; }
   void set_discarded_through_seq(std::uint64_t floor) { discarded_through_seq_ = floor; }
-  // Returns the newest sequence number at which a purge was discarded or replaced. All later purges are in
-  // the list unchanged.
+  // Returns the sequence number of the newest purge that was discarded or replaced by a summary. The list
+  // holds all later purges unchanged.
   std::uint64_t last_dropped_or_merged_seq() const {
     return std::max(discarded_through_seq_, newest_summary_);
   }
 
  private:
   bool is_over_limit(std::size_t count) const { return count > max_purges_ || bytes_ > max_bytes_; }
-  // Returns the bytes that a purge counts for when sites' use of the list is compared. This is its payload
-  // size, but at least max_bytes_ / max_purges_, because even a tiny purge takes one of the max_purges_
-  // slots.
+  // Returns the size that a purge counts as when comparing how much of the list each site uses. This is the
+  // payload size, but at least max_bytes_ / max_purges_, because even a tiny purge takes one of the
+  // max_purges_ slots.
   std::size_t purge_quota_bytes(const RetainedPurge& purge) const {
     return std::max(purge.payload.size(), max_bytes_ / max_purges_);
   }
-  // Returns a copy of `items` without some old purges that apply only to specific sites. Removes purges worth
-  // max_bytes_ / 8. Each affected site gets one site-wide entry instead (see is_purge_summary()).
+  // Returns a copy of `items` in which old site-specific purges are replaced by one summary per site (see
+  // is_purge_summary()). Replaces purges until their purge_quota_bytes() add up to max_bytes_ / 8.
   std::vector<Item> summarize_old_purges(const std::vector<Item>& items) const;
 
   template <class List>
@@ -100,8 +103,8 @@ class PurgeRetentionPolicy {
     list = List();
     bytes_ = site_weight_ = 0;
     for (Item& item : summarize_old_purges(items)) append_without_trimming(list, std::move(item));
-    // Replacing a site's purges with one site-wide entry frees little if every site has few purges. In that
-    // case discard the oldest purges too. Otherwise every append would repeat this work.
+    // Summaries free little space if every site has only a few purges. In that case also discard the oldest
+    // purges, or the next append would have to summarize again.
     while (site_weight_ > target_weight) discard_oldest(list);
   }
 

@@ -27,7 +27,8 @@ struct RateLimitQuota {
 struct RateLimitUsage {
   std::uint64_t key = 0;  // hash of the rate limit and the client that it counts
   RateLimitQuota quota;
-  // Requests allowed; negative to refund counted requests that never reached the origin.
+  // The number of requests that the rate limit allowed. A negative number refunds requests that were counted
+  // but never reached the origin.
   std::int32_t allowed_requests = 0;
   std::uint32_t age_ms = 0;  // age of the count; a duration, because edges' clocks may differ
   bool operator==(const RateLimitUsage&) const = default;

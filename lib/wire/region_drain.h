@@ -16,9 +16,10 @@ namespace meridian::wire {
 struct RegionDrain {
   std::string region;
   bool draining = true;
-  // The Unix time at which the drain ends, or nullopt if it lasts until an operator restores the region. At
-  // that time the leader logs an entry that ends the drain and repeats this time. The entry is ignored if the
-  // times differ, because an operator may have extended the drain meanwhile.
+  // The Unix time at which the drain ends, or nullopt if it lasts until an operator restores the region.
+  //
+  // The leader ends the drain by logging an entry with `draining` false and the same `until_ms`. That entry
+  // is ignored if `until_ms` no longer matches, because an operator may have extended the drain meanwhile.
   std::optional<std::int64_t> until_ms;
   bool operator==(const RegionDrain&) const = default;
 };

@@ -13,8 +13,8 @@ namespace {
 constexpr std::uint64_t kKeySeed = 0x6D726452696E674BULL;
 constexpr std::uint64_t kNameSeed = 0x6D726452696E674EULL;
 
-// A table of log2(1 + i / 1024) in units of 2^-32, computed bit by bit: squaring a number doubles its
-// logarithm.
+// A lookup table of log2(1 + i / 1024), in fixed point with 32 fractional bits. Each entry is computed one
+// bit at a time by repeated squaring, since squaring a number doubles its logarithm.
 constexpr unsigned kTableBits = 10;
 constexpr std::size_t kTableSize = (std::size_t{1} << kTableBits) + 1;
 constexpr std::array<std::uint64_t, kTableSize> make_table() {
@@ -85,9 +85,11 @@ bool RendezvousHash::Score::is_better_than(const Score& other) const {
   return mine != theirs ? mine < theirs : seed < other.seed;
 }
 
-// Returns the time at which a new member takes over a key. Takeovers are spread over `ramp_ms_` by a second
-// hash. Reusing `mixed_hash`, which determines the score, would give the member its best-scoring keys first
-// instead of a random sample.
+// Returns the time at which a new member takes over a key. The times are spread over `ramp_ms_` by hashing
+// `mixed_hash` again.
+//
+// `mixed_hash` is not used directly, because it also determines the score. The member would then get its
+// best-scoring keys first instead of a random sample.
 std::int64_t RendezvousHash::new_member_takeover_time_ms(const Member& member,
                                                          std::uint64_t mixed_hash) const {
   constexpr std::int64_t kParts = 1000;
@@ -135,8 +137,8 @@ std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uin
   return choices.first(found);
 }
 
-// Returns the start of the period in which `owner` has owned the key without interruption, or 0 if it always
-// has. The period starts when `owner` takes the key over as a new member, or when a better-scoring member
+// Returns the time since which `owner` has owned the key without interruption, or 0 if it always has.
+// Ownership starts when `owner` takes the key over as a new member, or when a member with a better score
 // leaves.
 std::int64_t RendezvousHash::ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const {
   const Member& m = members_[owner];
@@ -159,8 +161,8 @@ std::span<const RendezvousHash::Index> RendezvousHash::previous_owners(std::uint
   if (last_change_ms_ <= oldest_ms) return choices.first(0);
   Index owner = this->owner(hash, now_ms);
   if (owner != member && !compute_score(member, hash, now_ms).is_before_ramp_in) return choices.first(0);
-  // Returns the last time before `ms` at which any member was present. This is normally `ms` - 1. It is
-  // earlier if all members had left before the next one joined.
+  // Returns the latest time before `ms` at which at least one member was present. This is `ms` - 1, unless
+  // there was a gap without any members.
   const auto moment_before = [this](std::int64_t ms) {
     std::int64_t last_ms = 0;
     for (const Member& each : members_) {

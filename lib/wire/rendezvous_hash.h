@@ -12,8 +12,8 @@ struct RendezvousMember {
   std::string name;
   unsigned weight = 1;  // relative share of the keys, from 1 to 1000
 
-  // The Unix times at which the member started and stopped owning keys. 0 means long ago for `since_ms`, and
-  // never for `until_ms`.
+  // The member owns keys from `since_ms` until `until_ms` (Unix times). A `since_ms` of 0 means since long
+  // ago. An `until_ms` of 0 means that the member is not leaving.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
 };
@@ -35,7 +35,8 @@ class RendezvousHash {
  public:
   using Index = std::uint16_t;
   static constexpr std::size_t kMaxMembers = 1000;
-  // A timestamp at which all ramp-ups and departures are complete.
+  // A `now_ms` value far in the future, at which every new member has all its keys and every departing member
+  // has left.
   static constexpr std::int64_t kSettled = INT64_MAX;
   // How long the previous owners of a key are remembered.
   static constexpr std::int64_t kRememberedMs = 1'800'000;
@@ -52,13 +53,14 @@ class RendezvousHash {
   // Returns the key's owner at `now_ms`. There must be at least one member.
   Index owner(std::uint64_t hash, std::int64_t now_ms = kSettled) const;
   // Fills `choices` with the members to try for a key, best first, and returns the filled part. A new member
-  // takes over its keys gradually during `ramp_ms`. Until this key's turn has come, that member is listed
-  // last.
+  // is listed last until it has taken over this key, which happens within `ramp_ms` of its joining.
   std::span<const Index> preference_order(std::uint64_t hash, std::span<Index> choices,
                                           std::int64_t now_ms = kSettled) const;
-  // Fills `choices` with the key's previous owners, most recent first, and returns the filled part. They may
-  // still have the key cached. If `member` is new and has not taken the key over yet, the current owner is
-  // included too. The result is empty if `member` neither owns the key nor is waiting to take it over.
+  // Finds the members that may still have the key cached: its previous owners, most recent first. Writes them
+  // to `choices` and returns the filled part.
+  //
+  // If `member` is new and has yet to take over the key, the current owner is included too. Returns an empty
+  // span if `member` neither owns the key nor is waiting to take it over.
   std::span<const Index> previous_owners(std::uint64_t hash, Index member, std::int64_t now_ms,
                                          std::span<Index> choices) const;
 
@@ -81,14 +83,14 @@ class RendezvousHash {
       return since_ms <= now_ms && (until_ms == 0 || until_ms > now_ms);
     }
   };
-  // A member's score for a key: `distance` / `weight`, where smaller is better. `distance` is -log2 of the
-  // hash of key and member, with the hash scaled to (0, 1).
+  // A member's rendezvous score for a key is `distance` / `weight`; the smallest score wins. `distance` is
+  // -log2(h), where h is the hash of key and member, scaled to (0, 1).
   struct Score {
     std::uint64_t distance;
     std::uint64_t seed;
     std::uint32_t weight;
     Index member;
-    // True if the member is new and takes over its keys gradually, and this key's turn has not come yet.
+    // True if the member is still ramping up after joining, and has not yet taken over this key.
     bool is_before_ramp_in;
     bool is_better_than(const Score& other) const;
   };

@@ -57,9 +57,11 @@ struct RejectedConfigVersion {
   bool operator==(const RejectedConfigVersion&) const = default;
 };
 
-// Format versions of the control plane's log. Format 1 is that of the first release. Format 2 adds entries
-// for region health verdicts, steering maps, region drains, client load and certificates. A control node
-// sends its version in the kLogFormatField header whenever it answers an edge's status report.
+// Format versions of the control plane's log:
+// - 1: the first release.
+// - 2: adds entries for region health verdicts, steering maps, region drains, client load and certificates.
+// A control node sends its format version in the kLogFormatField header of every response to an edge's status
+// report.
 inline constexpr std::uint64_t kFirstLogFormat = 1;
 inline constexpr std::uint64_t kLogFormat = 2;
 inline constexpr std::string_view kLogFormatField = "Meridian-Log-Format";
@@ -80,11 +82,12 @@ struct EdgeStatusReport {
   std::int64_t started_ms = 0;  // process start as Unix time, by the edge's clock
   bool after_crash = false;     // the previous process crashed
   bool draining = false;
-  // The sequence number of the last event that was durably applied. `chain` is its chain checksum (event.h).
+  // The sequence number of the last control plane event that the edge has durably applied. `chain` below is
+  // the checksum of all events up to that one (event.h).
   std::uint64_t applied_seq = 0;
   std::uint64_t epoch = 0;  // highest leader epoch that the edge has seen
   std::uint64_t chain = 0;
-  std::uint64_t era = 0;  // generation of the control plane's log that `applied_seq` refers to; 0 if unknown
+  std::uint64_t era = 0;  // identifies the control plane log in which `applied_seq` counts; 0 if unknown
 
   // The version and hash of the active fleet configuration; 0 and "" if the edge uses only its local file.
   std::uint64_t config_version = 0;

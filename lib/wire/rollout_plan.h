@@ -38,8 +38,9 @@ struct RolloutStage {
 // The stages and limits of a configuration roll-out. The last stage contains every edge.
 struct RolloutPlan {
   std::vector<RolloutStage> stages;
-  // The allowed increase in the rate of 5xx responses, in parts per million. The baseline is either the rate
-  // before the roll-out, or the rate of the edges that still run the old version.
+  // How far the rate of 5xx responses may rise during the roll-out, in parts per million. The rise is
+  // measured either against the rate before the roll-out, or against the edges that still run the old
+  // version.
   std::uint64_t error_budget_ppm = 10'000;
   std::uint64_t min_requests = 100;        // minimum number of requests before the error rate is evaluated
   std::int64_t apply_timeout_ms = 60'000;  // if a stage takes longer than this, the roll-out halts

@@ -18,7 +18,8 @@ struct SiteRequestCounters {
   std::uint64_t requests = 0;
   std::uint64_t hits = 0;  // requests served from the cache
 
-  // Responses with status 400 or above, by the party at fault.
+  // Counts of responses with status 400 or above, split by whether the client, the edge or the origin caused
+  // the error.
   std::uint64_t client_errors = 0;
   std::uint64_t edge_errors = 0;
   std::uint64_t origin_errors = 0;

@@ -61,8 +61,8 @@ std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
   return faults;
 }
 
-// Writes a RegionHealthVote or an HealthObservation. An HealthObservation has the same members plus its
-// per-address results.
+// Writes a RegionHealthVote or a HealthObservation as a JSON object. Both have a region, a state and a
+// reason; a HealthObservation also has per-address results.
 template <class Item>
 void write_item(const Item& item, JsonWriter& to) {
   to.begin_object().key("region").string(item.region).key("state").string(name_of(item.state));

@@ -45,7 +45,8 @@ struct HealthObservation {
 
   // Per-address faults, or nullopt if the observer runs an older release that does not report them.
   std::optional<std::vector<AddressFault>> faults = {};
-  std::vector<std::string> abstains = {};  // addresses for which the observer has no result
+  // Addresses of the region that the observer has no probe result for, and so does not vote on.
+  std::vector<std::string> abstains = {};
   bool operator==(const HealthObservation&) const = default;
 };
 
@@ -80,11 +81,13 @@ struct RegionHealthVote {
 struct RegionHealthVerdict {
   std::string region;
   RegionHealthState state = RegionHealthState::kUp;
-  // The regions that cannot reach this region, although the majority does not consider it dead.
+  // The regions whose observers cannot reach this region, although the majority vote does not declare it
+  // dead.
   std::vector<std::string> unreachable_from;
   // How often the region failed again soon after it had recovered.
   std::uint64_t relapses = 0;
-  std::vector<RegionHealthVote> votes;  // the votes on which the verdict is based
+  // The other regions' votes on this region's health, from which `state` was decided.
+  std::vector<RegionHealthVote> votes;
 
   // The region's faulty addresses, sorted by site and address; empty while the region is dead. Older releases
   // ignore this member.
@@ -94,8 +97,8 @@ struct RegionHealthVerdict {
   // Returns true if the region is up and all other regions can reach it. Single addresses may still have
   // faults.
   bool is_healthy() const { return state == RegionHealthState::kUp && unreachable_from.empty(); }
-  // Returns true if this verdict differs from the previous one only in its faults. The region's state then
-  // still dates from the previous verdict.
+  // Returns true if only the list of faulty addresses has changed since `previous`. The region has then been
+  // in its current `state` since the previous verdict.
   bool differs_only_in_faults(const RegionHealthVerdict& previous) const {
     return state == previous.state && unreachable_from == previous.unreachable_from &&
            faults != previous.faults;

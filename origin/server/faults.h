@@ -32,7 +32,7 @@ class FaultInjectionRng {
 struct ActiveFault {
   ActiveFault(config::FaultConfig rule, std::int64_t since_ms) : rule(std::move(rule)), since_ms(since_ms) {}
   const config::FaultConfig rule;
-  const std::int64_t since_ms;  // monotonic time at which the flapping cycle starts
+  const std::int64_t since_ms;  // monotonic start time of an intermittent fault's up/down cycle
   std::atomic<std::uint64_t> hits{0};
 
   // Counts a hit. Returns false if the rule's `count` is exhausted.

@@ -28,7 +28,8 @@ std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t l
   return number;
 }
 
-// The query parameters of a request. A resource consumes those it knows; the rest become response headers.
+// The query parameters of a request for a generated resource. The resource's handler removes the parameters
+// that it knows. Each remaining one becomes a response header.
 class Query {
  public:
   // Returns false if the query has invalid percent-encoding.
@@ -110,8 +111,8 @@ Target split_target(std::string_view target) {
   return split;
 }
 
-// Returns the name that seeds the generated body. Includes the request headers listed in Vary, so that each
-// variant has a different body.
+// Returns the string that is hashed to seed the generated body: the path, plus the request headers listed in
+// `vary`. Each Vary variant therefore has a different body.
 std::string body_seed_name(const GeneratedResourceRequest& request, const Target& target,
                            std::string_view vary) {
   std::string name(target.path);

@@ -67,7 +67,7 @@ class StaticFiles {
 
 // Builds the HTTP representation of a file. Call on the event loop.
 ResourceRepresentation make_file_representation(SelectedStaticFile found, EventLoop& loop, ThreadPool& pool);
-// Returns the error response for a failed find(): 404, 403, 503 or 500.
+// Returns the response for an error from StaticFiles::find(). Its status is 404, 403, 503 or 500.
 PreparedResponse file_error_response(const Error& error);
 // Returns the HTML listing of a directory, with names escaped for HTML and URLs.
 std::string render_directory_listing(std::string_view path, const std::vector<DirectoryListingEntry>& entries,

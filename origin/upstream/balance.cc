@@ -7,7 +7,8 @@
 namespace meridian::upstream {
 namespace {
 
-// Draws a candidate by weight, excluding index `without`. Pass candidates.size() to exclude none.
+// Returns the index of a random candidate, chosen in proportion to the weights. Never chooses index
+// `without`; pass candidates.size() to allow all.
 std::size_t draw(std::span<const BalanceCandidate> candidates, std::size_t without, std::uint64_t random) {
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < candidates.size(); ++i) total += i == without ? 0 : candidates[i].weight;

@@ -98,8 +98,8 @@ void H2Connection::detach_stream(H2Stream& stream, bool is_unanswered) {
   if (find_stream(stream.id()) != nullptr) {
     stream_entries_[stream.id()]->stream = nullptr;
     nghttp2_submit_rst_stream(session_.native_handle(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
-    // Check that the origin is alive, but only after a period of silence, because servers rate-limit their
-    // replies to probes.
+    // A request was cancelled before its response ended, so the connection may be dead. Probe it only if it
+    // has been silent for a while, because servers rate-limit their replies to probes.
     if (is_unanswered && loop().now_ms() - last_read_ms_ >= options().connect_timeout_ms)
       send_liveness_probe();
   }

@@ -89,8 +89,8 @@ void H2Pool::on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t d
   open_connections_for_waiters();
 }
 
-// Fails as many waiting requests as the failed connection would have served, and opens connections for the
-// rest.
+// Handles a failed connection attempt. Fails as many waiting requests as that connection would have carried,
+// and opens new connections for the others.
 void H2Pool::fail_waiters(const Error& why) {
   for (std::size_t i = 0; i < expected_streams_ && !waiters_.empty(); ++i)
     waiters_.front()->deliver_result(Failure(why));

@@ -211,8 +211,8 @@ void Http1OriginConnection::replace_buffered_head(std::string_view head, std::si
   begin_ = 0;
 }
 
-// Returns an empty read buffer to the pool. Keeps the buffer in the middle of a body, so that a large body
-// does not share blocks with other responses.
+// Returns the read buffer to the pool if all its bytes are parsed. Does nothing in the middle of a body, so
+// that a large body does not share memory blocks with other responses.
 void Http1OriginConnection::release_empty_buffer() {
   if (!read_buffer_.block || !unparsed_bytes().empty()) return;
   if (phase_ != Phase::kIdle && phase_ != Phase::kHead) return;

@@ -25,8 +25,8 @@ class IdleConnectionPool final : private IdleConnectionOwner {
  private:
   void on_connection_unusable(Http1OriginConnection& connection) override;
 
-  // Close idle connections this long before the origin's keep-alive timeout, because a request that races
-  // with the close is lost.
+  // Idle connections are closed this long before the origin's keep-alive timeout. A request sent just as the
+  // origin closes the connection would be lost.
   static constexpr std::int64_t kKeepAliveMarginMs = 1000;
   const std::size_t max_idle_;
   const std::int64_t timeout_ms_;

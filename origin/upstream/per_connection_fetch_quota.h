@@ -13,8 +13,8 @@ namespace meridian::upstream {
 // on one event loop.
 class PerConnectionFetchQuota {
  public:
-  // Maps each client connection (Request::client_connection) to the number of its running fetches that use
-  // QueueClass::kMain. Must outlive the objects that refer to it.
+  // Maps each client connection (UpstreamRequest::client_connection) to the number of its running fetches
+  // that use QueueClass::kMain. Must outlive the objects that refer to it.
   using Counts = std::unordered_map<std::uint64_t, unsigned>;
   static constexpr unsigned kMaxInMainClass = 6;
 

@@ -52,9 +52,9 @@ void PerWorkerUpstreamState::collect_eligible_targets(Rank rank, Health health,
   }
 }
 
-// Returns true if a target in slow start may get this request: a random number (`draw_`) must be below its
-// traffic share. All targets use the same number, so that several recovering together do not exceed that
-// share. With consistent hashing, the number depends only on the request's key.
+// Returns true if slow start lets the target have this request: the random number `draw_` must be below the
+// target's traffic share. One number is drawn per selection, so that several recovering targets together do
+// not exceed that share. With consistent hashing, the number is derived from the request's hash.
 bool PerWorkerUpstreamState::is_admitted_by_slow_start(const SharedTargetState& target) {
   const double share = target.slow_start_traffic_share(loop_.now_ms());
   if (share >= 1) return true;
@@ -109,8 +109,8 @@ std::optional<TargetChoice> PerWorkerUpstreamState::choose_target(const Selectio
     collect_best_candidates(tried, input.path);
   }
   if (candidates_.empty() && input.last_unreachable && options().last_resort) {
-    // The request's last attempt went to an unreachable target. Rather than repeat it, try a target with an
-    // open circuit breaker, which may have recovered.
+    // The last attempt could not reach its target. Before retrying that target, try an untried one even if
+    // its circuit breaker is open, because it may have recovered.
     collect_last_resort_targets(tried);
     if (!candidates_.empty())
       return TargetChoice{candidates_[pick_candidate(input.hash)].index,
@@ -126,13 +126,13 @@ std::optional<TargetChoice> PerWorkerUpstreamState::choose_target(const Selectio
     candidates_.erase(candidates_.begin() + static_cast<std::ptrdiff_t>(at));
   }
   if (!options().last_resort) return std::nullopt;
-  // As a last resort, ignore the circuit breakers. A single failing URL can open a breaker for all URLs, so
-  // breakers must never exclude the last target.
+  // As a last resort, ignore the circuit breakers. One failing URL can open a target's breaker for all URLs,
+  // so open breakers must not leave a request without any target.
   collect_last_resort_targets(tried);
   if (candidates_.empty()) collect_last_resort_targets({});
   if (candidates_.empty()) {
-    // No candidate is left, so the last healthy server must have gone down during this call. Also consider
-    // the targets that fail health checks.
+    // There is no candidate only if the last healthy target went down during this call. Repeat the search,
+    // including targets that are down.
     skips_down_targets_ = false;
     collect_last_resort_targets({});
   }
@@ -167,8 +167,8 @@ void PerWorkerUpstreamState::probe_target(std::size_t target) {
   prober->start();
 }
 
-// Closes the idle connections to unreachable targets, because those connections may not survive the outage.
-// Also starts probing such a target if no worker does, as when the worker that probed it has closed its
+// Closes the idle connections to unreachable targets, because they may not survive the outage. Also starts
+// probing each such target unless a worker already does. Probing stops when the probing worker closes its
 // group.
 void PerWorkerUpstreamState::handle_unreachable_targets() {
   for (std::size_t i = 0; i < shared_->target_count(); ++i) {

@@ -42,7 +42,7 @@ class PerWorkerUpstreamState {
   struct SelectionInput {
     std::uint64_t hash = 0;         // key for consistent hashing
     std::uint64_t path = 0;         // hash of the URL path; see SharedUpstreamGroup::needs_path_hash()
-    bool last_unreachable = false;  // the previously tried target is unreachable
+    bool last_unreachable = false;  // true if this request's previous attempt could not reach its target
   };
   // Selects a target, avoiding those in `tried` if possible. The order of preference is:
   // 1. healthy primaries; one in slow start gets only part of the traffic

@@ -17,8 +17,8 @@ class PinnedConnectionPool {
  public:
   enum class KeepPolicy : std::uint8_t {
     kAlways,
-    // The pool is used only during the login: the first response other than 401 ends its use. For a client
-    // connection that may carry the requests of several users.
+    // Pins connections only until the first response other than 401, which ends the login. Use this if the
+    // client connection may carry the requests of several users.
     kDuringLogin,
   };
   explicit PinnedConnectionPool(KeepPolicy keep) : keep_(keep) {}
@@ -33,7 +33,8 @@ class PinnedConnectionPool {
   // Records a complete response. `connection` is the reusable HTTP/1.1 connection that carried it, or
   // nullptr.
   void on_response_complete(std::size_t target, std::unique_ptr<Http1OriginConnection> connection);
-  // Returns true if authentication has finished and the connections must not be reused.
+  // Returns true if the policy is kDuringLogin and the login has ended. The pinned connections must then not
+  // be reused.
   bool has_pinning_ended() const { return is_retired_; }
   // Records a response's status code. With kDuringLogin, a status other than 401 means that the login has
   // ended, so the connections are not reused (see has_pinning_ended()).
@@ -44,8 +45,8 @@ class PinnedConnectionPool {
  private:
   const KeepPolicy keep_;
   std::shared_ptr<PerWorkerUpstreamState>
-      core_;                                // outlives the connections, which use its buffers and options
-  std::optional<IdleConnectionPool> idle_;  // idle HTTP/1.1 connections to `target_`
+      core_;  // the worker's group state; must outlive the connections, which use its buffers
+  std::optional<IdleConnectionPool> idle_;                   // idle HTTP/1.1 connections to `target_`
   std::map<std::size_t, std::unique_ptr<H2Pool>> h2_pools_;  // HTTP/2 connection pools, keyed by target index
   std::size_t target_ = 0;
   bool is_retired_ = false;

@@ -17,7 +17,7 @@ class PreemptibleSlotList;
 // event loop.
 class PreemptibleRequest {
  public:
-  // Called when a waiting request preempts the slot. The holder must abort.
+  // Called when a waiting request takes this request's concurrency slot. This request must then abort.
   virtual void on_slot_preempted() = 0;
 
  protected:

@@ -21,8 +21,8 @@ struct ReadBuffer {
 // full and still referenced. Used on one event loop.
 class ReadBufferPool {
  public:
-  // A stalled client keeps two blocks alive (112 KiB). This size leaves room for its other state within 128
-  // KiB.
+  // Size of one read buffer block. A stalled client keeps two blocks alive (112 KiB), which leaves room for
+  // its other state within 128 KiB.
   static constexpr std::size_t kBlockBytes = 56 * 1024;
   // Minimum free space in a read buffer. Less would cause too many small reads.
   static constexpr std::size_t kMinFreeBytes = 16 * 1024;

@@ -14,7 +14,7 @@ class RetryBudget {
 
   explicit RetryBudget(double share) : share_(share) {}
   void count_request(std::int64_t now_ms) { window_.increment_total(now_ms); }
-  // Counts a retry and returns true if the budget allows it.
+  // Returns true, and counts one retry, if the budget allows another retry.
   bool try_consume(std::int64_t now_ms) {
     const SlidingRatioCounter::WindowCounts sums = window_.window_counts(now_ms);
     const double share = share_ * static_cast<double>(sums.total);

@@ -85,7 +85,7 @@ std::optional<TargetChoice> RunningFetch::select_target() {
   return core_->choose_target({hash_, path, last_unreachable_}, tried_);
 }
 
-// Pinned requests avoid HTTP/2, because IIS rejects connection authentication over it.
+// Pinned TLS requests other than gRPC use HTTP/1.1: IIS rejects NTLM and Negotiate over HTTP/2.
 bool RunningFetch::uses_http2() {
   if (!core_->options().http2 || upgrade_) return false;
   return !pinned_ || call_ || !chosen_target().url().tls;
@@ -134,12 +134,13 @@ void RunningFetch::reuse_or_connect(bool fresh_only) {
   start_exchange_on_transport();
 }
 
-// Reuses a pooled connection. Skips the staleness system call if the request can be resent.
+// Returns true if a pooled connection is reused. Checks that it is still open (a system call) only if the
+// request cannot be resent.
 bool RunningFetch::try_reuse_connection() {
   const bool may_repeat = idempotent_ && outgoing_.is_finished() && outgoing_.is_replayable();
   if (uses_http2()) stream_ = h2_pool().try_open_stream(!may_repeat);
   if (stream_) return true;
-  // A gRPC call cannot use the client's pinned HTTP/1.1 connection.
+  // A pinned request that needs HTTP/2, such as gRPC, must not use a pinned HTTP/1.1 connection.
   if (pinned_ && uses_http2()) return false;
   connection_ = take_idle_connection();
   while (connection_ && !may_repeat && connection_->is_unfit_for_reuse())
@@ -239,7 +240,7 @@ void RunningFetch::on_informational(const http::ResponseHead& head) {
   handler_.on_informational(head);
 }
 
-// Ends a circuit breaker trial at the response head, since the body may be endless.
+// Handles the response head. A circuit breaker's trial request succeeds here, since its body may never end.
 void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                            bool no_body) {
   end_phase();
@@ -315,7 +316,8 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   // Add the origin's URL only to origin failures, because clients can see the other errors.
   Error error =
       is_of_target ? record_error_and_prefix_url(std::move(failure.error)) : std::move(failure.error);
-  // Ignore failures of requests that force HTTP/1.1, or clients could mark HTTP/2-only origins unhealthy.
+  // Do not blame the target if this request forced HTTP/1.1 in an HTTP/2 group. Otherwise a client could get
+  // an HTTP/2-only origin marked unhealthy.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   if (head_delivered_ || !is_of_target) return finish_with_error(std::move(error));
@@ -336,7 +338,7 @@ bool RunningFetch::may_retry() {
          core_->shared_group().retry_budget().try_consume(core_->loop().now_ms());
 }
 
-// Returns true if it retries elsewhere after a 502, 503 or 504. The last retry uses a backup server.
+// Retries a 502, 503 or 504 at another target, finally at a backup. Returns true if a retry was scheduled.
 bool RunningFetch::try_failover() {
   SharedUpstreamGroup& shared = core_->shared_group();
   const std::int64_t now_ms = core_->loop().now_ms();
@@ -403,7 +405,7 @@ void RunningFetch::on_timer() {
       {ErrorCode::kRefused, ErrorSource::kEdge, false, "the request waited too long for a free connection"}));
 }
 
-// Blames a missed gRPC deadline on the client, so it cannot mark a target unhealthy.
+// Fails the fetch at its gRPC deadline. The client set that deadline, so the target is not blamed.
 void RunningFetch::fail_on_grpc_deadline() {
   reporter_.record_error(ErrorCode::kTimeout);
   finish_with_error(
@@ -414,7 +416,7 @@ void RunningFetch::on_total_timeout() {
   if (call_ && call_->is_past_deadline(core_->loop().now_ms())) return fail_on_grpc_deadline();
   Error error = record_error_and_prefix_url(
       {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the exchange took longer than total_timeout"});
-  // A timeout in the edge's own queue does not count against the target.
+  // Without a concurrency slot, the request timed out in the edge's own queue, so do not blame the target.
   finish_attempt(slot_ ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   finish_with_error(std::move(error));
 }
@@ -484,7 +486,7 @@ void RunningFetch::finish_body(std::string_view trailer_block) {
   }
   if (std::exchange(is_buffering_body_, false)) return begin_attempt();
   if (active_transport() == nullptr) return;
-  // Restart the first-byte timing, because the origin has been waiting for the client until now.
+  // Measure the time to first byte from now. Until now the origin was waiting for the request body.
   phase_.restart_phase(core_->loop().now_us());
   active_transport()->send_pending_request_data();
 }

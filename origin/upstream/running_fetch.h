@@ -134,7 +134,7 @@ class RunningFetch final : public UpstreamFetch,
   const std::optional<GrpcCallOptions> call_;
 
   TargetChoice choice_;
-  bool chosen_ = false;            // `choice_` is valid and its outcome must still be recorded
+  bool chosen_ = false;            // true from choosing a target until the attempt's outcome is recorded
   bool last_unreachable_ = false;  // the previous target was unreachable
   bool is_buffering_body_;         // buffering the request body before the first attempt
   bool awaits_budget_ = false;     // `timer_` is armed for the rate limit delay
@@ -144,7 +144,8 @@ class RunningFetch final : public UpstreamFetch,
   bool sender_blocked_ = false;
   bool is_finished_ = false;
   unsigned retries_ = 0;
-  unsigned missed_ = 0;  // number of connections that closed before the origin processed the request
+  // Immediate resends so far, each after a connection closed without processing the request.
+  unsigned missed_ = 0;
   int status_ = 0;
   std::vector<std::size_t> tried_;
   ConcurrencySlot slot_;

@@ -28,7 +28,7 @@ class ServerHealth {
   // Returns the time at which the server last recovered from being down.
   std::int64_t recovered_at_ms() const { return recovered_at_ms_.load(std::memory_order_relaxed); }
   bool is_down() const { return state_.load(std::memory_order_relaxed) == State::kDown; }
-  // Records that a client request failed at this server, which makes the next health check run sooner.
+  // Makes the next health check run sooner. Call when a client's request to this server has failed.
   void request_early_check() {
     if (!early_check_requested_.load(std::memory_order_relaxed))
       early_check_requested_.store(true, std::memory_order_relaxed);
@@ -40,8 +40,9 @@ class ServerHealth {
   // so that a newly started edge avoids a server that is already down. Returns true if the server went down
   // or recovered. Call on the probing event loop.
   bool record_check_result(std::string why, std::int64_t now_ms) EXCLUDES(mutex_);
-  // Returns true if the next health check should run early. That is the case if the last check disagreed with
-  // the server's up/down state, or if a request has failed since the last call.
+  // Returns true if the next health check should run early, for one of two reasons:
+  // - The last check failed while the server is up, or passed while it is down.
+  // - request_early_check() was called since the last call.
   bool needs_early_check() {
     return early_check_requested_.exchange(false, std::memory_order_relaxed) || contrary_results_ > 0;
   }

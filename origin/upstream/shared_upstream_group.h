@@ -118,7 +118,7 @@ class SharedTargetState {
 enum class AttemptOutcome : std::uint8_t {
   kGood,         // a complete response with a status below 500
   kServerError,  // a complete response with a 5xx status
-  kUnavailable,  // 502, 503 or 504 from a non-backup target, in a group that also has backup targets
+  kUnavailable,  // a primary target returned 502, 503 or 504, and the group has backup targets
   kUnreachable,  // the connection could not be established
   kFailed,       // a timeout or a broken response
   kUnknown,      // ended for a reason unrelated to the target, such as a client disconnect
@@ -160,9 +160,10 @@ class SharedUpstreamGroup {
   // Returns true if probes find every server down. Target selection then ignores the probe results.
   bool are_all_targets_down() const;
 
-  // Returns true if target selection or record_outcome() needs the hash of the URL path
-  // (OutgoingRequest::path_hash()). A group with several targets uses the hash to tell a failing URL from a
-  // failing target. So it is needed for a failure, and for all requests once any path has failed.
+  // Returns true if the caller must compute the hash of the URL path (OutgoingRequest::path_hash()) for
+  // target selection or record_outcome(). A group with several targets uses it to distinguish one failing URL
+  // from a failing target. It is needed for each failed attempt, and for every request once any path has
+  // failed.
   bool needs_path_hash(AttemptOutcome outcome) const {
     return target_count() > 1 &&
            (outcome == AttemptOutcome::kFailed || outcome == AttemptOutcome::kUnavailable ||

@@ -36,7 +36,7 @@ class TcpReachabilityProber {
   const UpstreamGroupOptions& options_;
   Timer pause_;
   std::unique_ptr<Connector> connector_;
-  std::int64_t began_ms_ = 0;  // start time of `connector_`
+  std::int64_t began_ms_ = 0;  // time at which the current connect attempt began
   bool is_running_ = false;
 };
 

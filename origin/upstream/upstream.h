@@ -27,7 +27,8 @@ namespace meridian::upstream {
 struct UpstreamTargetOptions {
   std::string url;  // http://host[:port] or https://..., with an optional base path
   unsigned weight = 1;
-  // True for a backup, which is used only when the other targets are unavailable or return 502, 503 or 504.
+  // True for a backup target. It gets requests only if the primary targets are unavailable or return 502, 503
+  // or 504.
   bool backup = false;
   // The origin's budget: limits on requests per second and on connections. Both limits apply to the sum over
   // all edges; see set_origin_budget_share(). 0 means no limit.
@@ -119,8 +120,8 @@ struct UpstreamGroupOptions {
 // The state of an upstream group that all workers share: active request counts, circuit breakers, ejection
 // and retry budget. Thread-safe.
 class SharedUpstreamGroup;
-// make_shared_group() creates the state of an upstream group that all workers share. `health_registry`
-// supplies the server health state for groups with `health_check`; nullptr disables health checks.
+// make_shared_group() creates the state that all workers share for one upstream group. If the options have
+// `health_check`, the servers' health comes from `health_registry`. Passing nullptr disables health checks.
 class ServerHealthRegistry;
 [[nodiscard]] Result<std::shared_ptr<SharedUpstreamGroup>> make_shared_group(
     const UpstreamGroupOptions& options, ServerHealthRegistry* health_registry = nullptr);
@@ -153,7 +154,7 @@ struct UpstreamRequest {
 
   // Traces the attempts and supplies the traceparent of each. nullptr disables tracing.
   std::shared_ptr<AttemptTracer> tracer = {};
-  std::string_view tier = "origin";  // the tier name reported to `watcher`; must have static lifetime
+  std::string_view tier = "origin";  // cache tier name reported to `tracer`; must have static lifetime
   bool accepts_trailers = false;     // send "te: trailers" over HTTP/2
   std::optional<GrpcCallOptions> call = {};
   // Identifies the client connection, so that one connection cannot occupy all connections to the origin (see
@@ -190,14 +191,14 @@ struct FetchDiagnostics {
   std::string_view target;  // URL of the target of the last attempt
   unsigned attempts = 0;
   bool reused = false;
-  bool trial = false;    // the request was a half-open circuit breaker's trial
+  bool trial = false;    // true if a half-open circuit breaker admitted the request to test the target
   bool is_sent = false;  // the request was handed to a connection
 
-  // Valid once on_error() is called. The kind of network failure if no target responded and the request is
-  // safe to retry; otherwise kNone.
+  // The network failure that ended the fetch; valid once on_error() is called. It is kNone unless no target
+  // responded and the request is safe to retry.
   NetworkPathFault fault = NetworkPathFault::kNone;
-  // True if the fetch ended with a network failure (`fault`), and its retries ran out before all targets were
-  // tried.
+  // True if a network failure ended the fetch while some target had not been tried yet, as when the retries
+  // ran out.
   bool has_untried_target = false;
   std::int64_t began_us = 0;  // start of the last attempt, on the event loop's clock
   PhaseDurations phases;      // phase durations of the last attempt

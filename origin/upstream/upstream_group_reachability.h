@@ -28,11 +28,12 @@ class UpstreamGroupReachability {
     fault_.compare_exchange_strong(expected, NetworkPathFault::kNone, std::memory_order_relaxed);
   }
 
-  // Returns true if a request should go directly to the origin instead of through a relay edge.
+  // Returns true if a request should go directly to the origin, and false if it should go through a relay
+  // edge.
   //
-  // After the fault kNoResponse, only a real request can show that the origin has recovered. So one request
-  // is sent directly every kRetryMs. A request that cannot be retried is lost if that attempt fails. Such a
-  // request is chosen only if no attempt was made for kUnsafeTrialMs.
+  // After NetworkPathFault::kNoResponse, only a real request can show that the origin has recovered, so one
+  // goes directly every kRetryMs. If that trial fails, a request without `is_repeatable` is lost. Such a
+  // request is therefore used only after kUnsafeTrialMs without a trial.
   bool should_bypass_relays(bool is_repeatable, std::int64_t now_ms) {
     const NetworkPathFault known = current_path_fault();
     if (known != NetworkPathFault::kNoResponse) return known == NetworkPathFault::kNone;

@@ -45,8 +45,8 @@ struct DnsExportPlan {
   std::vector<SiteDnsPlan> sites;  // the sites to export; never empty
   std::vector<std::string> warnings;
 
-  // Selects one kind of region address: IPv4, IPv6 or host name. any_region_has_addresses() and
-  // all_regions_have_addresses() test whether a site's regions have addresses of that kind.
+  // A pointer to one address list of RegionAddresses: IPv4 addresses, IPv6 addresses or host names. The two
+  // functions below test whether any or all of a site's regions have an address in that list.
   using AddressKind = std::vector<std::string> RegionAddresses::*;
   bool any_region_has_addresses(const SiteDnsPlan& site, AddressKind kind) const;
   bool all_regions_have_addresses(const SiteDnsPlan& site, AddressKind kind) const;

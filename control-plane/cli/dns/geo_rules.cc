@@ -12,12 +12,12 @@ namespace {
 
 using control::steering::SteeringModel;
 
-// Number of nearby regions that a DNS failover chain tries one by one before it falls back to all regions.
-// Countries with the same chain can share a geolocation rule. With longer chains, nearly every country would
-// differ and need its own rule.
+// Number of nearby regions that DNS failover tries one by one before it falls back to all regions. It is
+// small so that countries have the same failover order and can share a geolocation rule. With more, nearly
+// every country would need its own rule.
 constexpr std::size_t kNearestFallbacks = 2;
-// Minimum population, in thousands, for a country rule. Providers lack some tiny territories, and one unknown
-// location fails the whole change.
+// Minimum population, in thousands, for a country to get its own geolocation rule. DNS providers do not know
+// some tiny territories, and they reject the whole update if one location is unknown.
 constexpr std::uint64_t kMinPeople = 50;
 
 // Countries whose continent differs between GeoIP vendors, each with its possible continents.
@@ -68,8 +68,9 @@ class ChainVotes {
     first_pools_[chain.front()] += votes;
     total_ += votes;
   }
-  // Returns the winning failover chain (an ordered list of region pools). Chains are ranked by the votes for
-  // their first-choice pool, because the fallbacks matter only in an outage.
+  // Returns the failover chain (an ordered list of region pools) that won the vote. The votes for a chain's
+  // first pool decide, because the later pools matter only in an outage. The votes for the whole chain break
+  // ties.
   const FailoverChain& winner() const {
     const auto rank = [&](const auto& each) {
       return std::pair(first_pools_.at(each.first.front()), each.second);
@@ -89,8 +90,8 @@ class ChainVotes {
 
 struct RankedRule {
   GeoDnsRule rule;
-  // True if the rule's first-choice regions differ from those of the broader location: the continent for a
-  // country, or the US for a state.
+  // True if dropping this rule would send its clients to different first-choice regions. They would then get
+  // the continent's rule for a country, or the US rule for a state.
   bool moves_clients = true;
   std::uint64_t people = UINT64_MAX;
 };
@@ -167,7 +168,8 @@ std::vector<GeoDnsRule> build_geo_rules(const SteeringModel& world, const steeri
     const bool is_wanted = is_pinned(world, country);
     if (votes.total() < kMinPeople && !is_wanted) continue;
     const FailoverChain& chain = votes.winner();
-    // Rank the US rule so that the quota never drops it: US states without their own rule rely on it.
+    // Give the US rule a high priority, so that it is never dropped to meet the limit of kMaxGeoRules. US
+    // states without their own rule depend on it.
     RankedRule rule{{std::string(country.continent()), country.iso_code(), "", chain},
                     country == us,
                     country == us || is_wanted ? UINT64_MAX - 1 : votes.total()};

@@ -13,7 +13,7 @@ namespace meridian::cli::dns_export {
 
 struct WeightedRegion {
   std::string region;
-  unsigned weight = 1;  // the region's relative share of the clients, from 1 to 100
+  unsigned weight = 1;  // this region's relative weight within its RegionPool, from 1 to 100
   auto operator<=>(const WeightedRegion&) const = default;
 };
 // Regions that share clients by weight, as long as at least one of them is healthy.
@@ -38,14 +38,17 @@ struct GeoDnsRule {
 // Route 53's quota of geolocation records with the same name and type.
 inline constexpr std::size_t kMaxGeoRules = 100;
 
-// Returns the geolocation rules for one site class of the map, narrowest first and the default last. A
-// location gets a rule only if it differs from the enclosing location. `map` must come from the same snapshot
-// as `world`.
+// Converts the steering map into DNS geolocation rules for the site class `of` (the sites with the same
+// region constraint). Rules are ordered from the narrowest location to the default.
+//
+// A location gets a rule only if its failover chain differs from that of the enclosing location. `map` must
+// come from the same steering snapshot as `world`.
 std::vector<GeoDnsRule> build_geo_rules(const control::steering::SteeringModel& world,
                                         const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
                                         std::vector<std::string>& warnings);
 
-// Returns a failover chain from `first` to its nearest neighbours that the region constraint allows.
+// Returns the DNS failover order that starts with region `first` and continues with its nearest regions. Uses
+// only fallback regions that `constraint` allows.
 FailoverChain build_failover_chain(const control::steering::SteeringModel& world,
                                    const steering::RegionConstraint& constraint,
                                    const control::steering::Region& first);

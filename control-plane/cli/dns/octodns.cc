@@ -8,8 +8,8 @@
 namespace meridian::cli::dns_export {
 namespace {
 
-// Orders strings naturally, comparing runs of digits as numbers. octoDNS's YamlProvider rejects keys in any
-// other order.
+// A comparator for natural sort order, in which runs of digits compare as numbers. octoDNS's YamlProvider
+// rejects keys in any other order.
 struct NaturalOrder {
   static std::string padded(std::string_view text) {
     constexpr std::size_t kLongestLabel = 63;
@@ -55,8 +55,8 @@ class DynamicRecord {
             "'\n      path: '" + site_.check_path + "'\n      port: " + std::to_string(plan_.settings.port) +
             "\n      protocol: " + (plan_.settings.uses_https ? "HTTPS" : "HTTP") +
             "\n  ttl: " + std::to_string(plan_.ttl_s) + "\n  type: " + type_ + "\n";
-    // The record's top-level values are its default answer. DNS providers return them when every pool (group
-    // of addresses) is unhealthy.
+    // Write the record's top-level values, which are its default answer. DNS providers return them when every
+    // address pool of the record is unhealthy.
     const std::vector<WeightedAddress> last =
         assign_address_weights(plan_, name.rules.back().chain.front(), {kind_});
     if (type_ == "CNAME") return text + "  value: " + quoted(last.front()) + "\n";
@@ -70,8 +70,9 @@ class DynamicRecord {
     return "'" + value.value + (type_ == "CNAME" ? ".'" : "'");
   }
 
-  // Adds an octoDNS pool (a group of addresses) for each step of the failover chain, and returns the first
-  // pool's name. A different `variant` number yields a copy of the first pool under another name.
+  // Adds one octoDNS address pool for each step of the failover chain, each falling back to the next. Returns
+  // the first pool's name. `variant` is hashed into that name, so that the caller can create copies of the
+  // first pool.
   std::string add_chain(const FailoverChain& chain, int variant) {
     std::string name;
     for (std::size_t i = chain.size(); i-- > 0;) {

@@ -46,7 +46,7 @@ class ChangeBatches {
  private:
   static constexpr std::size_t kMaxValues = 1000;
   static constexpr std::size_t kMaxCharacters = 32'000;
-  std::vector<std::string> batches_;  // each batch's JSON changes, every one preceded by a comma
+  std::vector<std::string> batches_;  // for each batch, its changes as JSON objects, each preceded by a comma
   std::size_t values_ = 0;
   std::size_t characters_ = 0;
 };
@@ -149,8 +149,8 @@ std::map<std::string, std::string> generate_route53_files(const Route53Records& 
     if (!record.health_check.empty()) old_checks.insert(record.health_check);
     if (!wanted.contains(identity_of(set))) (is_steered ? replaced[set.name] : stale).push_back(set);
   }
-  // Delete each alias before its target. A record's name starts with its height in the alias tree, as in
-  // "2-..." pointing to "1-...", so sort by name in descending order.
+  // Sort by name in descending order, so that each alias record is deleted before its target. This works
+  // because names start with their level in the alias tree: an alias "2-..." points to "1-...".
   std::stable_sort(stale.begin(), stale.end(),
                    [](const Route53RecordSet& a, const Route53RecordSet& b) { return a.name > b.name; });
 

@@ -11,7 +11,7 @@
 // Generates the files that apply an export with the AWS CLI: health checks, change batches and a script.
 namespace meridian::cli::dns_export {
 
-// A record set that already exists in the hosted zone.
+// A DNS record set that already exists in the Route 53 hosted zone.
 struct ExistingDnsRecord {
   Route53RecordSet set;
   std::string health_check;  // ID of the record's health check; may be empty

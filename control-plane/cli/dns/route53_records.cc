@@ -34,9 +34,11 @@ void write_alias(std::string_view zone, const std::string& target, bool inherits
   json.key("EvaluateTargetHealth").boolean(inherits_health).end_object();
 }
 
-// Builds the Route 53 records of one site and one record type: geolocation aliases that point to failover and
-// weighted records. The names of those target records contain a hash of their content. A new export therefore
-// creates its targets beside the old ones, and clients switch when the geolocation aliases change.
+// Builds the Route 53 records of one site and one record type: geolocation aliases, and the failover and
+// weighted records that they point to.
+//
+// Each target record's name contains a hash of its content. A new export therefore creates new targets
+// without modifying the old ones. Clients switch over when the geolocation aliases are updated.
 class RecordTree {
  public:
   struct TreeInputs {
@@ -72,8 +74,9 @@ class RecordTree {
   std::size_t largest_pool() const { return largest_pool_; }
 
  private:
-  // Returns the DNS name for a failover or weighted record. The name starts with `height`: 1 for a weighted
-  // record, and more for each failover alias above it. Stale records are deleted highest first.
+  // Returns the DNS name for a failover or weighted record. The name starts with `height`, the record's level
+  // in the alias tree: weighted records have 1, and an alias is higher than its targets. This lets stale
+  // records be deleted from the top down.
   std::string inner_name(std::size_t height, const RegionPool& pool, const std::string& content) const {
     const std::string hint =
         std::to_string(height) + "-" + (pool.size() == 1 ? pool.front().region : "shared");
@@ -128,8 +131,9 @@ class RecordTree {
     return name;
   }
 
-  // Adds a health check for `target` and returns its key. An IP target gets no domain name: Route 53 then
-  // sends the IP address as Host, so the edge knows which address is checked.
+  // Adds a Route 53 health check for `target`, and returns its key in Route53Records::health_checks. If the
+  // target is an IP address, the check has no domain name. Route 53 then sends the IP address as the Host
+  // header, which tells the edge which address is being checked.
   std::string add_health_check(const WeightedAddress& target) {
     const DnsExportSettings& settings = parts_.plan.settings;
     const bool is_ip = SocketAddress::from_ip(target.value, 0).has_value();
@@ -140,8 +144,8 @@ class RecordTree {
     json.key("Port").number(settings.port).key("ResourcePath").string(parts_.site.check_path);
     if (settings.uses_https) json.key("EnableSNI").boolean(!is_ip);
     json.key("RequestInterval").number(10).key("FailureThreshold").number(2).end_object();
-    // Derive CallerReference from the check's settings. Route 53 returns the existing check for a repeated
-    // reference, so applying an export is idempotent.
+    // Derive the health check's CallerReference (Route 53's idempotency key) from its settings. Route 53
+    // returns the existing check for a repeated reference, so applying an export twice creates no duplicates.
     std::string key =
         make_hashed_dns_label(target.region, config + settings.zone + parts_.settings.reference);
     to_.health_checks[key] =
@@ -201,8 +205,8 @@ Result<Route53Records> build_route53_records(DnsExportPlan& plan, const Route53S
   for (const SiteDnsPlan& site : plan.sites) {
     const Result<RecordTypes> types = record_types(plan, settings, site);
     if (!types) return Failure(types.error());
-    // The site's failover and weighted records go under this domain. Derive its name from a host name,
-    // because two fleets in one zone may use the same site name.
+    // Choose the subdomain for the site's failover and weighted records. Derive it from the site's host name
+    // rather than the site name, because two fleets in one DNS zone may use the same site name.
     const std::string subtree =
         make_hashed_dns_label("", site.check_host) + "._meridian." + plan.settings.zone;
     records.subtrees.push_back(subtree);

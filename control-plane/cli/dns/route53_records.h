@@ -15,7 +15,9 @@ namespace meridian::cli::dns_export {
 
 struct Route53Settings {
   std::map<std::string, std::string> alias_zones;  // the hosted zone ID of each load balancer, by host name
-  std::string reference;                           // salt for the health checks' CallerReference
+
+  // Text hashed into each health check's CallerReference; changing it creates new health checks.
+  std::string reference;
 };
 
 struct Route53RecordSet {
@@ -33,11 +35,12 @@ struct Route53RecordSet {
 struct Route53Records {
   // CreateHealthCheck requests by key. Records refer to a health check as "@KEY@".
   std::map<std::string, std::string> health_checks;
-  // Failover and weighted records behind the geolocation aliases; targets come first.
+  // The failover and weighted records that the geolocation aliases point to. Each record comes before any
+  // alias to it.
   std::vector<Route53RecordSet> inner;
   std::map<std::string, std::vector<Route53RecordSet>> locations;  // geolocation records, keyed by DNS name
 
-  // One domain per site under `_meridian`, holding its failover and weighted records.
+  // For each site, the subdomain of `_meridian` under which its failover and weighted records are created.
   std::vector<std::string> subtrees;
 };
 // The placeholder for the ID of the hosted zone.

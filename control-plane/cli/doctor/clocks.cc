@@ -5,7 +5,8 @@
 namespace meridian::doctor {
 namespace {
 
-// Returns the minimum time by which clock `a` is ahead of clock `b`, or 0 if `a` is not certainly ahead.
+// Returns a lower bound on how far clock `a` is ahead of clock `b`, given the uncertainty of both readings.
+// Returns 0 if `a` may not be ahead.
 std::int64_t min_ahead_ms(const ClockReading& a, const ClockReading& b) {
   return std::max<std::int64_t>(a.offset.min_ms - b.offset.max_ms, 0);
 }

@@ -9,7 +9,7 @@
 
 namespace meridian::doctor {
 
-// Maximum tolerated clock skew; NTP-synchronized clocks never differ by this much.
+// Maximum tolerated clock skew between two machines. Clocks synchronized by NTP never differ by this much.
 inline constexpr std::int64_t kMaxClockSkewMs = 5000;
 
 struct ClockReading {

@@ -90,7 +90,8 @@ void check_ssd_cache_disk(const DiagnosticContext& subject, DiagnosticFindings& 
 
 void check_data_and_log_disks(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (subject.edge && subject.edge->control)
-    // Rewriting the journal needs space for both the old and the new copy.
+    // Require twice the journal's size, because the old and the new copy both exist while the edge rewrites
+    // it.
     check_data("control.data", subject.edge->control->data_folder,
                std::max(kMinFreeBytes, 2 * subject.edge->control->journal_bytes), to);
   if (subject.control) check_data("data", subject.control->data_folder, kMinFreeBytes, to);

@@ -7,8 +7,8 @@
 #include "control-plane/cli/doctor/findings.h"
 #include "lib/wire/json.h"
 
-// Interprets the status that an edge reports at /readyz (edge/admin/status_json.h). Older edges report fewer
-// fields.
+// Functions that report the problems in an edge's /readyz status JSON (edge/admin/status_json.h). Edges that
+// run older releases omit some fields.
 namespace meridian::doctor {
 
 // Returns a JSON object's member as text, or "" if it is missing.
@@ -17,8 +17,8 @@ std::string json_member_text(const wire::Json& json, std::string_view name);
 // Reports configuration changes that take effect only after the edge restarts.
 void report_pending_restart(const wire::Json& status, DiagnosticFindings& to);
 
-// Reports problems that only the edge can see: in its cache tiers, geolocation databases, route announcements
-// and journal.
+// Reports the problems in an edge's /readyz status that cannot be detected from outside the edge. They
+// concern its cache tiers, geolocation databases, BGP announcements and journal.
 void report_edge_internal_problems(const wire::Json& status, DiagnosticFindings& to);
 // Reports the certificate, name resolution and origin problems in an edge's status. The command `meridian
 // doctor` also finds these directly when run on the edge's machine.

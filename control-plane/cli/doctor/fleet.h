@@ -41,7 +41,9 @@ struct FleetStatus {
   std::string api_error = {};  // error from the control plane API; if set, `edges` and `overview` are empty
   std::vector<FleetEdgeStatus> edges = {};
   bool has_all_reports =
-      false;  // false if the control node has just started, so it may wrongly list edges as unreachable
+      // False if the control node has just started and may list edges as unreachable that have not reported
+      // yet.
+      false;
   wire::Json overview = {};
 };
 

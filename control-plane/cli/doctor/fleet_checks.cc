@@ -158,7 +158,8 @@ void check_certificates(const FleetStatus& fleet, DiagnosticFindings& to) {
     for (const Sample& left :
          parse_metric_samples(node.metrics.body, "meridian_control_certificate_left_seconds")) {
       const std::string what = label_in(left.labels, "what");
-      // Edge and CA certificates are cluster-wide; all others belong to one node.
+      // Describe the certificate. Name the control node only for its own certificates; edge and CA
+      // certificates belong to the whole cluster.
       const std::string name = what == "edge"        ? "of an edge"
                                : what == "authority" ? "of the cluster's authority"
                                                      : "`" + what + "` of " + node.url;

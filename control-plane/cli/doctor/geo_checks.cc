@@ -12,7 +12,7 @@ void report_geo_files(const config::GeoFileInspection& files, const DiagnosticCo
     if (subject.dns)
       to.add_error(error, "A name server that starts now is not ready, and cannot locate these clients.",
                    fetch);
-    else if (!subject.status)  // for a running edge, check_edge_status() already reports geo database errors
+    else if (!subject.status)  // skip for a running edge: check_edge_status() reports its geo database errors
       to.add_warning(error, "An edge that starts now cannot locate these clients.", fetch);
   }
   for (const std::string& warning : files.outdated) {

@@ -28,7 +28,8 @@ struct RunningProgram {
   std::string name = {};     // executable name, such as "meridian-edge"
   std::string file = {};  // configuration file; "" if there is none or it is inaccessible (see `why_no_file`)
   std::string why_no_file = {};
-  // Reading `mappings` and `is_replaced` of another user's process requires root.
+  // `mappings` and `is_replaced` are nullopt if they cannot be read. Reading them for another user's process
+  // requires root.
   std::optional<std::uint64_t> mappings = {};  // number of memory mappings
 
   // True if the executable was replaced on disk after the process started.
@@ -41,8 +42,8 @@ struct KernelInfo {
   std::uint64_t max_map_count = UINT64_MAX;  // vm.max_map_count
   std::string release = {};                  // kernel release, such as "6.1.0-13-amd64"
 
-  // True if io_uring rings count against the locked memory limit, as they do up to Linux 5.11. The edge does
-  // not use io_uring before 5.6.
+  // True on Linux 5.6 to 5.11, where io_uring rings count against the locked memory limit. Later kernels do
+  // not count them, and the edge does not use io_uring on earlier kernels.
   bool io_uring_locks_memory = false;
 };
 KernelInfo read_kernel_info();

@@ -36,7 +36,8 @@ std::optional<http::ServerEndpoint> parse_server_endpoint(std::string_view url,
   return server ? std::optional(*std::move(server)) : std::nullopt;
 }
 
-// Treats a name such as _http._tcp.example.test without a port as a DNS SRV name; see Resolver.
+// Configures `server` for a DNS SRV lookup if the URL has an SRV name, such as _http._tcp.example.test, and
+// no port; see Resolver.
 void apply_srv_name(std::string_view url, http::ServerEndpoint& server) {
   std::string_view host, port;
   const std::string_view authority = http::split_url(url).authority;
@@ -61,7 +62,7 @@ class OriginCollector {
 
  private:
   void add_own(const config::SiteConfig& site) {
-    // Sites that only redirect or deny never contact their origins.
+    // Skip a site that only redirects or denies requests, because it never contacts its origins.
     if (site.redirect || site.deny != config::DenyStatus::kOff) return;
     const config::UpstreamTlsConfig& tls = site.upstream.tls;
     const std::string trust = std::to_string(static_cast<int>(tls.verify)) + "\n" + tls.ca_file + "\n" +
@@ -150,7 +151,7 @@ std::string read_cluster_ca_pem(const config::EdgeConfig& config) {
 
 std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& config) {
   std::vector<ConfiguredServer> servers;
-  // Skip the file's origins if the sites come from the control plane.
+  // Collect the origins of the file's sites, unless the edge gets its sites from the control plane instead.
   OriginCollector origins(servers);
   for (std::size_t i = 0; i < config.sites.size() && !config::has_control_plane(config); ++i)
     origins.add(config.sites[i]);

@@ -89,7 +89,8 @@ Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbeRe
   std::vector<std::unique_ptr<RunningProbe>> conversations;
   conversations.reserve(probes.size());
   std::size_t begun = 0, running = 0;
-  // Stop the loop after each completion, so that no probe starts inside another probe's callback.
+  // Stop the event loop whenever a probe finishes. The code below then starts the next probe, so that it
+  // never starts inside another probe's callback.
   const auto on_done = [&] {
     --running;
     (*loop)->stop();

@@ -24,12 +24,14 @@ std::string server_error(const ConfiguredServer& server) {
   return "the server answers " + std::to_string(server.response.status) + (said.empty() ? "" : ": " + said);
 }
 
-// Reports each unusable server whose role is `server_role`. The finding is a warning if another server with
-// that role works, and an error otherwise. For an origin, it is a warning only if every site that uses the
-// origin has another working origin.
+// Reports each unusable server whose role is `server_role`. The severity is a warning if there is a working
+// alternative, and an error otherwise:
+// - For an origin, every site that uses it must have another working origin.
+// - For any other server, another server with the same role must work.
 void report_unusable(const DiagnosticContext& subject, ServerRole server_role, const ServerMessages& words,
                      DiagnosticFindings& to) {
-  // Sites with a working origin; other roles have no sites, so "" means that one of their servers works.
+  // Names of the sites that have a working origin. Servers other than origins have no sites; for them, the
+  // set contains "" if at least one works.
   std::set<std::string> served = {};
   for (const ConfiguredServer& server : subject.servers) {
     if (server.role != server_role || !server_error(server).empty()) continue;

@@ -13,13 +13,14 @@ using config::FailureDrillBudget;
 
 // The clients to which one section of the budget applies.
 struct Group {
-  std::string prefix;  // key prefix, such as "bystanders."
+  std::string prefix;  // prefix of this budget section's keys, such as "bystanders."
   const DrillLimits* limits;
   std::vector<bool> has;
 };
 
-// Groups the clients by the part of the budget that sets the field `limit` for them: bystanders first, then
-// the client's kind, then the top level.
+// Groups the clients by the budget section from which they get the value of `limit`. A client uses the first
+// applicable section that sets it: `bystanders` (clients that the faulty region was not serving), its
+// ClientKind's section, or the top level.
 template <class Value>
 std::vector<Group> group_clients_by_limit(const FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
                                           std::optional<Value> DrillLimits::*limit) {

@@ -17,14 +17,14 @@ struct DrillLimitResult {
   bool is_unproven = false;
 };
 
-// Compares a failure drill's impact on clients with the limits in `budget`. Each client is subject to the
-// first of these limits that is set:
-// 1. The limit for bystanders (clients outside the faulty region), if it is one.
-// 2. The limit for its ClientKind.
+// Compares a failure drill's impact on clients with the limits in `budget`. For each client, the first of
+// these limits that is set applies:
+// 1. The `bystanders` limit, if the faulty region was not serving the client.
+// 2. The limit for the client's ClientKind.
 // 3. The limit for all clients.
 //
-// `min_us` is for checks while the drill runs. Error rates are divided by at least the number of requests
-// sent in that time, so that one early failure does not exceed the budget.
+// Set `min_us` when checking a drill that is still running. The error rate's denominator is then at least the
+// number of requests sent in `min_us`, so that one early failure does not exceed the budget.
 std::vector<DrillLimitResult> check_budget(const config::FailureDrillBudget& budget,
                                            const DrillAnalyzer& analyzer, std::int64_t min_us = 0);
 

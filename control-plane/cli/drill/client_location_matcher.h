@@ -15,9 +15,12 @@ class ClientLocationMatcher {
  public:
   explicit ClientLocationMatcher(const std::vector<ClientLocation>& places);
 
-  // Returns the index of the simulated location nearest to `client`, preferring the client's country. If the
-  // client has no coordinates, returns all locations in its country. If the client's location is unknown,
-  // returns none. The result is valid for the finder's lifetime.
+  // Returns the indexes of the simulated client locations that best match a real client's geolocation:
+  // - With coordinates: the nearest location, preferring the client's country.
+  // - With only a country: all locations in that country, or else the nearest.
+  // - With an unknown geolocation: none.
+  //
+  // The reference is valid for this object's lifetime.
   const std::vector<std::size_t>& find_matching_locations(const geo::GeoLocation& client);
 
  private:

@@ -8,8 +8,8 @@
 
 namespace meridian::drill {
 
-// The simulated offsets of a client's DNS cache refresh within the TTL: both extremes and the quartiles. See
-// SimulatedClient::cache_phase.
+// The values of SimulatedClient::cache_phase that a drill uses. Each is the fraction of the TTL for which a
+// client keeps its old DNS answer after a change.
 inline constexpr std::array kCachePhases = {0.0, 0.25, 0.5, 0.75, 1.0};
 
 // Returns the simulated clients of a drill, ordered by location, ClientKind and DNS resolver. Each location

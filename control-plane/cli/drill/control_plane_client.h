@@ -18,8 +18,9 @@ namespace meridian::drill {
 // are relative to `began_ms`, on the clock of the node that wrote each entry.
 std::vector<TimelineEvent> timeline_events_from_log(const std::vector<wire::Json>& entries,
                                                     std::int64_t began_ms);
-// Corrects the event times for the control node's clock skew. Shifts all events so that the drain of `region`
-// starts at `ordered_us`, the local time at which the drain was requested.
+// Corrects the event times for the control node's clock skew. `ordered_us` is the local time at which the
+// drain of `region` was requested. All events are shifted by the same amount, so that the drain event falls
+// at that time.
 void correct_clock_skew(std::vector<TimelineEvent>& events, const std::string& region,
                         std::int64_t ordered_us);
 

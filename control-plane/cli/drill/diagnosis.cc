@@ -30,7 +30,8 @@ class CauseFinder {
     }
     if (std::optional<FailureCause> shortage = detect_failover_capacity_gap(setup_, name_);
         shortage && loses_region()) {
-      // Do not fail this drill for it: `drill all` reports capacity in a separate row.
+      // Mention the capacity shortage without failing this drill. `meridian drill all` reports capacity in a
+      // separate row.
       shortage->is_flaw = false;
       found.push_back(*shortage);
     }
@@ -43,7 +44,8 @@ class CauseFinder {
   bool loses_region() const {
     return is_whole_region_outage(evidence_.fault) || evidence_.fault == Fault::kDrain;
   }
-  // Returns true if the drilled region is the only region with this property.
+  // Returns true if the boolean member `property` is true for the faulty region and false for all other
+  // regions.
   bool is_only(bool LabDeployment::Region::*property) const {
     return !setup_.regions.empty() &&
            std::all_of(setup_.regions.begin(), setup_.regions.end(), [&](const LabDeployment::Region& each) {
@@ -142,8 +144,8 @@ class CauseFinder {
         "A lower `steering.ttl` moves clients sooner. `serve_from.next` gives browsers a second address."};
   }
 
-  // Returns the cause of errors that lasted as long as the fault. Checks the failover steps in order (health
-  // probes, verdict, DNS change) and reports the first that did not happen.
+  // Explains why requests kept failing until the fault ended. Checks the failover steps in order: health
+  // probes, health verdict, DNS change. Returns the first step that did not happen as the cause.
   FailureCause no_failover() const {
     if (!setup_.has_health && affects_region_edges(evidence_.fault) && !evidence_.fails_elsewhere) {
       return {"no health checks", "The configuration has no `health` block, so nobody probed " + name_ + ".",

@@ -15,8 +15,8 @@ namespace meridian::drill {
 
 struct LabDeployment;
 
-// The observations on which a diagnosis is based. Times are relative to the start of the fault. Unless stated
-// otherwise, "clients" are those that honour the DNS TTL.
+// The measurements from a failure drill that diagnose_failures() uses. Times are relative to the start of the
+// fault. Unless a field says otherwise, it covers only the clients that honour the DNS TTL.
 struct FaultEvidence {
   Fault fault = Fault::kKill;
   std::string region;
@@ -26,14 +26,16 @@ struct FaultEvidence {
   std::int64_t limit_us = 0;
   bool had_clients = true;  // true if the region served at least one client before the fault
 
-  double affected_share = 0;         // fraction of all users who saw failures
+  double affected_share = 0;         // fraction of the users whose requests failed, from 0 to 1
   std::int64_t last_failure_us = 0;  // time of the last failed request; 0 if none failed
   bool has_recovered = true;         // true if requests stopped failing before the fault ended
 
   // Time of the last failed request among clients that ignore the DNS TTL.
   std::int64_t stale_last_failure_us = 0;
-  // `last_outcome` and `fails_elsewhere` describe only the last few seconds in which requests failed.
-  RequestOutcome last_outcome = RequestOutcome::kGood;  // the most frequent kind of failure
+  // The next two fields are computed only from the failed requests in the last few seconds before the last
+  // failure.
+  // The most frequent outcome among the last failed requests.
+  RequestOutcome last_outcome = RequestOutcome::kGood;
   bool fails_elsewhere = false;  // true if most failed requests went to regions without the fault
 
   // Time of the first health verdict on the region or one of its addresses.

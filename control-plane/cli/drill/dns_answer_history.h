@@ -49,16 +49,16 @@ class DnsAnswerHistory {
 // The addresses that one connection tries, in order.
 struct ConnectionAddressList {
   std::vector<SocketAddress> addresses;
-  // The drilled region (the one with the fault) if any address of the DNS answer is in it; otherwise the
-  // region of the first address.
+  // The region to which the DNS answer counts as pointing. This is the faulty region if any address of the
+  // answer is in it, and otherwise the region of the first address.
   std::uint16_t region = kNoRegion;
   bool is_single_region = true;
 };
-// Selects the addresses of a DNS answer that one connection tries. The first is chosen round-robin, at index
-// `turn`. The fallbacks are the addresses in other regions (`serve_from.next`).
+// Selects the addresses of a DNS answer that one connection tries. The first address is chosen round-robin,
+// at index `turn`. It is followed by the addresses in other regions, as fallbacks (see `serve_from.next`).
 //
-// Other addresses in the first region are left out, so that a dead edge shows up as failed connections
-// instead of being hidden by a retry. `port` is used for edges that have no port in the topology.
+// Other addresses in the first address's region are left out, so that a retry cannot hide a dead edge. `port`
+// is used for edges that have no port in the topology.
 ConnectionAddressList select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
                                              const DrillTopology& world, std::size_t drilled_region,
                                              std::uint16_t port);

@@ -15,8 +15,9 @@ namespace meridian::drill {
 // server while another still answers. Used only on its event loop's thread.
 class DnsAnswerPoller {
  public:
-  // Each poll queries the next DNS server in turn. The interval does not divide one second evenly. Otherwise
-  // the clients' periodic requests could always coincide with the same server's answer.
+  // Interval between DNS queries, which go to the DNS servers in turn. It deliberately does not divide one
+  // second evenly. Otherwise the simulated clients' periodic requests could always see the same server's
+  // answer.
   static constexpr std::int64_t kPollIntervalMs = 130;
 
   using Channels = std::vector<std::unique_ptr<DnsChannel>>;

@@ -41,13 +41,15 @@ class DrainLease {
   const std::string region_;
   ControlPlaneClient& fleet_;
   const std::function<void(const std::string&)> on_refusal_;
-  // Sequence number of the drain's latest log entry, like `seq_`, but used on the ControlPlaneClient's
-  // thread. Requests run there in order, so the request from end() sees the number even if the start request
-  // was still in flight when end() was called.
+  // A copy of `seq_` for use on the ControlPlaneClient's worker thread. That thread runs API requests in
+  // order. So the request that ends the drain sees the drain's sequence number, even if end() was called
+  // while the request that starts the drain was in flight.
   const std::shared_ptr<std::uint64_t> held_ = std::make_shared<std::uint64_t>(0);
   std::uint64_t seq_ = 0;
-  std::int64_t until_ms_ = 0;   // planned end of the drain, on the loop's clock
-  std::int64_t expiry_ms_ = 0;  // latest expiry of the lease unless renewed; 0 if there is no lease
+  std::int64_t until_ms_ = 0;  // planned end of the drain, on the loop's clock
+
+  // Time by which the lease will have expired unless renewed; 0 if there is no lease.
+  std::int64_t expiry_ms_ = 0;
   Done ended_;
   Timer renew_, retry_;
 };

@@ -41,8 +41,9 @@ std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<DrillReg
   const auto region = std::find_if(statuses.begin(), statuses.end(),
                                    [&](const DrillRegionStatus& each) { return each.name == region_; });
   const std::uint64_t seq = region == statuses.end() ? 0 : region->drain_seq;
-  // API responses arrive in request order, so `lease_` already knows the sequence number of any drain of ours
-  // that this poll shows. A higher number means that someone else started the drain.
+  // A drain with a higher sequence number than our lease's was started by someone else. It cannot be our own:
+  // API responses arrive in request order, so `lease_` already knows of any drain of ours that this poll
+  // shows.
   if (seq > lease_.drain_log_seq())
     return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";
   // Tolerate one poll that shows no drain: the polled control node may lag behind the node that accepted the

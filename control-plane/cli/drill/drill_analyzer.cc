@@ -54,7 +54,8 @@ double overlap(std::int64_t from_us, std::int64_t to_us, const Span& span) {
   return common_us <= 0 ? 0 : static_cast<double>(common_us) / static_cast<double>(to_us - from_us);
 }
 
-// The requests to all origins within a time span, and the seconds that were measured.
+// The total number of requests that the origins received within a time span, and the duration over which they
+// were counted.
 struct OriginLoad {
   double requests = 0;
   double seconds = 0;
@@ -81,7 +82,7 @@ OriginLoad origin_load(const DrillMeasurements& record, const Span& span) {
 
 struct Outages {
   std::int64_t total_us = 0;
-  double failed_share = 0;  // fraction of the requests during the outages that failed
+  double failed_share = 0;  // fraction of the total outage time in which requests failed
 };
 // Sums up one client's outages. `samples` must be ordered by time.
 Outages sum_outages(const DrillMeasurements& record, const std::vector<RequestSample>& samples) {
@@ -179,7 +180,8 @@ UserOutageStats DrillAnalyzer::user_impact(const std::function<bool(std::size_t 
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
     if (include(client)) ++clients_in[record_.clients[client].place];
   }
-  std::vector<std::pair<std::int64_t, double>> hurt;  // pairs of outage duration and weight
+  // For each affected client, its total outage time in microseconds and its weight.
+  std::vector<std::pair<std::int64_t, double>> hurt;
   double all_weight = 0;
   double hurt_weight = 0;
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
@@ -253,7 +255,7 @@ std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_be
     ++steps[at].answers;
     steps[at].hits += sample.is_hit ? 1 : 0;
   }
-  std::size_t cold = 0;  // seconds from the fault to the end of the last second with a reduced hit ratio
+  std::size_t cold = 0;  // seconds from the start of the fault until the hit ratio recovered
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const double share = static_cast<double>(steps[i].hits) / static_cast<double>(steps[i].answers);
     if (steps[i].answers >= kMinAnswers && share < share_before - kAsGoodAs) cold = i + 1;

@@ -29,8 +29,8 @@ struct LatencyPercentiles {
 // A client's outage lasts from the first to the last failure of a series. Successes in between do not end the
 // outage; they occur, for example, when only one of several edges is dead.
 struct UserOutageStats {
-  // Fraction of all users affected, from 0 to 1. Each client is weighted by the fraction of its requests that
-  // failed during its outages.
+  // Fraction of all users affected, from 0 to 1. A client counts only partly if some requests succeeded
+  // during its outages: it is weighted by the fraction that failed.
   double users = 0;
   // Median and maximum total outage time per user, among the users who had an outage.
   std::int64_t median_us = 0;
@@ -45,14 +45,15 @@ struct ClientImpactStats {
   std::uint64_t requests = 0;  // number of requests since the fault began, counted once per client
   std::array<std::uint64_t, kRequestOutcomes.size()> outcome_counts{};  // request counts by outcome
 
-  // The longest time that any client went without a successful response after the fault began: from a failed
-  // request to the next success. The resolution is the request interval.
+  // The longest outage of any client after the fault began, measured from a failed request to the next
+  // success. Accurate to one request interval.
   std::int64_t blackout_us = 0;
   std::size_t longest = 0;  // index of the client with the longest blackout
   std::array<LatencyPercentiles, kPhases> latency;
-  // `moved` counts the clients that switched to a region that had not served them before the fault.
-  // `moved_without_need` counts the moved clients that had not been using the faulty region, and so could
-  // have stayed.
+  // `moved` is the number of clients that switched to a region that had not served them before the fault.
+  //
+  // `moved_without_need` is the number of those clients that had not been using the faulty region, and so did
+  // not need to switch.
   std::size_t moved = 0;
   std::size_t moved_without_need = 0;
 
@@ -78,8 +79,8 @@ struct CacheEffectiveness {
 
   // Total request rate of all origins, per drill phase.
   std::array<std::optional<double>, kPhases> origin_requests_per_s;
-  // Time from the fault until the hit ratio recovered for good. 0 if it never fell; nullopt if it did not
-  // recover or is unknown.
+  // Time from the start of the fault until the cache hit ratio recovered and stayed recovered. 0 if it never
+  // fell; nullopt if it did not recover or is unknown.
   std::optional<std::int64_t> warm_after_us;
   // Origin request rate during or after the fault, whichever is higher, as a multiple of the rate before it.
   std::optional<double> origin_factor;
@@ -93,7 +94,7 @@ class DrillAnalyzer {
   const DrillMeasurements& measurements() const { return record_; }
   // Returns a client's samples in order of their scheduled time.
   const std::vector<RequestSample>& client_samples(std::size_t client) const { return by_client_[client]; }
-  // Returns true if the faulty region served this client before the fault.
+  // Returns true if the region with the injected fault served this client before the fault began.
   bool was_served_by_faulty_region(std::size_t client) const;
   // Computes the statistics of the clients for which `include` returns true.
   ClientImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;

@@ -26,8 +26,8 @@ struct DrillRegion {
   std::string name;
   std::string network;  // path of the network namespace file; empty means this process's namespace
   std::vector<DrillEdge> edges;
-  // `capacity` is the region's capacity (0 if unknown). `expected` is its expected load while the drilled
-  // region is drained. Both are in requests/s, and set only for production fleets.
+  // `capacity` is the load that this region can serve, or 0 if unknown. `expected` is this region's predicted
+  // load while the drill drains a region. Both are in requests/s, and are set only for real fleets, not labs.
   double capacity = 0;
   double expected = 0;
 };
@@ -80,8 +80,8 @@ struct DrillTopology {
   std::optional<std::size_t> find_region(std::string_view name) const;
   // Returns the index of the region that contains the named edge, or nullopt.
   std::optional<std::size_t> find_region_index_by_edge(std::string_view name) const;
-  // The region and port of an edge. find_edge_by_ip() looks them up by IP address, and returns nullopt if no
-  // region or several regions have that address.
+  // The region index and port of an edge, as returned by find_edge_by_ip(). That function returns nullopt
+  // unless exactly one region has an edge with the IP address.
   struct EdgeEndpoint {
     std::size_t region;
     std::uint16_t port;

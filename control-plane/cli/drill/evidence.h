@@ -7,8 +7,8 @@
 
 namespace meridian::drill {
 
-// Extracts the evidence for a diagnosis from a drill's samples and timeline. The fault must have begun. The
-// caller must fill in `limit_us`, `hurt_share` and `verdict` of the result.
+// Extracts the evidence for a diagnosis from a drill's request samples and timeline. The fault must have
+// begun. The caller must fill in the result's `limit_us`, `affected_share` and `verdict`.
 FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasurements& record,
                                const std::vector<TimelineEvent>& events);
 

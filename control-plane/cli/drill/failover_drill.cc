@@ -101,7 +101,8 @@ Result<void> FailoverDrill::run() {
   return result_;
 }
 
-// Returns why the baseline before the fault is unfit for a drill, or "" if it is fine.
+// Checks the requests sent before the fault. Returns why the drill cannot proceed, such as too many failures,
+// or "" if it can.
 std::string FailoverDrill::why_unready_for_fault() const {
   constexpr std::size_t kOneOf = 20;
   std::vector<std::size_t> good(options_.load.topology->places.size());
@@ -191,8 +192,8 @@ void FailoverDrill::end_fault() {
   options_.fault_injector->end([this](const Result<void>& ended) {
     is_healing_ = false;
     if (ended) {
-      // Log that the region is free of the fault, unless the fault was a drain. After a drain, clients return
-      // to the region only gradually, so there is no single moment of recovery.
+      // Add a timeline event for the end of the fault, unless the fault was a drain. After a drain, clients
+      // return to the region only gradually, so there is no single moment of recovery.
       if (options_.fault != Fault::kDrain) add_timeline_event("heal", region_ + " is free of the fault");
     } else {
       notes_.push_back("Ending the fault failed: " + ended.error().context);
@@ -243,7 +244,7 @@ void FailoverDrill::on_progress_tick() {
 // samples accumulate, so it is rate-limited. Otherwise it could keep this event loop from renewing the
 // DrainLease that keeps the region drained.
 void FailoverDrill::stop_if_impact_exceeds_budget() {
-  // Pause between budget checks, as a multiple of the time that one check takes.
+  // After each check of the impact limits, wait this many times as long as the check took.
   constexpr std::int64_t kPause = 20;
   // Minimum window for the error rate, so that one early failure does not exceed the budget.
   constexpr std::int64_t kMinUs = 60 * kSecondUs;

@@ -37,7 +37,7 @@ struct DrillRegionStatus {
   std::string name;
   std::string state;  // health state: "up", "ill", "dead" or "unknown"
 
-  // Name of a region whose probes cannot reach region `name`; "" if there is none.
+  // Name of another region whose health probes cannot reach this region; "" if there is none.
   std::string unreachable_from;
 
   // Sequence number of the log entry that drains the region; 0 if it is not draining.
@@ -56,10 +56,10 @@ std::string why_drain_is_unsafe(const std::vector<DrillRegionStatus>& statuses, 
 // Starts or extends a region's drain, to last `for_ms` from now. Returns the log entry's number.
 [[nodiscard]] Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api,
                                                           const std::string& region, std::int64_t for_ms);
-// end_drain() ends the drain that start_or_extend_drain() recorded in log entry `seq`. It leaves a later
-// drain by someone else in place.
+// end_drain() ends the region's drain. `seq` is the log sequence number that start_or_extend_drain()
+// returned. A drain with a higher number was started by someone else and is left in place.
 //
-// Pass kAnySeq as `seq` if the entry's number is unknown; any drain of the region is then ended.
+// Pass kAnySeq if the number is unknown; any drain of the region is then ended.
 inline constexpr std::uint64_t kAnySeq = UINT64_MAX;
 [[nodiscard]] Result<void> end_drain(const ApiRequestFn& call_api, const std::string& region,
                                      std::uint64_t seq);

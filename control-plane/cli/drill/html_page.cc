@@ -67,7 +67,7 @@ std::string table_cell(const ReportTable& table, std::size_t column, const Repor
   if (table.right_aligned[column]) {
     html += " right";
   } else if (column + 1 == table.right_aligned.size()) {
-    html += " text";  // the last text column takes the remaining width
+    html += " text";  // CSS class that gives the last column, if it is text, the remaining width
   }
   if (!table.columns.empty()) html += "\" data-head=\"" + escape_html(table.columns[column]);
   return html + "\">" + with_code(escape_html(cell.text)) + "</td>";

@@ -20,7 +20,7 @@ std::string render_section(std::string_view heading, std::string_view content_ht
 // Renders a table as a section, or "" if it has no rows. On narrow screens each row becomes a block of
 // labelled cells.
 std::string render_section(const ReportTable& table);
-// Renders a bulleted list as a section, or "" if there are no lines.
+// Renders `lines` as an HTML section with a bulleted list. Returns "" if `lines` is empty.
 std::string render_list(std::string_view heading, const std::vector<std::string>& lines);
 
 struct KeyFigureTile {

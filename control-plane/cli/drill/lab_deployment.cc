@@ -28,8 +28,8 @@ std::vector<double> planned_loads(const planning::SteeringMap& map, const planni
 }
 
 double excess_without(std::size_t dead, const planning::SteeringMap& map, planning::SteeringSnapshot now) {
-  // Tolerate 1 % of overload. Steering assigns a geographic area's traffic in units of one percent, so
-  // rounding may overfill a region.
+  // Tolerate an overload of 1 %. Steering splits each geographic area's traffic in steps of one percent, so
+  // rounding alone may put a region slightly over its capacity.
   constexpr double kRounding = 1.01;
   now.regions[dead].health = wire::RegionHealthState::kDead;
   const planning::SteeringMap after =
@@ -103,8 +103,9 @@ LabDeployment::Region region_setup(const wire::Json& world, const wire::Json& js
   const bool has_surviving_name_server = std::any_of(servers.begin(), servers.end(), [&](const auto& each) {
     return json_field_text(&each, "region") != region.name;
   });
-  // The lab's fault list omits drain, flap and dns-restart, because FaultInjector implements them. For these
-  // three, check their prerequisites instead.
+  // Collect the faults that can be injected in this region. The lab lists the faults that it supports, except
+  // drain, flap and dns-restart, which FaultInjector implements. For these three, check their prerequisites
+  // instead.
   for (const Fault fault : kFaults) {
     const bool is_possible = fault == Fault::kDrain        ? !json_field_text(&world, "login").empty()
                              : fault == Fault::kFlap       ? is_listed(Fault::kPartition)
@@ -180,7 +181,8 @@ std::int64_t max_failover_time_ms(const LabDeployment& setup, Fault fault, std::
   switch (fault) {
     case Fault::kBrownout:
       return limit_ms + steps_ms;
-    // Allow one more down/up cycle for detection; the region may also count only as degraded.
+    // A flapping region may take one more down/up cycle to detect. It may also be rated only as degraded, in
+    // which case its clients move in steps.
     case Fault::kFlap:
       return limit_ms + 2 * FaultInjector::kFlapMs + steps_ms;
     case Fault::kOriginCut:

@@ -11,8 +11,8 @@
 
 namespace meridian::drill {
 
-// The properties of a lab's fleet that decide whether it survives a fault: what runs where, and the settings
-// of the drilled site.
+// Describes the fleet that runs in a lab: which servers run in each region, and the settings of the site
+// under test. These decide whether the fleet survives a fault.
 struct LabDeployment {
   struct Region {
     std::string name;
@@ -22,8 +22,8 @@ struct LabDeployment {
     bool has_name_server = false;
     std::vector<SocketAddress> anycast = {};  // addresses that the region's first edge announces by BGP
 
-    // `load` is the traffic that steering plans for this region. `excess` is the traffic that the other
-    // regions would have no capacity for if this region died. Both are in requests/s.
+    // `load` is the traffic that steering assigns to this region. `excess` is the traffic by which the other
+    // regions would exceed their capacity if this region failed. Both are in requests/s.
     double load = 0;
     double excess = 0;
   };
@@ -35,7 +35,7 @@ struct LabDeployment {
 
   std::vector<Region> regions;
   std::vector<Origin> origins;
-  bool has_outside_name_server = false;  // true if a name server runs in a location without edges
+  bool has_outside_name_server = false;  // true if a DNS name server runs outside all regions that have edges
   std::string site;
   std::string shield;  // name of the shield region; "" if there is none
   std::size_t sites = 1;

@@ -18,7 +18,7 @@ inline constexpr DrillSchedule kLabSchedule = {15'000, 60'000, 30'000, 10};
 inline constexpr DrillSchedule kFleetSchedule = {30'000, 600'000, 60'000, 5};
 inline constexpr std::uint64_t kMaxFleetRate = 20;
 
-// The meridian-lab options for a lab that the drill starts itself.
+// The command-line options for meridian-lab, used when the drill starts its own lab process.
 struct LabOptions {
   std::string world, fleet, site;
   std::vector<std::string> origins, geo_files;
@@ -40,13 +40,13 @@ struct DrillOptions {
   std::int64_t timeout_ms = 3000;
   std::vector<std::string> paths;  // request paths; if empty, the lab's generated objects or "/"
   std::string json_file, html_file, budget_file;
-  std::string log_file;  // an access log whose traffic the clients replay in a lab
+  std::string log_file;  // path of an access log whose requests the simulated clients replay; labs only
 
   // Options for a real fleet.
   std::string url;                        // site to request, such as "https://shop.example.com"
   std::vector<std::string> name_servers;  // DNS servers for the clients; if empty, this machine's
   bool is_confirmed = false;
-  // Options of `drill all`.
+  // Options of the command `meridian drill all`, which tries every possible fault.
   bool runs_all_faults = false;
   bool only_lists = false;
   std::vector<std::string> only, skip;

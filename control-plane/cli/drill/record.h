@@ -52,7 +52,7 @@ struct SimulatedClient {
   double cache_phase = 0;
   std::int64_t min_ttl_ms = 0;  // the resolver caches answers at least this long, regardless of their TTL
 
-  // Share of all users at the client's location, as a relative weight; see ClientLocation.
+  // The share of all users that are at this client's location, as a relative weight; see ClientLocation.
   std::uint64_t share = 1;
 
   bool honours_ttl() const { return kind != ClientKind::kStaleDns && min_ttl_ms == 0; }

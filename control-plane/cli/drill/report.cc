@@ -94,8 +94,8 @@ std::vector<ServingRegionInterval> find_serving_intervals(const DrillAnalyzer& a
                                                           const std::vector<std::size_t>& cohort) {
   constexpr std::int64_t kSteps = 120;
   const DrillMeasurements& record = analyzer.measurements();
-  // Make each chart step span several requests, so that round-robin over a dead and a live address shows as a
-  // failure share rather than as stripes.
+  // Make each time step of the chart span several requests. A client that alternates between a dead and a
+  // live address then shows a steady failure rate rather than stripes.
   const std::int64_t step_us = std::max(record.end_us / kSteps, 4 * record.interval_us);
   struct Step {
     std::size_t requests = 0;
@@ -152,7 +152,7 @@ std::vector<std::vector<std::size_t>> group_into_cohorts(const std::vector<Simul
 
 UserOutageStats harm_within_ttl(const DrillAnalyzer& analyzer) {
   const std::vector<SimulatedClient>& clients = analyzer.measurements().clients;
-  std::set<std::size_t> places;  // places that have clients that honour the TTL
+  std::set<std::size_t> places;  // locations where at least one client honours the DNS TTL
   for (const SimulatedClient& client : clients) {
     if (client.honours_ttl()) places.insert(client.place);
   }
@@ -239,8 +239,8 @@ DrillReportData make_drill_report(const DrillTopology& world, const DrillMeasure
         "within one `ttl`. A longer --for shows more.");
   }
   if (inputs.budget) report.budget_checks = check_budget(*inputs.budget, analyzer);
-  // If an exceeded budget limit stopped the drill early, report that result, even if the final statistics are
-  // within the limit.
+  // If the drill was stopped early because it exceeded a budget limit, report that limit as exceeded, even if
+  // the final statistics are within it.
   for (DrillLimitResult& finding : report.budget_checks) {
     if (inputs.exceeded_limit && inputs.exceeded_limit->limit_key == finding.limit_key)
       finding = *inputs.exceeded_limit;

@@ -19,7 +19,8 @@ struct TimelineEvent {
   std::int64_t at_us = 0;  // time since the drill began
   std::string what;        // category: "fault", "health", "verdict", "map", "DNS" or "users"
   std::string text;
-  // Uncertainty of `at_us`: how much earlier the event may have happened; 0 means less than 0.1 s.
+  // Measurement uncertainty: the event may have happened up to this long before `at_us`. 0 means that the
+  // uncertainty is below 0.1 s.
   std::int64_t resolution_us = 0;
 };
 
@@ -48,15 +49,17 @@ struct DrillReportData {
   bool is_lab = true;
   std::int64_t began_ms = 0;  // start of the drill, in Unix milliseconds
   ClientImpactStats all;
-  // The impact on users whose resolvers and apps honour the DNS TTL. Clients that ignore the TTL are left
-  // out, because DNS failover cannot help them. If no client at a location honours the TTL, all its clients
-  // except kStaleDns ones are counted. `all.harm` covers every client.
+  // The impact on users whose resolvers and apps honour the DNS TTL. Other clients are left out, because DNS
+  // failover cannot help them; `all.harm` includes them.
+  //
+  // Exception: if no client at a location honours the TTL, all clients there except kStaleDns ones are
+  // counted.
   UserOutageStats harm;
   std::size_t affected = 0;           // number of clients that the faulty region served before the fault
   std::vector<ClientImpactRow> rows;  // impact per client location and kind, ordered by location
 
-  // Groups of clients with the same place, kind and resolver, which differ only in address family and cache
-  // phase.
+  // Groups of client indexes. The clients of a group have the same location, ClientKind and DNS resolver.
+  // They differ only in address family and SimulatedClient::cache_phase.
   std::vector<std::vector<std::size_t>> cohorts;
   // For each entry of `cohorts`, the regions that served it over time.
   std::vector<std::vector<ServingRegionInterval>> serving_intervals;

@@ -70,8 +70,8 @@ class SimulatedClientGroup::Connection final : private Resolver {
   };
 
   // Resolves the host from the recorded DNS answers, without a real query. The simulated clients that share
-  // this connection may have different answers cached. Those that differ from the first client are moved to a
-  // new Connection.
+  // this connection may have different answers cached. Clients whose answer differs from the first client's
+  // are moved to a new Connection.
   std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port,
                                           Resolver::Done done) override {
     const std::int64_t now_us = caller_.now_us();

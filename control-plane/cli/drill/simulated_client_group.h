@@ -24,10 +24,11 @@ struct TrafficSettings {
 
   // The request targets for each client location, used round-robin.
   std::vector<std::vector<RequestTarget>> targets;
-  std::vector<SocketAddress> anycast;  // addresses that clients use in addition to those from DNS
-  std::int64_t began_ns = 0;           // start of the drill, on the monotonic clock
-  std::int64_t warm_us = 0;            // end of the warm-up, relative to the start of the drill
-  std::int64_t interval_us = 0;        // time between two requests of one client
+  // Anycast addresses, which clients use in addition to the addresses in DNS answers.
+  std::vector<SocketAddress> anycast;
+  std::int64_t began_ns = 0;     // start of the drill, on the monotonic clock
+  std::int64_t warm_us = 0;      // end of the warm-up, relative to the start of the drill
+  std::int64_t interval_us = 0;  // time between two requests of one client
   std::int64_t timeout_ms = 0;
 };
 
@@ -59,8 +60,9 @@ class SimulatedClientGroup {
     SimulatedClient client;
     std::vector<std::size_t> cursors;  // this client's read position in each site's DNS answer history
   };
-  // The connections for one site and slot of `groups_`. Each request for that slot is sent on all of them.
-  // Every simulated client is assigned to exactly one, and clients with the same DNS answer can share it.
+  // The connections of one entry of `groups_`. Each simulated client is assigned to exactly one of them, and
+  // clients with the same DNS answer can share one. A request for the entry is sent on every connection in
+  // the list.
   using ConnectionGroup = std::list<Connection>;
 
   std::int64_t now_us() const;

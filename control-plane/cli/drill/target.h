@@ -12,7 +12,7 @@ struct RequestTarget {
   std::size_t site = 0;  // index into TrafficSettings::servers
   std::string method = "GET";
   std::string fields = {};                  // extra request header lines, each ending in CRLF
-  std::vector<int> expected_statuses = {};  // 4xx statuses that do not count as failures
+  std::vector<int> expected_statuses = {};  // 4xx response statuses that count as success for this request
 
   bool operator==(const RequestTarget&) const = default;
 };

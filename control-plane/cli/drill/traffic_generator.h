@@ -43,8 +43,8 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
 
   const TrafficSettings& load_;
   const Handlers handlers_;
-  // DNS client connections for each resolver. Those under the key nullptr query the name servers of the lab
-  // (the simulated fleet) directly.
+  // DNS channels for each resolver. The nullptr key holds the channels that bypass resolvers and query the
+  // lab's name servers directly.
   std::map<const ClientDnsResolver*, DnsAnswerPoller::Channels> channels_;
   std::map<std::tuple<const ClientDnsResolver*, bool, std::string>, DnsAnswerPoller>
       pollers_;  // DNS pollers, keyed by resolver, IPv6 flag and host name

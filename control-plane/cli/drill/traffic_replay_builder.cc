@@ -53,8 +53,8 @@ void TrafficReplayBuilder::add_logged_request(const LoggedRequest& request,
     errors.push_back(request.status);
 }
 
-// Returns the most requested hosts. Hosts that match no lab site are included only if the log has no other
-// hosts.
+// Returns the most requested hosts. Hosts that match no site of the lab are skipped, unless none of the hosts
+// matches a site.
 std::vector<TrafficReplayBuilder::Host> TrafficReplayBuilder::popular_hosts() const {
   std::map<Host, double> requests;
   for (const auto& [key, object] : objects_) {

@@ -7,8 +7,8 @@
 namespace meridian::control::steering {
 namespace {
 
-// Each distinct `serve_from` restriction in the configuration needs its own class in the steering map, as do
-// unrestricted sites. Check that the map has enough classes.
+// The steering map needs one site class for each distinct `serve_from` restriction, and one for unrestricted
+// sites. Check that it can hold as many as a configuration may have.
 static_assert(config::kMaxRegionConstraints <= meridian::steering::kMaxClasses);
 
 std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {

@@ -34,7 +34,8 @@ bool protects_variant(const config::RuleConfig* rule) {
   return rule != nullptr && (!rule->when.headers.empty() || !rule->when.cookies.empty());
 }
 
-// Keeps the JWT in the forwarded request, even if another access requirement has marked it for removal.
+// Keeps the JWT in the request to the origin, by taking its header, query parameter and cookie off the
+// removal lists in `admission`.
 void keep_token_in_request(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
                            AuthenticationResult& admission) {
   if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())

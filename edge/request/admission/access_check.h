@@ -20,8 +20,10 @@
 namespace meridian::edge {
 
 // Checks whether a request meets the access requirements of the site and its rules, and strips the
-// credentials from it (docs/serve/access.md). Checks addresses first, then signatures and tokens, and
-// passwords last. This way a client that fails an earlier check gets no password prompt and costs no hashing.
+// credentials from the request (docs/serve/access.md).
+//
+// Checks the client's address first, then signatures and tokens, and passwords last. A client that fails an
+// earlier check thus gets no password prompt, and no password is hashed.
 class AccessCheck {
  public:
   AccessCheck(LoopContext& context, RequestState& request_state, Rejection& refusal, RequesterInfo& caller,

@@ -36,8 +36,8 @@ std::string_view redirect_target_region(const RegionSteeringState& now, const co
   if (edge.region.empty()) return {};
   steering::RegionConstraint constraint;
   if (site.serve_from) constraint = {site.serve_from->regions, site.serve_from->countries};
-  // Check each candidate region against this edge's configuration, because the steering map may come from
-  // another version of it.
+  // Check each candidate region against this edge's configuration. The steering map may have been built from
+  // a different configuration version.
   const auto may_serve = [&](std::string_view region) {
     const auto known = edge.fleet_regions.find(region);
     return known != edge.fleet_regions.end() && constraint.allows(region, known->second) &&

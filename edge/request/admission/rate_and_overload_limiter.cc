@@ -91,8 +91,8 @@ void RateAndOverloadLimiter::reject_as_overloaded() {
                                                      "the edge is overloaded; try again later"});
 }
 
-// Returns the normalized path for a rate limit key. Equivalent paths share one counter, and all ambiguous
-// paths share another.
+// Returns the normalized path to use in a rate limit key, so that equivalent paths share one counter. All
+// ambiguous paths map to "/..", and so share one counter too.
 std::string_view RateAndOverloadLimiter::rate_limit_path(const limits::RateLimit& limit) {
   const std::string_view target = request_state_.head().path;
   if (!target.starts_with('/')) return {};

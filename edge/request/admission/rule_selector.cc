@@ -9,8 +9,8 @@ namespace meridian::edge {
 
 Step RuleSelector::apply_matching_rules() {
   std::string_view target = request_state_.head().path;
-  // Rules match on the path only, so cut off the query before normalizing the URL. It may hold a long
-  // signature that will not be part of the cache key.
+  // Strip the query before normalizing the URL, because rules match only the path. On a site with access
+  // control, the query may hold a long signature that will not be part of the cache key.
   if (request_state_.site->access) target = target.substr(0, target.find('?'));
   std::string_view path = target;  // remains "*" for an OPTIONS request with that target
   const bool has_path = target.starts_with('/');
@@ -68,8 +68,8 @@ std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) 
   }
   bool differs = rules.find_rate_limits(readings_.interpreted_paths(), *this, match_, limiting_, found_);
   if (!is_clear) {
-    // Also apply the rate limits for the path as sent, with its ".." segments. Some origins route
-    // "/login/../x" to "/login" and pass the rest as CGI path info.
+    // The path has ".." segments. Also apply the rate limits of the unresolved path, because some origins
+    // route "/login/../x" to "/login" and pass the rest as CGI path info.
     readings_.compute_for_path(path);
     differs =
         rules.append_matching_rate_limits(readings_.interpreted_paths(), *this, limiting_, found_) || differs;

@@ -68,8 +68,9 @@ Step TlsRequirementChecker::redirect_to_https() {
   return response_.send_redirect(308, location);
 }
 
-// Returns ":port" for the HTTPS redirect, or "" for 443. Uses the edge's own TLS port only if the request's
-// Host has a port and no proxy is in between.
+// Returns the port suffix for the HTTPS redirect, such as ":8443", or "" for port 443. Uses the site's
+// `https.port` if set. Otherwise uses the edge's own TLS port, but only if the request's Host has a port
+// (`names_port`) and no trusted proxy sent the request.
 std::string TlsRequirementChecker::https_redirect_port_suffix(bool names_port) const {
   constexpr unsigned kUsual = 443;
   unsigned port = request_state_.site->config.https.port;
@@ -129,9 +130,11 @@ std::optional<http::BadMessageReason> TlsRequirementChecker::verify_client_certi
   if (verdict == Verdict::kNotRequested) {
     std::string host;
     http::extract_host(caller_.authority(), host);
-    // The handshake did not request a certificate for this site. Require a new connection if the SNI names
-    // another host, or if a reload has made the certificate mandatory. A client without SNI gains nothing by
-    // reconnecting: the handshake cannot identify the site, so it again requests no certificate.
+    // The TLS handshake did not request a client certificate for this site. Make the client reconnect in two
+    // cases:
+    // - The SNI names another host.
+    // - A reload has made the certificate mandatory since the handshake.
+    // A client without SNI is not asked to reconnect: a new handshake could not identify the site either.
     const bool is_own = host == tls->server_name;
     const bool needs_new = tls->client_certificate == nullptr && !is_optional;
     if (!tls->server_name.empty() && (!is_own || needs_new))

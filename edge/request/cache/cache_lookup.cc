@@ -30,9 +30,10 @@ std::string_view find_header_value(std::string_view lines, std::string_view name
 
 // Returns true if a response cached under an unnormalized URL may have been invalidated.
 //
-// An unsafe request such as POST removes only the entries for its own URL and the normalized URL (RFC 9111
-// section 4.4). Entries for other spellings remain, so they are checked here. Invalidations before the edge's
-// start are unknown, so older responses count as invalidated.
+// An unsafe request such as POST removes only the responses for its own spelling of the URL and for the
+// normalized URL (RFC 9111 section 4.4). Responses for other spellings stay cached, so they are checked here.
+//
+// A response older than the edge's start counts as invalidated, because earlier invalidations are unknown.
 bool CacheLookup::is_invalidated(const Object& object) const {
   if (request_state_.key.key_with_raw_target.empty()) return false;
   if (object.meta().response_time_s < context_.start_time_s()) return true;
@@ -40,10 +41,11 @@ bool CacheLookup::is_invalidated(const Object& object) const {
          context_.store().was_invalidated(object);
 }
 
-// Returns true if the cached response may serve a cross-origin request. A response cached for a same-origin
-// request may lack Access-Control-Allow-Origin. It is used only once a fetch has shown that the origin omits
-// that header for cross-origin requests too. One such fetch decides for all URLs with the same directory and
-// file extension.
+// Returns true if the cached response may serve a cross-origin (CORS) request.
+//
+// A response cached for a same-origin request may lack Access-Control-Allow-Origin. It is usable only after a
+// fetch has shown that the origin omits that header for cross-origin requests too. That finding applies to
+// all URLs with the same directory and file extension.
 bool CacheLookup::is_valid_for_cors(const Object& object) const {
   if (variant_key_.find("\norigin") != std::string::npos) return true;
   const std::string_view permission =
@@ -142,8 +144,8 @@ bool CacheLookup::start_cold_lookup(Step next) {
   resume_step_ = Step::kWait;  // makes resume() a no-op if the lookup completes synchronously
   if (shared) {
     context_.release_cold_lookup(own);
-    // Another request is already reading this key from SSD or memcached, so wait for its result. Join as a
-    // leader, because followers are counted in the gauge of collapsed origin fetches.
+    // Another request is already reading this key from SSD or memcached, so wait for its result.
+    // join_as_leader() is used only to keep this request out of the gauge of collapsed origin fetches.
     if (shared_lookup_.join_as_leader(std::move(shared))) try_take_shared_lookup_result();
   } else {
     own_lookup_ = &own;

@@ -29,8 +29,8 @@ ResponseSender::Head response_head_from_fill(const FillHead& fill, bool is_leade
   ResponseSender::Head head;
   head.status = fill.status;
   head.phrase = fill.phrase;
-  // Followers do not get the headers meant only for the request that started the fetch (private="x",
-  // Set-Cookie).
+  // Only the request that started the fetch (the leader) gets all headers. Requests that joined it get the
+  // cacheable ones, which exclude private="x" fields and Set-Cookie.
   head.block = is_leader || fill.stored_block.empty() ? fill.block : fill.stored_block;
   head.response_time_s = fill.meta.response_time_s;
   head.age_s = fill.meta.initial_age_s;
@@ -120,8 +120,8 @@ Step CacheTransaction::look_up_partial_response() {
       reuse.can_serve_from_cache() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
   outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
-  // The cached 206 is stale but may be served. Refresh it in the background by refetching the range that this
-  // client requested, because no whole response is cached that could be revalidated.
+  // If the cached 206 is stale but may be served, refresh it in the background. This refetches the client's
+  // range, because no whole response is cached that could be revalidated.
   if (reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
     collapser_.refresh_in_background();
   stored_ = {part.object, part.purge_result, reuse, lookup_.tier_holding_body(*part.object)};
@@ -213,8 +213,9 @@ Step CacheTransaction::stream_from_fill() {
                                          fetched.is_cacheable);
   const ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
   if (request_state_.site->is_compression_enabled) return encoding_.set_fetched_response_to_encode(head);
-  // The request that started the fetch (the leader) skips Step::kBody while no body byte has arrived, because
-  // there is nothing to write yet; the first byte wakes it. Other requests always run that step.
+  // If this request started the fetch and no body byte has arrived, wait instead of running Step::kBody,
+  // which would have nothing to write. The first byte resumes the request. Requests that joined the fetch
+  // always run that step.
   const bool has_no_bytes =
       fill_.is_leader() && fill.current_status().body == BodyState::kStreaming && fill.body().size() == 0;
   fill_step_ = Step::kBody;
@@ -225,8 +226,8 @@ Step CacheTransaction::stream_from_fill() {
 Step CacheTransaction::select_content_encoding() {
   fill_step_ = Step::kEncode;
   const Step next = encoding_.run_encode_step();
-  // Send heartbeats while waiting for an encoded variant; otherwise a requesting edge would time out and try
-  // elsewhere.
+  // Send 102 heartbeats to a requesting peer edge while waiting for the encoded variant. The peer would
+  // otherwise time out and try another edge.
   if (next == Step::kWait && !fill_.is_subscribed()) peer_service_.start_heartbeats();
   return next;
 }

@@ -64,8 +64,9 @@ bool DictionaryLookup::search(std::string_view target, std::function<void()> don
   return false;
 }
 
-// Looks up the dictionary in RAM. Local copies of other edges' responses vary by Accept-Encoding and
-// Available-Dictionary. Both headers are removed for the lookup, so that it finds the uncompressed copy.
+// Looks up the uncompressed dictionary response in RAM. Accept-Encoding and Available-Dictionary are removed
+// for the lookup. Responses copied from other edges vary by those headers, so the lookup could otherwise find
+// a compressed variant.
 void DictionaryLookup::search_ram() {
   http::FieldList fields = request_state_.head().fields;
   fields.remove(http::FieldId::kAcceptEncoding);
@@ -82,7 +83,8 @@ void DictionaryLookup::set_dictionary_if_usable(Ref<const Object> object) {
       original_body_size(*object) > request_state_.edge_config().compression.max_body_bytes)
     return;
   if (context_.store().check_purges(*object).status == PurgeStatus::kHardPurged) return;
-  // A body stored in chunks on SSD cannot be used now; promote it to RAM for later clients.
+  // A dictionary must be in memory, so a body that is stored in chunks on SSD is unusable. Record a hit, to
+  // promote it to RAM for later clients.
   if (object->detached_body() != nullptr) return context_.store().record_hit_on_ssd_body(object);
   found_ = std::move(object);
 }

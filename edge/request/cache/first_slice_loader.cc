@@ -71,7 +71,8 @@ Step FirstSliceLoader::await_first_slice() {
     Error error = fill_.fill().error();
     fill_.leave();
     if (error.code == ErrorCode::kCancelled && lookup_.may_restart()) return Step::kRestart;
-    // Refetch with the client's own request, so that the client gets the origin's actual response.
+    // The slice fetch did not yield the requested range. Discard the cached response and forward the client's
+    // own request, so that the client gets the origin's actual response.
     if (error.code == ErrorCode::kCancelled || error.code == ErrorCode::kNotFound) return Step::kDiscard;
     const int status = http_status_for_error(error);
     return rejection_.reject(status, std::move(error));

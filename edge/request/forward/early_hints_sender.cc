@@ -68,8 +68,8 @@ std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_hint_learning
   EarlyHintsLearner::PageVisit visit;
   if (!set_page_id(visit)) return std::nullopt;
   visit.visitor = visitor_hash(caller_.client_socket_address());
-  // If the request bypasses the cache, any cookie may personalize the response: the origin then gets all
-  // cookies, including those that the cache ignores.
+  // Check whether the request may identify the user. If it bypasses the cache, every cookie counts, because
+  // the origin then also gets the cookies that the cache ignores.
   const http::FieldList& fields = request_state_.head().fields;
   const bool is_known = request_state_.bypasses_cache() ? http::may_be_personalized(fields, {})
                                                         : request_state_.may_be_user_specific();

@@ -5,16 +5,17 @@
 namespace meridian::edge {
 namespace {
 
-// Longest gRPC deadline that the edge enforces. Longer deadlines, which some clients send to mean "no
-// deadline", are only forwarded.
+// Longest gRPC deadline that the edge enforces. A longer deadline is forwarded to the origin but not enforced
+// here; some clients send one to mean "no deadline".
 constexpr std::int64_t kLongestDeadlineMs = std::int64_t{365} * 86'400'000;
 
 }  // namespace
 
 std::optional<upstream::GrpcCallOptions> begin_grpc_call(const RequestState& request_state) {
   if (!request_state.site->config.grpc || !http::is_grpc_call(request_state.head())) return std::nullopt;
-  // Set the client's body timeout to twice the origin stream's idle timeout, so that the latter expires
-  // first. Only the origin stream sees traffic in both directions, so only it can tell that the call is idle.
+  // Set the timeout for the client's request body to twice the idle timeout of the origin stream, so that the
+  // idle timeout expires first. Only the origin stream can tell that the call is idle, because it sees
+  // traffic in both directions.
   const std::int64_t idle_ms = request_state.site->config.upstream.grpc_idle_timeout_ms;
   request_state.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
   upstream::GrpcCallOptions call;

@@ -34,9 +34,11 @@ class RequestCollapser {
   // Returns the running fill with this key, or a new one. For a new one `joined` is false, and the caller
   // must start its fetch.
   std::shared_ptr<Fill> join_or_create_fill(const std::string& key, bool expects_shared, bool& joined);
-  // Like join_or_create_fill(), but for refetching the rest of a body after its readers were dropped as too
-  // slow. Readers share the refetch if they pass the same `name`, which consists of its start offset and the
-  // body's validator. This reader skips the first `from` bytes of the refetch.
+  // Like join_or_create_fill(), but for a refetch of the rest of a body, by readers that were dropped as too
+  // slow.
+  // - `name` consists of the refetch's start offset and the body's validator. Readers with the same name
+  //   share the refetch.
+  // - `from` is the offset within the refetch at which this reader starts.
   std::shared_ptr<Fill> join_or_create_remainder_fill(std::string_view name, std::uint64_t from,
                                                       bool& joined);
   // Returns a new fill that no other request can find.

@@ -20,9 +20,11 @@ bool has_private_head(const Fill& fill) {
          fill.head().status != 0 && !fill.head().is_cacheable;
 }
 
-// Returns true if the origin socket's descriptor number is so high that less than half of the descriptor
-// reserve remains. The rest must stay free for other requests. Listeners normally enforce the reserve when
-// they accept a connection, but an HTTP/2 WebSocket arrives on an existing one.
+// Returns true if less than half of the reserved file descriptors are still free, judging by the origin
+// socket's descriptor number. That half must stay free for other requests.
+//
+// Listeners normally enforce the reserve when they accept a connection, but an HTTP/2 WebSocket arrives on an
+// existing connection.
 bool uses_reserved_descriptor(const Stream& origin, double reserve_share) {
   return origin.fd() >= (descriptor_limit() - kDescriptorsForOperators) * (1 - reserve_share / 2);
 }
@@ -174,8 +176,8 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
   const bool has_body = request.has_body;
   plan.client_validates = !stored_ && is_hit_for_miss_ && request.skips_peers;
   request.call = begin_grpc_call(request_state_);
-  // An unsafe fetch continues after its client leaves, because its response may invalidate cached ones. A
-  // gRPC call invalidates nothing, so exempt it: it is then cancelled at once.
+  // A fetch marked `unsafe` continues after its client disconnects, because its response may invalidate
+  // cached responses. A gRPC call invalidates nothing, so it is not marked, and is cancelled at once.
   plan.unsafe = !http::is_safe_method(method) && !request.call;
   plan.tunnel = request_state_.bypass == http::MissReason::kUpgrade && request_state_.site->config.upgrade;
   CHECK(fill_.join_as_leader(fill));
@@ -193,8 +195,8 @@ Step RequestForwarder::await_response_head() {
   const Fill::Status view = fill_.fill_status();
   if (view.result == Fill::Result::kPending) return Step::kWait;
   const Fill& fill = fill_.fill();
-  // The response, the site or the request may allow stale-if-error (RFC 5861 section 4), so each reader of a
-  // fill decides for itself.
+  // If the fetch failed, each request that shares it decides separately whether to serve stale.
+  // stale-if-error (RFC 5861 section 4) can come from the request, as well as from the response or the site.
   if (view.result == Fill::Result::kFailed) {
     if (caller_.is_relayed() && fill.collapsing_hints().is_origin_unreachable())
       return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnreachable);
@@ -237,8 +239,8 @@ Step RequestForwarder::serve_stale(std::string_view reason, int origin_status) {
   return stored_.delivery_step();
 }
 
-// No response head has arrived in time. Either the stale response is served while the fetch continues, or a
-// follower starts its own fetch.
+// Handles the timeout for the response head. Serves the stale response if that is allowed, and lets the fetch
+// continue. Otherwise this request stops waiting for another request's fetch, and starts its own.
 Step RequestForwarder::on_response_head_timeout() {
   const config::CachePolicyConfig& cache = request_state_.cache_config();
   if (!may_use_stale_when_slow(request_state_, stored_) ||
@@ -257,7 +259,7 @@ Ref<const Object> RequestForwarder::take_revalidated_object() {
   const Fill& fill = fill_.fill();
   if (!fill_.is_leader() || fill.is_peer_cache_hit()) limits_.refund_origin_fetch_quota();
   Ref<const Object> object = fill.published_object();
-  // A 304 renews only the head. The body still comes from the tier that had the stale response.
+  // Report the cache tier that holds the stale response's body, because a 304 updates only the headers.
   const bool has_own_tier = !stored_ || object->detached_body() != nullptr;
   outcome_.cache.record_revalidated({fill.upstream_status(), !fill_.is_leader()},
                                     has_own_tier ? lookup_.tier_holding_body(*object) : stored_.tier);

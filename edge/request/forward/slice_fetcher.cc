@@ -13,8 +13,8 @@ namespace meridian::edge {
 bool SliceFetcher::can_fetch_missing_slices(const Object& object) const {
   if (request_state_.cache_config().slice_bytes == 0 || object.meta().status != 200) return false;
   if ((object.meta().flags & http::kStoredHasValidator) == 0) return false;
-  // Do not add slices to an object that was cached before the SSD tier opened. Returning false refetches it
-  // as a new object, which can be written to disk.
+  // Do not add slices to an object that was cached before the SSD tier opened. Returning false makes the
+  // request fetch the response again, as a new object that can be written to SSD.
   if (context_.store().should_move_to_ssd(object)) return false;
   return !strong_validator(StoredFields(object, context_.edge_name()).field_list(), context_.now_s()).empty();
 }
@@ -24,8 +24,8 @@ SliceGrid SliceFetcher::slice_grid(const Object& object) const {
           TieredStore::get_ssd_object(object).chunk_bytes};
 }
 
-// Without SSD, slices are stored only for range requests. A request for the whole body would store every
-// slice, and RAM could not hold them all.
+// Returns true if the body is on SSD, or if this is a range request. Without SSD, a request for the whole
+// body would store every slice in RAM, which could not hold them all.
 bool SliceFetcher::can_store_slices(const Object& object) const {
   return TieredStore::get_detached_body(object).is_on_ssd() ||
          request_state_.head().fields.has(http::FieldId::kRange);
@@ -58,8 +58,9 @@ void SliceFetcher::subscribe_to_fetch(const Ref<const Object>& object, const Byt
   if (joined ? peer_service_.can_wait_without_deadlock(*fill) && fill_.join_as_follower(fill)
              : fill_.join_as_leader(fill))
     return;
-  // The running fetch cannot be joined, so start an unshared one. Either it has already discarded bytes that
-  // this request needs, or it might itself be waiting for the requesting edge, which would deadlock.
+  // Start an unshared fetch, because the running one cannot be joined for one of two reasons:
+  // - It has already discarded bytes that this request needs.
+  // - It may be waiting for the edge that sent this request, which would deadlock.
   unshared_offset_ = subscribed_.begin;
   CHECK(fill_.join_as_leader(join_or_start_slice_fetch(object, subscribed_, joined)));
 }

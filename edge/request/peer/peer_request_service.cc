@@ -30,7 +30,8 @@ bool PeerRequestService::admit_peer_request() {
   if (!peers.is_authenticated_peer(*request_state_.exchange, context_.loop().wall_ms())) {
     counters.add(stats::kHopsRefused, stats::HopRefusal::kStranger);
     if (!PeerTable::has_verified_certificate(*request_state_.exchange)) return true;
-    // The certificate belongs to a former edge, or to a new one that this edge does not know yet.
+    // Reject a valid certificate that belongs to no known edge. Its owner is a former edge, or a new one that
+    // this edge does not know yet.
     request_state_.exchange->close_after_response();
     rejection_.reject(403, {ErrorCode::kRefused, ErrorSource::kClient, false,
                             "this certificate does not belong to an edge"});
@@ -88,12 +89,12 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   const std::int64_t now_s = context_.now_s();
   wire::PeerResponseHeader fill;
   fill.fill_seq = meta.fill_seq;
-  // Internal purge sequence numbers are offset by the era, a base number of the control plane's log. Remove
-  // that offset, because the client knows its purge's number without it.
+  // For a client that verifies its purge, subtract the era: the base number that internal purge sequence
+  // numbers include. The client knows its purge's number without that base.
   if (shows_fill_seq_ && context_.control_thread() != nullptr)
     fill.fill_seq -= std::min(fill.fill_seq, context_.control_thread()->status().era);
-  // stored_freshness() ends the lifetime at the time of a soft purge, so the requesting edge also sees such a
-  // response as stale.
+  // stored_freshness() makes a soft-purged response expire at the time of the purge. The requesting edge
+  // therefore sees it as stale too.
   const http::StoredFreshness times = stored_freshness(meta, purge_check, now_s);
   fill.age_s = static_cast<std::uint32_t>(std::min(times.current_age_s(now_s), kMax));
   fill.lifetime_s = times.lifetime_s;
@@ -110,14 +111,15 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   http::append_field(header_lines_, wire::PeerResponseHeader::kField, wire::serialize(fill));
 }
 
-// Tells the requesting edge how to treat this error. A failure on this edge is marked as a refusal, which
-// makes it try another edge. An upstream failure is reported as an ordinary response, which is not retried.
+// Appends a Meridian-Fill header that tells the requesting edge whether to retry this error:
+// - A failure on this edge is marked as a refusal, so the requesting edge tries another edge.
+// - An upstream failure is marked as an ordinary response, which is not retried.
 void PeerRequestService::append_refusal_header(std::string& block) {
   if (caller_.peer_request_header() == nullptr) return;
   const bool is_ours = rejection_.error().source == ErrorSource::kEdge && may_be_retried_;
   const bool is_shed = is_ours && !rejection_.reason().empty();
-  // A failed request without a cache key is normally reported as a refusal, so that it is retried elsewhere.
-  // Do not do that if it may have reached the origin, as a relayed request may have.
+  // Report the failure of a request without a cache key as a refusal, so that the requesting edge retries it
+  // elsewhere. Exception: the request may already have reached the origin (`was_forwarded`).
   const bool was_forwarded =
       !may_be_retried_ || (caller_.is_relayed() && rejection_.error().source == ErrorSource::kOrigin);
   if (!peer_refusal_ && !is_shed && !was_forwarded && request_state_.key.text.empty())

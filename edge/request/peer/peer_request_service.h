@@ -39,12 +39,12 @@ class PeerRequestService {
   bool admit_peer_request();
   // Refuses the request with 503, so that the requesting edge tries another edge.
   Step refuse_peer_request(wire::PeerRefusalReason refusal);
-  // Returns true unless the request is relayed and this edge knows that it cannot reach the origin. A request
-  // is relayed when the edge that sent it cannot reach the origin itself.
+  // Returns false only for a relayed request, and only if this edge knows that it cannot reach the origin
+  // either. A relayed request comes from an edge that cannot reach the origin.
   bool may_fetch_from_origin() const { return !caller_.is_relayed() || is_origin_believed_reachable(); }
-  // Returns true if this request may wait for `fill`, another request's fetch. For a peer request that can
-  // deadlock: the fetch may have gone to an edge that is waiting for the requesting edge. See
-  // RequestCollapsingHints.
+  // Returns true if this request may wait for `fill`, another request's fetch. A client's request always may.
+  // A peer request could deadlock, because that fetch may be waiting, through other edges, for the requesting
+  // edge. See RequestCollapsingHints.
   bool can_wait_without_deadlock(const Fill& fill) const {
     return caller_.peer_request_header() == nullptr ||
            static_cast<std::uint8_t>(caller_.peer_request_header()->role) <
@@ -82,8 +82,8 @@ class PeerRequestService {
   RequesterInfo& caller_;
   std::optional<wire::PeerRefusalReason> peer_refusal_;
   bool shows_fill_seq_ =
-      // True if the client proved that it issued a recent purge, and so may see whether the response is newer
-      // than that purge; see wire::serialize_purge_verifier().
+      // True if the response may reveal its purge sequence number, because the client proved that it issued a
+      // recent purge; see wire::serialize_purge_verifier().
       false;
   bool may_be_retried_ = true;
   std::string header_lines_;

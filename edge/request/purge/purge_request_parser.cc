@@ -240,8 +240,8 @@ class PurgeRequestParser {
     return add_hosts(names, paths);
   }
 
-  // If the purge request's Host has a port, purges each name both with and without that port. Cached URLs may
-  // include the port although `names` omits it.
+  // Adds purge targets for `paths` on each host in `names`. If the purge request's Host has a port, each host
+  // is purged both with and without that port, because cached URLs may include it.
   bool add_hosts(const std::vector<std::string>& names, const std::vector<PurgePathOrPrefix>& paths) {
     const std::size_t colon = request_.authority.rfind(':');
     const bool has_port =
@@ -264,8 +264,8 @@ class PurgeRequestParser {
     });
   }
 
-  // Adds targets for both schemes. They name no site, so that they also match on edges where a rollout has
-  // renamed the site.
+  // Adds a purge target for the URL under both http and https. The targets are not restricted to a site, so
+  // that they also match on edges where a configuration rollout has renamed the site.
   bool add(PurgeScope scope, std::string_view authority, std::string_view path) {
     for (const std::string_view scheme : {"http", "https"}) {
       http::UrlCacheKey key;

@@ -27,8 +27,8 @@ bool is_compressed_variant_etag(std::string_view etag) {
   return coding::parse_variant_etag(etag).value_or(coding::VariantEtag()).coding != Coding::kPlain;
 }
 
-// Returns true if a range request has a compressed variant's ETag in If-Match. The origin would get the
-// uncompressed body's ETag and send a range of that.
+// Returns true if a range request has the ETag of a compressed variant in If-Match. The edge would translate
+// that ETag for the origin, which would then wrongly send a range of the uncompressed body.
 bool resumes_variant_by_if_match(const RequestState& request_state) {
   const http::FieldList& fields = request_state.head().fields;
   if (!request_state.is_range_request() || !fields.has(http::FieldId::kIfMatch)) return false;
@@ -152,7 +152,8 @@ Step EncodingSelector::negotiate_coding_and_send() {
   variant_id_ = {};
   accepted_ = {};
   head_.parse(source_.block);
-  // Among peers, compress only for role kPeer. The other roles get the plain body and compress it.
+  // Compress for clients and for peer requests with role kPeer. Peer requests with other roles get the
+  // uncompressed body, and their edges compress it.
   const bool takes_part = request_state_.site->is_compression_enabled &&
                           (caller_.peer_request_header() == nullptr ||
                            caller_.peer_request_header()->role == wire::PeerRequestRole::kPeer);
@@ -180,8 +181,8 @@ void EncodingSelector::plan_variant_header_changes() {
   const int status = source_.status;
   accepted_ = coding::AcceptedCodings(request);
   const bool is_large = status == 206 || source_.length.value_or(UINT64_MAX) >= coding::kMinCompressibleBytes;
-  // A 304 has no Content-Type. If it has no Vary either, add none, so that the client's cached Vary stays
-  // unchanged.
+  // Decide whether to add Accept-Encoding to Vary. A 304 has no Content-Type to judge by, so add it only if
+  // the 304 has a Vary header. Otherwise the client's cached Vary stays unchanged.
   changes_.varies = status == 304 ? fields.has(http::FieldId::kVary)
                                   : status != 204 && status != 205 && is_large && head_.is_compressible();
   // Ignore Range if If-Range is a date: unlike an ETag, it does not tell which coding the client has.
@@ -227,8 +228,8 @@ Coding EncodingSelector::choose_coding() {
   const bool is_personal = (!object_ && !fill_->head().is_cacheable) || head_.varies_by_credentials() ||
                            head_.fields().has(http::FieldId::kSetCookie) ||
                            is_keyed_by_credentials(request_state_.cache_config());
-  // Leave personal responses for the peer to compress: it would serve our compressed copy even to cross-site
-  // requests.
+  // Send a personal response to a peer edge uncompressed. The peer must decide whether to compress it; given
+  // a compressed copy, it would serve that even to cross-site requests.
   if (is_personal && caller_.peer_request_header() != nullptr) return Coding::kPlain;
   if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority())) {
     record_skip_reason(stats::Uncompressed::kCrossSite);
@@ -379,7 +380,7 @@ Step EncodingSelector::send_available_variant() {
   return find_or_request_variant();
 }
 
-// Sends the variant, with the content coding that its own metadata records.
+// Sends the variant. Its Content-Encoding comes from the variant's own metadata.
 Step EncodingSelector::send_variant(Ref<const Object> variant) {
   const std::optional<BodyEncodingInfo> info = body_encoding_info(*variant);
   CHECK(info.has_value());
@@ -422,7 +423,8 @@ void EncodingSelector::count_variant_hit(const BodyEncodingInfo& info) {
     return;
   VariantEncodingJob job{object_, variant_id_, coding::CompressionEffort::kBest};
   if (variant_id_.coding == Coding::kDelta) job.dictionary_source = dictionary_->dictionary_response();
-  // If the queue is full, drop the job; `hot_after` more cache hits will resubmit it.
+  // Recompress the popular variant at the maximum level. If the queue is full, the job is dropped, and is
+  // submitted again after `hot_after` more cache hits.
   if (VariantEncoder* const maker = context_.variant_encoder())
     static_cast<void>(maker->submit(std::move(job), request_state_.edge_config(), context_.loop(), {}));
 }
@@ -444,7 +446,8 @@ Step EncodingSelector::on_wait_timeout() {
     record_skip_reason(stats::Limit::kCompressionWait);
     return phase == Phase::kDictionary ? fall_back_to_non_delta_coding() : send_available_variant();
   }
-  // Count this in the limit metrics, unless the body is our own fetch of unknown length.
+  // Count the timeout in the limit metrics. Exception: this request started the fetch and the body length is
+  // unknown, so only the flush timeout has expired.
   if (source_.length || !subscription_.is_leader())
     context_.counters().add(stats::kLimits, stats::Limit::kCompressionWait);
   return stream_compressed();

@@ -13,7 +13,7 @@
 
 namespace meridian::edge {
 
-// Pairs the head of a response with the source of its body, and runs the body writer. Every stored or
+// Sends a response head, selects the source of its body, and writes the body to the client. Every cached or
 // fetched body leaves the edge through this class.
 class ResponseDelivery final : private BodyListener {
  public:

@@ -211,7 +211,8 @@ void ResponseSender::send_head_with_edge_headers(int status, std::string_view bl
   request_state_.exchange->send_head(start);
 }
 
-// Header edits apply only to clients; other edges get responses as they are stored.
+// Returns true if the site's response header edits apply. They apply only to clients; other edges get
+// responses as they are stored.
 bool ResponseSender::should_edit_headers() const {
   return request_state_.site != nullptr && request_state_.site->edits_responses &&
          caller_.peer_request_header() == nullptr;

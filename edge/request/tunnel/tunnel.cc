@@ -91,9 +91,11 @@ void Tunnel::forward_data(Direction& direction) {
   }
 }
 
-// Ends the tunnel after one of its two connections has failed. First delivers the data already received from
-// that connection; `last` is that direction. Waits until the bytes are acknowledged, because a reset would
-// discard those that the kernel has not sent yet.
+// Ends the tunnel after one of its two connections has failed. `last` is the direction from the failed
+// connection, and `dead` the direction to it.
+//
+// First delivers the data that `last` still has. Waits until the receiver has acknowledged it, because a
+// reset would discard the bytes that the kernel has not sent yet.
 void Tunnel::drain_after_failure(Direction& last, Direction& dead) {
   dead.write_failed = true;
   dead.waiting = SharedBytes();
@@ -104,8 +106,8 @@ void Tunnel::drain_after_failure(Direction& last, Direction& dead) {
   last.from->set_interest(!has_read_all && last.waiting.size == 0, false);
   update_poll_events(*last.to, last, dead);
   // Restart the idle timer whenever more bytes have been acknowledged. With TLS, `unconfirmed` includes
-  // record overhead, so the subtraction may wrap. That is harmless, because only changes of the result
-  // matter.
+  // record overhead, so the unsigned subtraction may wrap around. That is harmless: `delivered` is only
+  // compared with its previous value.
   const std::uint64_t delivered = last.bytes - unconfirmed;
   if (std::exchange(delivered_bytes_, delivered) != delivered)
     idle_.arm(std::min(options_.idle_timeout_ms, kTunnelDrainTimeoutMs));

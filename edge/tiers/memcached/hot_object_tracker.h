@@ -36,7 +36,8 @@ class HotObjectTracker {
  private:
   struct Slot {
     std::uint16_t fingerprint = 0;
-    // Hits of the slot's object, minus hits of other objects that map to the slot. 0 means the slot is free.
+    // Incremented by hits on the slot's object, and decremented by hits on colliding objects. 0 means the
+    // slot is free.
     std::uint8_t hit_count = 0;
     bool is_written = false;
   };

@@ -99,7 +99,8 @@ class MemcachedConnection final : private StreamHandler {
   State state_ = State::kIdle;
   std::unique_ptr<AsyncOperation> opening_;
   std::unique_ptr<Stream> stream_;
-  std::size_t attempts_ = 0;  // selects the server address to try next
+  // Connection attempts since the last success; rotates through the server's addresses.
+  std::size_t attempts_ = 0;
   ReplyReader reader_;
   std::deque<PendingRequest> pending_;
   std::deque<PendingRequest>* failing_ = nullptr;  // the requests being failed, while their callbacks run

@@ -20,7 +20,7 @@ struct SsdCounters {
   Count bad_records{0};                     // records with a wrong checksum, key or offset
   Count dead_records{0};                    // number of records found to be purged or invalidated
   Count write_errors{0}, sync_errors{0};
-  Count put_bytes{0};      // bodies, heads and keys accepted for storage
+  Count put_bytes{0};      // total size of the keys, heads and bodies accepted for storage
   Count written_bytes{0};  // total bytes written to disk
   Count read_bytes{0};     // total bytes read from disk
   Count reinserted{0}, reinserted_bytes{0};

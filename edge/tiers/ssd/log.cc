@@ -127,7 +127,8 @@ void SegmentLog::close_segment() {
 
 SegmentLog::AppendResult SegmentLog::append(const RecordToWrite& source, AppendPriority writer,
                                             RecordLocation* place) {
-  // Check disk health only when starting a batch: an open batch is written anyway.
+  // Check disk health only before starting a new batch. A batch that is already open will be written in any
+  // case.
   if (!batch_ && !shared_.health.may_write()) return AppendResult::kOff;
   const std::uint64_t bytes = source.header.total_bytes();
   std::uint64_t offset = 0;

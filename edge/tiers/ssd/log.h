@@ -115,7 +115,7 @@ class SegmentLog {
   // Enables writing for a log created with Limits::defer_writes. Until then the log never writes to disk.
   void begin_writing() EXCLUDES(mutex_);
 
-  // Bytes at a file offset that are still in a write buffer and not yet on disk.
+  // A view of data that is still in one of the log's write buffers and not yet on disk.
   struct BufferedBytes {
     Ref<AlignedBuffer> memory;
     char* bytes = nullptr;
@@ -183,9 +183,9 @@ class SegmentLog {
     bool has_all_removals = true;
     std::size_t removals_left = 0;
   };
-  // Number of free segments reserved for tombstones and for records that the cleaner rewrites. While the
-  // reserve is in use, nothing else is appended. Without it, freeing segments under load would lose records
-  // that are worth keeping.
+  // Number of free segments reserved for tombstones and for records that the cleaner rewrites. New objects
+  // are refused while fewer segments are free. Without this reserve, a busy log would leave the cleaner no
+  // space for the records that it wants to keep.
   static constexpr std::size_t kReservedSegments = 1;
   // Maximum number of pending tombstones appended per acquisition of the lock.
   static constexpr std::size_t kTombstonesAtOnce = 256;

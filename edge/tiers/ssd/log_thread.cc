@@ -41,8 +41,8 @@ SegmentLog::Job* SegmentLog::next_job() {
       if (!jobs_.empty() && !writes_deferred_) return &jobs_.front();
       if (stopping_) {
         if (head_.generation == 0) return nullptr;
-        // A batch write failed during shutdown, and appending tombstones for its records opened a new
-        // segment. Seal that segment too.
+        // A segment is open again although the log is stopping: a batch write failed, and the tombstones for
+        // its records opened a new segment. Seal that segment too.
         close_segment();
         continue;
       }
@@ -61,7 +61,8 @@ void SegmentLog::wait_for_work() {
   TimePoint until = TimePoint::max();
   if (batch_) until = std::min(until, batch_due_);
   if (removals_due_) until = std::min(until, *removals_due_);
-  // Poll, because readers may hold batch memory and do not report when they release it.
+  // Poll while callers wait for buffer space. Readers may still reference a written batch's memory, and they
+  // do not notify this thread when they release it.
   if (!writable_callbacks_.empty()) {
     until = std::min(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(kPollIntervalMs));
   }
@@ -226,9 +227,9 @@ void SegmentLog::run_sync_job(Job& job) {
   if (job.durable) job.durable(is_synced && job.is_sound && job.has_all_removals && !lost);
 }
 
-// Handles a sync job for which some tombstones are still not appended, for lack of space. Appends more of
-// them and queues the sync again. Returns false if none could be appended and no pending write will free
-// space.
+// Postpones a sync job because some tombstones could not be appended yet, for lack of space. Appends as many
+// as now fit and requeues the job. Returns false, without requeuing, if none fit and no pending write will
+// free space.
 bool SegmentLog::requeue_sync_after_tombstones(Job& job) {
   MutexLock lock(mutex_);
   append_tombstones();

@@ -10,7 +10,7 @@
 namespace meridian::ssd {
 namespace {
 
-// A position in the log, ordered by generation and then offset.
+// A record's position in the log. Positions compare by segment generation (write order), then by offset.
 struct Position {
   std::uint64_t generation;
   std::uint64_t offset;
@@ -150,7 +150,8 @@ SegmentScanResult scan_segment(const char* bytes, const SegmentHeader& head, con
       at += header->total_bytes();
       continue;
     }
-    // Skip to the next page: batches are page-aligned and zero-padded, so anything else is corruption.
+    // No valid record starts here, so skip to the next page. A batch ends with zero padding up to a page
+    // boundary; anything other than such padding is corruption.
     const std::uint64_t page = round_up(at + 1, kPageBytes);
     lost =
         lost || at % kPageBytes == 0 || std::any_of(bytes + at, bytes + page, [](char c) { return c != 0; });
@@ -185,8 +186,8 @@ std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& gene
   std::sort(found.begin(), found.end());
   const std::uint64_t newest = found.back();
   if (newest < newest_ended) return newest_ended;
-  // The log is a ring of n segments, so only the newest n generations can exist. Distrust any older segment,
-  // because it should have been overwritten.
+  // The log is a ring of n segments, so only the newest n generations are valid. A segment with an older
+  // generation should have been overwritten, and is dropped.
   std::uint64_t untrusted_generation = newest > generations.size() ? newest - generations.size() : 0;
   for (std::size_t i = 1; i < found.size(); ++i) {
     if (found[i] != found[i - 1] + 1) untrusted_generation = std::max(untrusted_generation, found[i - 1]);

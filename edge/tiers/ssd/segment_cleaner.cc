@@ -14,7 +14,8 @@ constexpr double kFirstShare = 0.25;
 // Maximum number of retries when rewriting a record fails because the log's buffers are full. Each retry
 // first waits for a batch to be written.
 constexpr int kMaxWaits = 4;
-// Above this write budget usage nothing is rewritten; the rest is reserved for new objects.
+// Once this fraction of the write budget is used, the cleaner rewrites no records. The rest of the budget is
+// reserved for new objects.
 constexpr double kMaxBudgetUsage = 0.9;
 
 }  // namespace

@@ -54,8 +54,8 @@ struct ErasedSegmentMarker {
   // Sequence number of the segment's erased content (SegmentHeader::generation). Older content is erased too.
   std::uint64_t generation = 0;
   std::uint32_t segment = 0;
-  // True if recovery dropped the segment because of corruption. `generation` is then the newest in the whole
-  // file, not the one that this segment had.
+  // True if recovery dropped the segment because of corruption. In that case `generation` holds the newest
+  // generation in the whole file, instead of the segment's own.
   bool distrusted = false;
 };
 void write_erased_marker(const ErasedSegmentMarker& marker, std::uint64_t identity, char* page);

@@ -48,7 +48,7 @@ class SegmentTable {
   bool is_written_to_disk(std::uint32_t segment, std::uint64_t offset_in_segment) const {
     return offset_in_segment < table_[segment].written.load(std::memory_order_acquire);
   }
-  // Returns the purge sequence number at which the oldest stored object was fetched (ObjectMeta::fill_seq).
+  // Returns the lowest ObjectMeta::fill_seq (last purge applied before the fetch) of all stored objects.
   // Returns 0, meaning unknown, while segments from an earlier process remain. Returns UINT64_MAX if there
   // are no objects.
   std::uint64_t min_object_purge_seq() const;

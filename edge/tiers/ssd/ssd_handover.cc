@@ -25,8 +25,8 @@ bool wait_for_result(const Ask& ask) {
 }  // namespace
 
 bool SsdTier::stop_writing_for_handover() {
-  // Refuse while writes are deferred. This process is then still taking over the file from its own
-  // predecessor, which may take the file back.
+  // Refuse the handover while this process is still taking over the file from its own predecessor, which may
+  // yet take it back.
   if (writes_deferred_.load(std::memory_order_acquire)) return false;
   open_overflow_tier();
   cleaner_.reset();

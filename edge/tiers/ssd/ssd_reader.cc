@@ -173,8 +173,8 @@ SsdReader::ReadStatus SsdReader::serve_from_write_buffer(std::uint32_t slot,
   std::memcpy(copy->data(), waiting.bytes, bytes);
   const std::uint64_t serial = reads_[slot]->serial;
   verify_and_deliver_record(slot, copy->data(), bytes, copy);
-  // If the record's segment was freed after the lookup, verification failed and handle_bad_record() restarted
-  // the read. The read may then still be pending.
+  // Check whether the read is still pending. It may be if its segment was freed after the lookup:
+  // verification then failed, and handle_bad_record() restarted the read.
   const ReadState& read = *reads_[slot];
   return read.serial == serial && read.has_callback() ? ReadStatus::kInFlight : ReadStatus::kCompleted;
 }

@@ -172,8 +172,8 @@ std::unique_ptr<SsdFill> SsdTier::begin_fill(std::string_view key, const ObjectM
     ssd::increment_counter(counters_.shed_writes);
     return nullptr;
   }
-  // If the length is unknown, ask the admission policy for one chunk only. SsdFill deducts each further chunk
-  // from the write budget as it writes it.
+  // If the length is unknown, request admission for the size of one chunk. SsdFill charges each further chunk
+  // to the write budget as it writes it.
   if (!admit_write(hash_cache_key(key), key.size() + head.size() + length.value_or(chunk_bytes()), reused)) {
     ssd::increment_counter(counters_.refused_by_policy);
     return nullptr;

@@ -5,8 +5,8 @@
 
 namespace meridian::http::h2 {
 
-// A token bucket that limits the useless work a client may cause. Time refills it up to `size`, and useful
-// work up to `max_credit`.
+// A token bucket that limits abusive client actions, such as stream resets and control frames. Tokens refill
+// over time up to `size`. add_credit() rewards useful work with extra tokens, up to `max_credit`.
 class AbuseBudget {
  public:
   static constexpr double kRefillMs = 30'000;

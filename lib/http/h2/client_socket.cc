@@ -8,8 +8,8 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Body bytes per write on low-RTT and high-RTT paths. Smaller writes let an urgent frame go out sooner,
-// because it cannot overtake data already in the socket.
+// Maximum body bytes per write: kNearWriteBytes on a low-RTT path, kFarWriteBytes on a high-RTT path. Smaller
+// writes reduce the delay of urgent frames, which must wait behind the data already in the socket.
 constexpr std::size_t kNearWriteBytes = std::size_t{64} << 10U;
 constexpr std::size_t kFarWriteBytes = std::size_t{16} << 10U;
 // Minimum RTT at which small writes are used. At lower RTTs the socket buffer drains quickly, and small
@@ -74,8 +74,8 @@ void ClientSocket::enforce_write_timeout(std::uint64_t min_bytes) {
   if (!progress_.is_waiting()) return;
   const std::int64_t now_ms = context_.loop.now_ms();
   const std::int64_t timeout_ms = context_.limits.write_timeout_ms;
-  // Count acknowledged bytes too, because the kernel reports writability only after much of its buffer
-  // drains.
+  // Count newly acknowledged TCP bytes as progress too. A slow client may keep reading without the socket
+  // becoming writable, because the kernel reports that only after much of its buffer has drained.
   progress_.record_transfer(newly_acknowledged_bytes(), now_ms);
   const auto broken = progress_.check_timeout(now_ms, timeout_ms, min_bytes);
   if (!broken) return context_.owner.schedule_deadline_check(progress_.next_timeout_check_ms(timeout_ms));

@@ -21,8 +21,8 @@ class ClientSocket {
   void on_writable() { is_full_ = false; }
   void mark_broken() { is_broken_ = true; }
   bool is_broken() const { return is_broken_; }
-  // Returns false while too much output is queued, which pauses reading from a client that does not read its
-  // responses.
+  // Returns false while too much output is queued. The connection then stops reading, which applies
+  // backpressure to a client that does not read its responses.
   bool may_read() const;
   bool is_send_window_closed() const;
   // Updates progress tracking and poll events after the writes of an event loop iteration. `waits_for_window`

@@ -10,14 +10,14 @@ namespace {
 // and the number of rounds of running handlers and writing their frames.
 constexpr int kMaxReadsPerIteration = 8;
 constexpr int kMaxRoundsPerIteration = 16;
-// Reading pauses when more frames than this are queued, so that PING and SETTINGS replies are written before
-// nghttp2's queue limit is hit.
+// Reading pauses while nghttp2 has more than this many outbound frames queued. This lets the PING and
+// SETTINGS replies be written before nghttp2's own queue limit is reached.
 constexpr std::size_t kQueuedFrames = 16;
 constexpr std::size_t kFirstWindowBytes = std::size_t{1} << 20U;
 // How long the second GOAWAY waits for the PING reply.
 constexpr std::int64_t kPingMs = 2000;
-// Time before the end of a drain at which a connection that carries a WebSocket gets GOAWAY, so that its
-// other requests can still finish.
+// A connection that carries a WebSocket gets its GOAWAY this long before the shutdown deadline. The margin
+// lets the connection's other requests finish.
 constexpr std::int64_t kLateGoawayMarginMs = 3000;
 // Under overload, the advertised limit on concurrent streams is cut to a quarter, but not below this number.
 // This many streams are enough to load a page.
@@ -73,8 +73,8 @@ void Connection::drain() {
   if (goaway_state_ == GoawayState::kNone) schedule_goaway(0);
 }
 
-// Schedules GOAWAY. A connection with a WebSocket gets it as late as possible, because Firefox closes its
-// WebSockets at the first GOAWAY.
+// Schedules GOAWAY. If the connection carries a WebSocket, GOAWAY is delayed until shortly before the
+// shutdown, because Firefox closes its WebSockets at the first GOAWAY.
 void Connection::announce_shutdown(std::int64_t left_ms) {
   schedule_goaway(context_.loop.now_ms() + left_ms - std::min(kLateGoawayMarginMs, left_ms / 2));
 }
@@ -114,8 +114,8 @@ ServerExchange& Connection::open_exchange(std::int32_t stream_id) {
   ServerExchange& exchange = *exchanges_.emplace_back(std::make_unique<ServerExchange>(context_, stream_id));
   exchange.index = exchanges_.size() - 1;
   schedule_deadline_check(context_.loop.now_ms() + context_.limits.header_timeout_ms);
-  // While draining, a new request triggers GOAWAY immediately. This overrides the delay that
-  // announce_shutdown() grants so that Firefox keeps its WebSockets open.
+  // Send GOAWAY now if the request limit is reached, or if this request arrived while draining. This cancels
+  // any delay that announce_shutdown() set to keep WebSockets open.
   if (++requests_ == context_.limits.requests_per_connection || is_draining_) schedule_goaway(0);
   return exchange;
 }
@@ -142,7 +142,8 @@ void Connection::schedule_deadline_check(std::int64_t deadline_ms) {
 
 void Connection::on_readable() {
   char* const buffer = context_.loop.scratch_buffer();
-  // Stop reading once too many exchanges are pending, so that their number stays within the stream limit.
+  // Stop reading once more exchanges are waiting to run than the concurrent stream limit allows. This bounds
+  // the number of exchanges.
   for (int i = 0; i < kMaxReadsPerIteration && scheduled_exchanges_.size() <= context_.h2_limits.streams;
        ++i) {
     const IoResult result = context_.stream->read(buffer, EventLoop::kScratchBytes);
@@ -246,12 +247,13 @@ bool Connection::send_frames() {
   return true;
 }
 
-// Adjusts the advertised stream limit to the host's load; idle connections are not updated. Open streams
-// continue. nghttp2 refuses in-flight streams above the new limit, and the client retries them.
+// Lowers SETTINGS_MAX_CONCURRENT_STREAMS while the server is overloaded, and restores it afterwards. Not
+// called for idle connections. Open streams are unaffected. nghttp2 refuses new streams that exceed the
+// lowered limit, and the client retries them.
 void Connection::update_stream_limit() {
   const bool is_overloaded = context_.host.is_overloaded();
-  // Poll for the end of the overload, because a client at its stream limit sends nothing that would trigger
-  // an update.
+  // Set a timer to notice when the overload ends. A client that has reached its stream limit sends no frames,
+  // so nothing else would run this function again.
   if (is_overloaded && !exchanges_.empty()) schedule_deadline_check(context_.loop.now_ms() + kOverloadPollMs);
   if (std::exchange(has_reduced_limit_, is_overloaded) == is_overloaded) return;
   const std::size_t all = context_.h2_limits.streams;
@@ -264,8 +266,8 @@ void Connection::update_stream_limit() {
 std::size_t Connection::buffered_body_bytes() const {
   std::size_t bytes = context_.window.buffered_bytes();
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) {
-    // Also count the received part of an unfinished request body, up to one window, because the handler may
-    // be buffering it.
+    // Count the queued response bytes. Also count the bytes received of an incomplete request body, because
+    // the handler may be buffering them; cap those at the initial flow-control window.
     bytes +=
         exchange->queued_bytes() + std::min<std::uint64_t>(exchange->request_body().incomplete_body_bytes(),
                                                            context_.initial_upload_window());

@@ -45,8 +45,9 @@ class Connection final : public ServerConnection,
   std::uint64_t collect_received_byte_count() override { return std::exchange(context_.received_bytes, 0); }
 
  private:
-  // Progress of a graceful shutdown. A first GOAWAY stops new requests. Once the client answers a PING, all
-  // in-flight requests have arrived, and a second GOAWAY names the last stream (RFC 9113 section 6.8).
+  // State of the two-step graceful shutdown (RFC 9113 section 6.8). The first GOAWAY (kAnnounced) tells the
+  // client to stop opening streams, and is followed by a PING. The PING reply proves that all in-flight
+  // requests have arrived. The second GOAWAY (kFinal) then carries the last stream id.
   enum class GoawayState : std::uint8_t { kNone, kWanted, kAnnounced, kFinal };
 
   // Implementation of StreamHandler.
@@ -86,7 +87,8 @@ class Connection final : public ServerConnection,
   // True while a reduced stream limit is advertised because the server is overloaded.
   bool has_reduced_limit_ = false;
   bool is_draining_ = false;
-  bool is_finished_ = false;  // true once no more frames are read or generated
+  // True once the HTTP/2 session has ended; no more frames are parsed or generated.
+  bool is_finished_ = false;
 };
 
 }  // namespace meridian::http::h2

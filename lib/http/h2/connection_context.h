@@ -28,16 +28,17 @@ struct ConnectionContext {
     ~Owner() = default;
   };
 
-  // initial_upload_window() returns a request body's initial flow-control window, sized so that the windows
-  // of all streams fit into the connection's. max_upload_window() returns the size to which it may grow.
+  // initial_upload_window() returns the initial flow-control window of one stream's request body. It is sized
+  // so that the windows of all streams together fit into the connection's window. max_upload_window() returns
+  // the largest size to which a stream's window may grow.
   std::size_t initial_upload_window() const {
     return std::clamp(h2_limits.upload_window_bytes / h2_limits.streams, std::size_t{64} << 10U,
                       std::size_t{256} << 10U);
   }
   std::size_t max_upload_window() const { return h2_limits.upload_window_bytes / 2; }
-  // Updates the connection's flow-control window. While a handler is reading a body, keeps space for it
-  // beyond the bytes already buffered. Otherwise bodies that wait for an origin could fill the window, and no
-  // request could finish.
+  // Submits a connection-level WINDOW_UPDATE if needed. If a handler is waiting for request body data, first
+  // grows the window beyond the bytes already buffered. Otherwise unread bodies of requests that wait for an
+  // origin could fill the window and block all other uploads.
   void update_connection_window() {
     if (waiting_body_readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
     window.submit_window_update(session.native_handle(), 0);

@@ -5,8 +5,8 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Tokens added to the control frame budget per request, to cover its HEADERS, priority updates, window
-// updates and a reset.
+// Tokens that each request adds to the token bucket that limits a client's control frames. They cover its
+// HEADERS, priority updates, window updates and a reset.
 constexpr double kFramesForRequest = 8;
 // Tokens added to the control frame budget per body byte sent. Some clients send two WINDOW_UPDATE frames
 // after every read.
@@ -143,7 +143,8 @@ void FrameDispatcher::on_invalid_frame(const nghttp2_frame& frame, int) {
 
 void FrameDispatcher::on_frame_sent(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) {
-    // Earn control frame credit: the client may answer every tunnel message with a window update or a PING.
+    // Add tokens to the client's control frame limit for each frame sent, because the client may answer every
+    // tunnel message with a WINDOW_UPDATE or a PING.
     control_frames_.add_credit(2);
     if (ServerExchange* const exchange = find_exchange(frame.hd.stream_id)) exchange->on_frame_sent(frame);
   } else if (frame.hd.type == NGHTTP2_RST_STREAM) {

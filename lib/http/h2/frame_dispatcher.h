@@ -22,7 +22,8 @@ class FrameDispatcher final : public SessionListener {
    protected:
     ~Owner() = default;
   };
-  // The connection context is not accessed until receive(), so it may still be under construction.
+  // The constructor does not access `context`, so `context` may still be under construction. It is first used
+  // in receive().
   FrameDispatcher(ConnectionContext& context, Owner& owner, const Http2Limits& limits, std::int64_t now_ms);
 
   void receive(std::string_view bytes);

@@ -60,7 +60,8 @@ MessageValidator::FieldResult MessageValidator::on_field(std::string_view name, 
   const bool is_valid =
       name.starts_with(':') ? accept_pseudo_field(name, value) : accept_regular_field(name, value);
   if (!is_valid) return FieldResult::kMalformed;
-  // RFC 9110 section 8.6 forbids Content-Length in a 204 response, but many servers send 0.
+  // Drop Content-Length from a 204 response instead of rejecting it. RFC 9110 section 8.6 forbids the header
+  // there, but many servers send "Content-Length: 0".
   return status_ == 204 && name == "content-length" ? FieldResult::kDrop : FieldResult::kValid;
 }
 

@@ -7,8 +7,8 @@
 
 namespace meridian::http::h2 {
 
-// Checks the message that one stream receives against RFC 9113 section 8, with the same rules as nghttp2.
-// Session uses it in place of the library's checks where those would close the whole connection.
+// Validates the HTTP message received on one stream (RFC 9113 section 8), with the same rules as nghttp2.
+// Session uses it with the nghttp2 versions that close the whole connection for one malformed message.
 class MessageValidator {
  public:
   enum class Kind : std::uint8_t { kRequest, kResponse, kResponseToHead };
@@ -31,7 +31,8 @@ class MessageValidator {
   bool is_valid_request() const;
 
   Kind kind_;
-  unsigned seen_ = 0;      // bit set of the fields that may appear only once
+  // Bitmask of the kSeen* flags for the fields received so far, used to detect duplicates.
+  unsigned seen_ = 0;
   bool has_head_ = false;  // true once the headers of the request, or of the final response, are complete
   bool is_connect_ = false;
   bool is_options_ = false;

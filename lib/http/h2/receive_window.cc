@@ -17,8 +17,9 @@ void ReceiveWindow::on_bytes_consumed(std::size_t bytes, std::int64_t now_ms) {
 
 void ReceiveWindow::grow_to(std::size_t bytes) { size_ = std::max(size_, std::min(bytes, max_bytes_)); }
 
-// Sends updates earlier than nghttp2, which waits until half of the window is consumed. Under that rule,
-// streams that buffer more than half of the connection window would block all others.
+// Sends WINDOW_UPDATE earlier than nghttp2 would. nghttp2 waits until half of the window is consumed. If some
+// streams held more than half of the connection window unread, that would never happen and all other streams
+// would block.
 void ReceiveWindow::submit_window_update(nghttp2_session* session, std::int32_t stream_id) const {
   const std::int64_t open = stream_id == 0 ? nghttp2_session_get_local_window_size(session)
                                            : nghttp2_session_get_stream_local_window_size(session, stream_id);

@@ -7,9 +7,11 @@
 
 namespace meridian::http::h2 {
 
-// The flow-control window that a stream or a connection advertises to its peer. It grows to four times the
-// bytes consumed in 250 ms, so it stays ahead of TCP slow start on a high-RTT path, while a slow reader
-// buffers little.
+// The flow-control window that a stream or a connection advertises to its peer.
+//
+// The window grows to four times the bytes that the reader consumes in 250 ms. For a fast reader it therefore
+// never limits TCP slow start, even on a high-RTT path. For a slow reader it stays small, so little is
+// buffered.
 class ReceiveWindow {
  public:
   ReceiveWindow(std::size_t first_bytes, std::size_t max_bytes) : size_(first_bytes), max_bytes_(max_bytes) {}

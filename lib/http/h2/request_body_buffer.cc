@@ -77,8 +77,8 @@ std::optional<BadMessageReason> RequestBodyBuffer::check_timeouts(bool has_lengt
   if (!is_wanted_ || has_ended_ || !pieces_.empty()) return std::nullopt;
   const std::int64_t now_ms = context_.loop.now_ms();
   const ServerLimits& limits = context_.limits;
-  // Restart the request body timeout while unread data of other streams fills the connection's flow-control
-  // window, because the client cannot send then.
+  // If unread data of other streams fills the connection's flow-control window, the client cannot send this
+  // body. That is not its fault, so restart the body timeout and the rate measurement.
   if (context_.window.buffered_bytes() >= context_.window.size()) {
     rate_meter_ = {};
     deadline_ms_ = 0;

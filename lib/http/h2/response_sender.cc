@@ -132,8 +132,8 @@ void ResponseSender::submit_pending_frames() {
 }
 
 std::size_t ResponseSender::withdraw_unsent_body(std::size_t bytes) {
-  // Remove queued bytes only if the body's length is known. HTTP/1.1 cannot take back bytes of a chunked
-  // body, so callers are not prepared to resend part of a body of unknown length.
+  // Withdraw bytes only if the body has a declared length. This matches HTTP/1.1, which cannot withdraw part
+  // of a chunked body, so callers never expect to resend a body of unknown length.
   bytes = length_ ? std::min(bytes, queue_.size()) : 0;
   queue_.drop_tail(bytes);
   added_bytes_ -= bytes;
@@ -185,8 +185,8 @@ std::optional<ServerConnectionOwner::TimeoutKind> ResponseSender::check_write_ti
   if (!has_unsent_data()) return std::nullopt;
   const ServerLimits& limits = context_.limits;
   const std::int64_t now_ms = context_.loop.now_ms();
-  // Do not blame the client while this stream's window is open: the stream is then waiting for more urgent
-  // streams, or for the connection, which has its own timeout.
+  // Restart the write timeout while this stream's flow-control window is open. The client is not blocking the
+  // stream then: it waits for more urgent streams or for the connection, which has its own timeout.
   if (nghttp2_session_get_stream_remote_window_size(context_.session.native_handle(), stream_id_) > 0)
     progress_.stop_waiting();
   progress_.start_waiting(now_ms);

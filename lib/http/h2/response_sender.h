@@ -21,8 +21,8 @@ class ResponseSender final : private BodySource {
   ResponseSender(const ResponseSender&) = delete;
   ResponseSender& operator=(const ResponseSender&) = delete;
 
-  // Records that the client set a priority, so that the content-type default is not applied. `priority` is
-  // nullopt if nghttp2 has already read it from the request's Priority header.
+  // Applies the client's priority to the stream, and disables the default priority based on Content-Type.
+  // Pass nullopt if nghttp2 has already applied the request's Priority header.
   void set_client_priority(std::optional<Priority> priority);
   void send_1xx_response(int status, std::string_view block);
   void begin_response(const OutgoingResponseHead& start, bool to_head);
@@ -46,8 +46,8 @@ class ResponseSender final : private BodySource {
   std::uint64_t sent_frame_bytes() const { return frame_bytes_; }
   std::uint64_t body_bytes() const { return body_bytes_; }
 
-  // If it is time to call the handler's on_stalled(), returns how long the queued body has made no progress.
-  // Otherwise returns nullopt.
+  // Returns how long the queued body has been stalled if an on_stalled() call is due now, and nullopt
+  // otherwise. Also schedules the next stall check.
   std::optional<std::int64_t> stall_ms_if_report_due();
   // Checks whether the client has kept this stream's flow-control window closed for too long. Returns the
   // kind of timeout that expired, or nullopt if none did.
@@ -72,7 +72,8 @@ class ResponseSender final : private BodySource {
   std::uint64_t body_bytes_ = 0;
   std::uint64_t frame_bytes_ = 0;
   WriteProgressTracker progress_;
-  std::int64_t moved_ms_ = 0;  // when the queue was last empty or last shrank
+  // Time of the last progress: when data was last sent, or was added to an empty queue.
+  std::int64_t moved_ms_ = 0;
   std::int64_t stall_ms_ = 0;  // when the next on_stalled() is due
   int status_ = 0;
   bool has_body_ = false;

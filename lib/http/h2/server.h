@@ -18,8 +18,8 @@ struct Http2Limits {
   std::uint64_t control_frames = 10'000;
 };
 
-// Callback that replaces the placeholder connection `old` with the negotiated HTTP/1.1 or HTTP/2 connection
-// `chosen`. It may destroy `old`.
+// Called once the HTTP version is known. The callee must replace the placeholder connection `old` with
+// `chosen`, the real HTTP/1.1 or HTTP/2 connection. It may destroy `old`.
 using VersionNegotiatedCallback =
     std::function<void(ServerConnection& old, std::unique_ptr<ServerConnection> chosen)>;
 

@@ -97,11 +97,12 @@ class ServerExchange final : public Exchange {
   RequestBodyBuffer request_body_;
   ResponseSender response_sender_;
   ExchangeHandler* handler_ = nullptr;
-  std::optional<BadMessageReason> refusal_;  // rejection reason, until the error response is sent
+  // Why the request was rejected; set only until the error response is sent.
+  std::optional<BadMessageReason> refusal_;
 
   // Priority from a PRIORITY_UPDATE that arrived before the request was dispatched.
   std::optional<Priority> priority_;
-  // Queue size at which to call on_drained(); set while that callback is pending.
+  // on_drained() is called once at most this many bytes are queued; nullopt if no call is pending.
   std::optional<std::size_t> low_water_;
   // Stall duration to pass to on_stalled(); set while that callback is pending.
   std::optional<std::int64_t> stalled_ms_;

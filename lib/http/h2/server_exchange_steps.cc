@@ -69,8 +69,8 @@ void ServerExchange::on_closed(bool is_clean) {
 
 void ServerExchange::reject_request(std::optional<BadMessageReason> bad) {
   if (!bad || !is_open() || std::exchange(is_refused_, true)) return;
-  // Only reset the stream here. FrameDispatcher::record_sent_reset() reports the error once the
-  // REFUSED_STREAM frame is sent.
+  // kH2Streams gets REFUSED_STREAM instead of an error response. Do not report it here:
+  // FrameDispatcher::record_sent_reset() does so when the RST_STREAM frame is sent.
   if (bad == BadMessageReason::kH2Streams) return reset_stream(NGHTTP2_REFUSED_STREAM);
   refusal_ = bad;
   context_.owner.schedule_exchange(*this);
@@ -115,7 +115,8 @@ void ServerExchange::dispatch_request() {
   has_body_ = !is_websocket() && fields_.content_length() != 0U &&
               (!request_body_.has_ended() || request_body_.has_received_data());
   expects_continue_ = has_body_ && fields_.expects_continue();
-  // nghttp2 reads the Priority header only as a part of its own message validation.
+  // Parse the Priority header here if nghttp2's message validation is disabled, because nghttp2 reads that
+  // header only during validation.
   if (!priority_ && fields_.has_priority_header() &&
       Session::default_validation_mode() == Session::MessageValidationMode::kOwn) {
     if (const Field* const field = request().fields.find("priority"))
@@ -157,8 +158,8 @@ void ServerExchange::send_grpc_error(BadMessageReason bad) {
   finish({});
 }
 
-// Enforces the request body's timeouts. Once the response has started, a body without a length is exempt,
-// because it may be a bidirectional stream that pauses.
+// Enforces the request body's timeouts. They do not apply to a body without Content-Length once the response
+// has started, because a bidirectional stream may pause for any time.
 void ServerExchange::check_request_body_timeouts() {
   const bool has_length = fields_.content_length().has_value();
   if (has_body_ && !is_refused_ && (has_length || !response_sender_.has_begun()))
@@ -180,8 +181,8 @@ bool ServerExchange::check_deadlines() {
       context_.owner.schedule_deadline_check(stop_ms_);
     return true;
   }
-  // Skip the checks for an open tunnel, which has its own timeout. They resume for unsent bytes after the
-  // tunnel closes.
+  // Skip the remaining timeout checks while a tunnel is open, because it has its own timeout. After the
+  // tunnel closes, they apply again to its unsent bytes.
   if (is_tunnel_ && handler_ != nullptr) return true;
   check_request_body_timeouts();
   if (const auto broken = response_sender_.check_write_timeout()) {
@@ -195,7 +196,8 @@ bool ServerExchange::check_deadlines() {
   return true;
 }
 
-// A cleanly closed tunnel is not finished until the client's last bytes are delivered.
+// Returns true once the stream has closed. A tunnel that closed cleanly must also have delivered the client's
+// last bytes to its handler.
 bool ServerExchange::is_finished() const {
   return is_closed_ &&
          !(is_tunnel_ && is_clean_ && handler_ != nullptr && !request_body_.is_fully_delivered());

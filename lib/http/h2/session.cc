@@ -17,7 +17,8 @@ constexpr std::size_t kMaxDataBytes = kRecordBytes - kFrameHeadBytes;
 constexpr std::size_t kMaxSentFieldBytes = std::size_t{1} << 20U;
 constexpr std::size_t kMaxSpareBytes = std::size_t{256} << 10U;
 
-// Output buffer shared by all sessions of a thread. Only a session whose socket is full keeps its own.
+// Spare output buffer that a thread's sessions borrow in turn. A session keeps a buffer only while it has
+// unwritten output.
 thread_local std::string spare_output;
 
 std::string_view as_string_view(const std::uint8_t* bytes, std::size_t size) {
@@ -204,8 +205,9 @@ struct Session::ValidatingCallbacks : Callbacks {
     reject(self, frame->hd.stream_id);
     return is_headers ? invalid(session, frame, NGHTTP2_ERR_HTTP_MESSAGING, self) : 0;
   }
-  // Reports PROTOCOL_ERROR for a stream whose message was rejected. If the malformed frame had END_STREAM,
-  // nghttp2 closes the stream before our RST_STREAM is sent, and would report no error.
+  // Reports PROTOCOL_ERROR to the listener if the stream's message was rejected as malformed. Without this
+  // override, a malformed frame with END_STREAM would look like a clean close, because nghttp2 closes the
+  // stream before our RST_STREAM is sent.
   static int on_closed(nghttp2_session* session, std::int32_t id, std::uint32_t error_code, void* self) {
     const auto message = of(self).incoming_.extract(id);
     if (!message.empty() && message.mapped().is_rejected) error_code = NGHTTP2_PROTOCOL_ERROR;

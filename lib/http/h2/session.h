@@ -64,8 +64,9 @@ class Session {
   enum class Side : bool { kClient, kServer };
   // Selects the code that detects malformed messages: nghttp2 or MessageValidator.
   enum class MessageValidationMode : bool { kLibrary, kOwn };
-  // Returns kOwn (validate with MessageValidator) for nghttp2 1.67 and 1.68, because their own checks close
-  // the whole connection for one malformed message. Returns kLibrary for all other versions.
+  // Returns kOwn (use MessageValidator) if the loaded nghttp2 is 1.67 or 1.68, because these versions close
+  // the whole connection for one malformed message. Returns kLibrary (use nghttp2's validation) for all other
+  // versions.
   static MessageValidationMode default_validation_mode();
 
   // `field_bytes` is the largest header block that the peer should be able to send.
@@ -81,9 +82,9 @@ class Session {
   // Processes received bytes. Returns 0, or an nghttp2_error after which only terminate_with_goaway() and
   // write() may be called.
   int receive(std::string_view bytes);
-  // Serializes submitted frames into the output buffer. Adds DATA frames only while fewer than `max_bytes`
-  // are buffered, because more urgent frames cannot overtake them. Returns true if a body has more to send
-  // now.
+  // Serializes submitted frames into the output buffer. Stops adding DATA frames once `max_bytes` are
+  // buffered, so that later urgent frames do not wait behind too much data. Returns true if it stopped with
+  // body data still ready to send.
   bool serialize_frames(std::size_t max_bytes);
   // Writes the output buffer to the stream. Returns kOk if it is now empty, otherwise kWouldBlock or kError.
   IoResult::Kind write(Stream& stream);

@@ -89,7 +89,8 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   bool has_event() const { return (wants_read_ && is_readable()) || (wants_write_ && is_writable()); }
   void notify() {
     if (handler_ == nullptr || !has_event()) return;
-    soon_.schedule();  // schedule the next notification, because readiness is level-triggered
+    // Check again after this callback, because readiness is level-triggered like a socket's.
+    soon_.schedule();
     if (wants_read_ && is_readable()) return handler_->on_readable();
     handler_->on_writable();
   }

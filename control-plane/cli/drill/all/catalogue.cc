@@ -11,15 +11,16 @@ namespace {
 
 DrillSchedule trial_pace(const LabDeployment& setup, const DrillOptions& plan, Fault fault) {
   constexpr std::int64_t kBeforeMs = 6000, kAfterMs = 1000;
-  // The fault outlasts the recovery limit by this margin, to distinguish a late recovery from no recovery.
+  // Keep the fault active this much longer than the allowed recovery time, so that a late recovery can be
+  // told from no recovery.
   constexpr std::int64_t kMarginMs = 6000;
   constexpr std::uint64_t kRate = 5;
   std::int64_t for_ms = max_failover_time_ms(setup, fault, plan.timeout_ms) + kMarginMs;
   // The name servers restart halfway through this fault. If they then answer wrongly, clients notice only
   // when their cached answers expire. Run one TTL longer to catch that.
   if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
-  // Extend a flapping fault so that it ends with a full outage period. Otherwise the last reachable period
-  // would look like a recovery.
+  // A flapping fault alternates between outage and reachable periods. Extend it to end after a full outage
+  // period; otherwise its last reachable period would look like a recovery.
   constexpr std::int64_t kCycleMs = 2 * FaultInjector::kFlapMs;
   if (fault == Fault::kFlap) for_ms += (kCycleMs + FaultInjector::kFlapMs - for_ms % kCycleMs) % kCycleMs;
   return {plan.before_ms.value_or(kBeforeMs), plan.for_ms.value_or(for_ms), plan.after_ms.value_or(kAfterMs),
@@ -38,8 +39,8 @@ FailureTrial computed_trial(std::string kind, std::string region, const std::opt
   return trial;
 }
 
-// Returns true if injecting the fault into this region can have an effect. If no client traffic goes to the
-// region, a fault matters only if it hits the origins, name servers or control nodes hosted there.
+// Returns true if injecting the fault into this region can have an effect. A region without client traffic is
+// tested only with faults that can hit the origins, name servers or control nodes hosted there.
 bool is_worth_trying(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
   // Skip a drain that would overload the other regions, because the control plane would refuse it. The
   // separate "overload" trial already reports this lack of capacity.

@@ -9,8 +9,9 @@ namespace {
 
 std::string hurt_time_text(std::int64_t hurt_us, const FaultEvidence& seen) {
   if (hurt_us == 0) return "-";
-  // Print "whole fault" instead of a duration if requests failed until nearly the end of the fault. The
-  // margin is needed because a request sent in the last seconds can outlast the fault and succeed.
+  // Print "whole fault" instead of a duration if requests kept failing until shortly before the fault ended.
+  // Allow up to 3 s of slack, because a request sent in the last seconds may complete after the fault and
+  // succeed.
   return seen.fault_us - hurt_us < std::min(3 * kSecondUs, seen.fault_us / 4) ? "whole fault"
                                                                               : format_duration_us(hurt_us);
 }
