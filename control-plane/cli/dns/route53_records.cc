@@ -165,6 +165,7 @@ using RecordTypes = std::map<std::string, std::vector<DnsExportPlan::AddressKind
 // no ID, but is not allowed at the zone apex or alongside address records.
 Result<RecordTypes> record_types(DnsExportPlan& plan, const Route53Settings& settings,
                                  const SiteDnsPlan& site) {
+  RecordTypes types;
   std::string unknown;
   for (const std::string& region : site.regions) {
     for (const std::string& host : plan.regions.at(region).host_names) {
@@ -175,14 +176,15 @@ Result<RecordTypes> record_types(DnsExportPlan& plan, const Route53Settings& set
     const auto is_apex = [&](const GeoSteeredDnsName& name) { return name.name == plan.settings.zone; };
     const bool has_apex = std::any_of(site.names.begin(), site.names.end(), is_apex);
     if (!has_apex && !plan.any_region_has_addresses(site, &RegionAddresses::v4) &&
-        !plan.any_region_has_addresses(site, &RegionAddresses::v6))
-      return RecordTypes{{"CNAME", {&RegionAddresses::host_names}}};
+        !plan.any_region_has_addresses(site, &RegionAddresses::v6)) {
+      types["CNAME"].push_back(&RegionAddresses::host_names);
+      return types;
+    }
     return make_export_error("site " + site.name + ": a CNAME record cannot stand " +
                              (has_apex ? "at the apex of the zone" : "beside IP addresses") +
                              "; give --alias " + unknown +
                              "=ID with the CanonicalHostedZoneId of that AWS load balancer");
   }
-  RecordTypes types;
   const auto has_v4 = [&](const std::string& name) {
     return !plan.regions.at(name).v4.empty() || !plan.regions.at(name).host_names.empty();
   };
