@@ -126,7 +126,8 @@ std::string parse_address_option(std::string_view option, const std::string& tex
   if (text.empty()) return {};
   const auto address = parse(Address{}, text);
   if (!address)
-    return std::string(option) + ": found '" + text + "', allowed: " + std::string(expected(Address{}));
+    return std::string(option) + ": found '" + text +
+           "', allowed: " + std::string(describe_value_syntax(Address{}));
   to = *address;
   return {};
 }

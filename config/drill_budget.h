@@ -41,10 +41,10 @@ std::optional<MaxDuration::Value> parse(MaxDuration, std::string_view text);
 std::optional<MaxPercentage::Value> parse(MaxPercentage, std::string_view text);
 std::optional<MaxFactor::Value> parse(MaxFactor, std::string_view text);
 std::optional<MaxCount::Value> parse(MaxCount, std::string_view text);
-std::string_view expected(MaxDuration);
-std::string_view expected(MaxPercentage);
-std::string_view expected(MaxFactor);
-std::string_view expected(MaxCount);
+std::string_view describe_value_syntax(MaxDuration);
+std::string_view describe_value_syntax(MaxPercentage);
+std::string_view describe_value_syntax(MaxFactor);
+std::string_view describe_value_syntax(MaxCount);
 
 // The visit() overloads call `visitor` for each configuration parameter of the struct, like those in
 // config/tables.h.

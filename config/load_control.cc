@@ -9,7 +9,7 @@ void check_etcd(const ControlEtcdConfig& etcd, Diagnostics& problems) {
   for (std::size_t i = 0; i < etcd.endpoints.size(); ++i) {
     if (!parse(Url{}, etcd.endpoints[i])) {
       problems.add_invalid_value("etcd.endpoints[" + std::to_string(i) + "]",
-                                 quote_for_error_message(etcd.endpoints[i]), expected(Url{}));
+                                 quote_for_error_message(etcd.endpoints[i]), describe_value_syntax(Url{}));
     }
   }
   if (etcd.certificate_file.empty() != etcd.key_file.empty())
@@ -26,7 +26,7 @@ void check(const ControlConfig& config, Diagnostics& problems) {
     problems.add_invalid_value("node", quote_for_error_message(config.node),
                                "at most " + std::to_string(kMaxNodeBytes) + " bytes");
   if (!config.listen.is_valid()) {
-    problems.add_invalid_value("listen", "nothing", expected(Address{}));
+    problems.add_invalid_value("listen", "nothing", describe_value_syntax(Address{}));
   } else if (!config.tls && !is_loopback(config.listen)) {
     problems.add_invalid_value(
         "listen", quote_for_error_message(config.listen.to_string()),
@@ -44,7 +44,7 @@ void check(const ControlConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.nodes.size(); ++i) {
     if (!parse(Url{}, config.nodes[i]))
       problems.add_invalid_value(config_path_with_index("nodes", i), quote_for_error_message(config.nodes[i]),
-                                 expected(Url{}));
+                                 describe_value_syntax(Url{}));
   }
   if (config.etcd) check_etcd(*config.etcd, problems);
   if (config.observe) check_observe_config(*config.observe, false, problems);

@@ -11,7 +11,7 @@ void check_control(const DnsControlConfig& control, Diagnostics& problems) {
   for (std::size_t i = 0; i < control.servers.size(); ++i) {
     if (!parse(Url{}, control.servers[i]))
       problems.add_invalid_value(config_path_with_index("control.servers", i),
-                                 quote_for_error_message(control.servers[i]), expected(Url{}));
+                                 quote_for_error_message(control.servers[i]), describe_value_syntax(Url{}));
   }
   if (control.servers.empty())
     problems.add_invalid_value("control.servers", "nothing", "the nodes of the control plane");

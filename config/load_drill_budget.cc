@@ -41,10 +41,10 @@ std::optional<MaxCount::Value> parse(MaxCount, std::string_view text) {
   return MaxCount::Value(*count);
 }
 
-std::string_view expected(MaxDuration) { return "a duration such as 5s"; }
-std::string_view expected(MaxPercentage) { return "a percentage such as 0.1%"; }
-std::string_view expected(MaxFactor) { return "a factor such as 1.5x"; }
-std::string_view expected(MaxCount) { return "a whole number such as 0"; }
+std::string_view describe_value_syntax(MaxDuration) { return "a duration such as 5s"; }
+std::string_view describe_value_syntax(MaxPercentage) { return "a percentage such as 0.1%"; }
+std::string_view describe_value_syntax(MaxFactor) { return "a factor such as 1.5x"; }
+std::string_view describe_value_syntax(MaxCount) { return "a whole number such as 0"; }
 
 Result<FailureDrillBudget> parse_drill_budget(std::string_view text, const std::string& name) {
   return read_config<FailureDrillBudget>(text, name, [](const FailureDrillBudget&, Diagnostics&) {});

@@ -57,14 +57,14 @@ Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_v
   if (const auto address = parse(Address{}, listen)) {
     config.listen.emplace_back().address = *address;
   } else {
-    problems.add_invalid_value("--listen", quote_for_error_message(listen), expected(Address{}));
+    problems.add_invalid_value("--listen", quote_for_error_message(listen), describe_value_syntax(Address{}));
   }
   SiteConfig& site = config.sites.emplace_back();
   site.hosts.push_back({HostPattern::Kind::kAny, ""});
   if (const auto url = parse(Url{}, origin)) {
     site.origins.emplace_back().url = *url;
   } else {
-    problems.add_invalid_value("--origin", quote_for_error_message(origin), expected(Url{}));
+    problems.add_invalid_value("--origin", quote_for_error_message(origin), describe_value_syntax(Url{}));
   }
   apply_defaults_and_validate(config, problems);
   if (!problems.empty()) return to_config_failure(problems);

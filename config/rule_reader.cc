@@ -63,7 +63,7 @@ void warn_of_path(const YAML::Node& pattern, PathPatternPurpose purpose, const s
 bool report_invalid_path(const YAML::Node& pattern, PathPatternPurpose purpose, const std::string& path,
                          Diagnostics& problems) {
   if (pattern.IsScalar() && parse_list_item(PathPatterns{}, pattern.Scalar())) return false;
-  std::string allowed(expected(PathPatterns{}));
+  std::string allowed(describe_value_syntax(PathPatterns{}));
   const std::string remedy = pattern.IsScalar() ? suggest_path_pattern_fix(pattern.Scalar(), purpose) : "";
   if (!remedy.empty()) allowed.append("; ").append(remedy);
   problems.record_position(path, to_file_position(pattern));

@@ -252,55 +252,65 @@ std::optional<int> parse_status_code(std::string_view text) {
   return status;
 }
 
-std::string_view expected(Bytes) { return "a size such as 4096, 16KiB, 256MiB or 8GiB"; }
-std::string_view expected(Milliseconds) { return "a duration such as 500ms, 30s, 5m, 2h or 1d"; }
-std::string_view expected(Seconds) { return "a duration of whole seconds such as 30s, 5m, 2h or 1d"; }
-std::string_view expected(Count) { return "a whole number"; }
-std::string_view expected(Share) { return "a number such as 0.2"; }
-std::string_view expected(Flag) { return "true | false"; }
-std::string_view expected(Text) { return "text"; }
-std::string_view expected(Token) { return "a token (letters, digits and !#$%&'*+-.^_`|~)"; }
-std::string_view expected(FilePath) { return "the path of a file"; }
-std::string_view expected(Address) {
+std::string_view describe_value_syntax(Bytes) { return "a size such as 4096, 16KiB, 256MiB or 8GiB"; }
+std::string_view describe_value_syntax(Milliseconds) { return "a duration such as 500ms, 30s, 5m, 2h or 1d"; }
+std::string_view describe_value_syntax(Seconds) {
+  return "a duration of whole seconds such as 30s, 5m, 2h or 1d";
+}
+std::string_view describe_value_syntax(Count) { return "a whole number"; }
+std::string_view describe_value_syntax(Share) { return "a number such as 0.2"; }
+std::string_view describe_value_syntax(Flag) { return "true | false"; }
+std::string_view describe_value_syntax(Text) { return "text"; }
+std::string_view describe_value_syntax(Token) { return "a token (letters, digits and !#$%&'*+-.^_`|~)"; }
+std::string_view describe_value_syntax(FilePath) { return "the path of a file"; }
+std::string_view describe_value_syntax(Address) {
   return "an address and port such as 127.0.0.1:8080, [::1]:8080 or :8080";
 }
-std::string_view expected(Url) {
+std::string_view describe_value_syntax(Url) {
   return "a url such as http://127.0.0.1:3000 or https://app.example.test/base";
 }
-std::string_view expected(Hosts) {
+std::string_view describe_value_syntax(Hosts) {
   return "a list of hosts, each www.example.test, *.example.test or * (no port)";
 }
-std::string_view expected(Networks) {
+std::string_view describe_value_syntax(Networks) {
   return "a list of networks, each 10.0.0.0/8, 2001:db8::/32 or 192.0.2.1";
 }
-std::string_view expected(FilePaths) { return "a list of paths of files"; }
-std::string_view expected(CountryCode) { return "a country's code in capital letters such as DE or GB"; }
-std::string_view expected(IpAddresses) {
+std::string_view describe_value_syntax(FilePaths) { return "a list of paths of files"; }
+std::string_view describe_value_syntax(CountryCode) {
+  return "a country's code in capital letters such as DE or GB";
+}
+std::string_view describe_value_syntax(IpAddresses) {
   return "a list of addresses without ports such as [192.0.2.10, \"2001:db8::10\"]";
 }
-std::string_view expected(AddressesOrNames) {
+std::string_view describe_value_syntax(AddressesOrNames) {
   return "a list of addresses or host names without ports such as [192.0.2.10, \"2001:db8::10\"]";
 }
-std::string_view expected(Countries) {
+std::string_view describe_value_syntax(Countries) {
   return "a list of countries' codes in capital letters such as [DE, GB]; `unknown` for clients of none";
 }
-std::string_view expected(Continents) {
+std::string_view describe_value_syntax(Continents) {
   return "a list of continents, each AF, AN, AS, EU, NA, OC, SA or unknown";
 }
-std::string_view expected(Systems) { return "a list of AS numbers such as [3320, AS64500], or unknown"; }
-std::string_view expected(Location) { return "a latitude and a longitude in degrees such as [50.1, 8.7]"; }
-std::string_view expected(Tokens) { return "a list of tokens such as [Accept-Language, X-Device]"; }
-std::string_view expected(Texts) { return "a list of non-empty strings"; }
-std::string_view expected(PathPatterns) {
+std::string_view describe_value_syntax(Systems) {
+  return "a list of AS numbers such as [3320, AS64500], or unknown";
+}
+std::string_view describe_value_syntax(Location) {
+  return "a latitude and a longitude in degrees such as [50.1, 8.7]";
+}
+std::string_view describe_value_syntax(Tokens) {
+  return "a list of tokens such as [Accept-Language, X-Device]";
+}
+std::string_view describe_value_syntax(Texts) { return "a list of non-empty strings"; }
+std::string_view describe_value_syntax(PathPatterns) {
   return "a path pattern such as /blog/* or *.css, without a query, or a list of them";
 }
-std::string_view expected(HeaderValues) {
+std::string_view describe_value_syntax(HeaderValues) {
   return "header names with values, such as { X-Frame-Options: DENY, Server: \"\" }";
 }
-std::string_view expected(Servers) {
+std::string_view describe_value_syntax(Servers) {
   return "a list of servers, each host:port or host:port/weight (1 to 1000), such as [\"127.0.0.1:11211\"]";
 }
-std::string_view expected(StatusTtls) {
+std::string_view describe_value_syntax(StatusTtls) {
   return "statuses (200 to 599, not 206 or 304) with durations, such as { 404: 10s, 301: 1h }";
 }
 

@@ -9,7 +9,7 @@
 #include "config/value_constraints.h"
 
 // Conversions between text and value for each parameter kind, independent of YAML. parse() returns nullopt if
-// the text is invalid; expected() describes the allowed text.
+// the text is invalid; describe_value_syntax() describes the allowed text.
 namespace meridian::config {
 
 std::optional<std::uint64_t> parse(Bytes, std::string_view text);
@@ -48,35 +48,35 @@ std::optional<WeightedServer> parse_list_item(Servers, std::string_view text);
 // Parses the status code that is the key of a `status: ttl` entry.
 std::optional<int> parse_status_code(std::string_view text);
 
-std::string_view expected(Bytes);
-std::string_view expected(Milliseconds);
-std::string_view expected(Seconds);
-std::string_view expected(Count);
-std::string_view expected(Share);
-std::string_view expected(Rate);
-std::string_view expected(LimitKeys);
-std::string_view expected(Flag);
-std::string_view expected(Text);
-std::string_view expected(Token);
-std::string_view expected(FilePath);
-std::string_view expected(Address);
-std::string_view expected(Url);
-std::string_view expected(Hosts);
-std::string_view expected(Networks);
-std::string_view expected(FilePaths);
-std::string_view expected(CountryCode);
-std::string_view expected(IpAddresses);
-std::string_view expected(AddressesOrNames);
-std::string_view expected(Countries);
-std::string_view expected(Continents);
-std::string_view expected(Systems);
-std::string_view expected(Location);
-std::string_view expected(Tokens);
-std::string_view expected(Texts);
-std::string_view expected(PathPatterns);
-std::string_view expected(HeaderValues);
-std::string_view expected(Servers);
-std::string_view expected(StatusTtls);
+std::string_view describe_value_syntax(Bytes);
+std::string_view describe_value_syntax(Milliseconds);
+std::string_view describe_value_syntax(Seconds);
+std::string_view describe_value_syntax(Count);
+std::string_view describe_value_syntax(Share);
+std::string_view describe_value_syntax(Rate);
+std::string_view describe_value_syntax(LimitKeys);
+std::string_view describe_value_syntax(Flag);
+std::string_view describe_value_syntax(Text);
+std::string_view describe_value_syntax(Token);
+std::string_view describe_value_syntax(FilePath);
+std::string_view describe_value_syntax(Address);
+std::string_view describe_value_syntax(Url);
+std::string_view describe_value_syntax(Hosts);
+std::string_view describe_value_syntax(Networks);
+std::string_view describe_value_syntax(FilePaths);
+std::string_view describe_value_syntax(CountryCode);
+std::string_view describe_value_syntax(IpAddresses);
+std::string_view describe_value_syntax(AddressesOrNames);
+std::string_view describe_value_syntax(Countries);
+std::string_view describe_value_syntax(Continents);
+std::string_view describe_value_syntax(Systems);
+std::string_view describe_value_syntax(Location);
+std::string_view describe_value_syntax(Tokens);
+std::string_view describe_value_syntax(Texts);
+std::string_view describe_value_syntax(PathPatterns);
+std::string_view describe_value_syntax(HeaderValues);
+std::string_view describe_value_syntax(Servers);
+std::string_view describe_value_syntax(StatusTtls);
 
 std::string show(Bytes, std::uint64_t value);
 std::string show(Milliseconds, std::int64_t value);
@@ -97,7 +97,7 @@ std::optional<E> parse(Choice<E>, std::string_view text) {
   return std::nullopt;
 }
 template <class E>
-std::string expected(Choice<E>) {
+std::string describe_value_syntax(Choice<E>) {
   std::string words;
   for (std::string_view name : names_of(E{})) {
     if (!words.empty()) words += " | ";
@@ -124,7 +124,7 @@ bool is_within_bounds(Kind, typename Kind::Value value, const ValueConstraints& 
 // 16TiB".
 template <class Kind>
 std::string describe_allowed_values(Kind kind, const ValueConstraints& allowed) {
-  std::string words(expected(kind));
+  std::string words(describe_value_syntax(kind));
   if constexpr (Numeric<Kind>) {
     using Value = typename Kind::Value;
     if (allowed.bounded) {

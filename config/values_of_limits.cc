@@ -16,7 +16,7 @@ std::optional<Rate::Value> parse(Rate, std::string_view text) {
   return Rate::Value{*requests, *period_s};
 }
 
-std::string_view expected(Rate) {
+std::string_view describe_value_syntax(Rate) {
   return "a rate such as 100/1m or 10/s, of 1 to 10000000 requests in 1s to 1d";
 }
 
@@ -32,7 +32,7 @@ std::optional<std::string> parse_list_item(LimitKeys, std::string_view text) {
   return std::string(text);
 }
 
-std::string_view expected(LimitKeys) {
+std::string_view describe_value_syntax(LimitKeys) {
   return "client, path, site, header:NAME or claim:NAME, or a list of these";
 }
 

@@ -144,7 +144,7 @@ void YamlMappingReader::param(std::string_view key, StatusTtls::Value& to, Statu
       const YAML::Node& bad = status ? ttl_node : status_node;
       state_.problems.add_error_at(
           to_file_position(bad), path,
-          "found " + describe_node(bad) + ", allowed: " + std::string(expected(kind)));
+          "found " + describe_node(bad) + ", allowed: " + std::string(describe_value_syntax(kind)));
       continue;
     }
     // Use value_or(), because g++ 12 at -O2 warns that `*status` may be uninitialized despite the check
@@ -161,7 +161,8 @@ void YamlMappingReader::param(std::string_view key, StatusTtls::Value& to, Statu
 
 void YamlMappingReader::param(std::string_view key, Location::Value& to, Location kind,
                               const ValueConstraints& allowed, std::string_view) {
-  const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
+  const YAML::Node node =
+      consume_key(key, allowed.required, [&] { return std::string(describe_value_syntax(kind)); });
   if (!node.IsDefined()) return;
   const auto degrees = [&](std::size_t i, double max_count) -> std::optional<double> {
     const YAML::Node number = node[i];
@@ -171,7 +172,7 @@ void YamlMappingReader::param(std::string_view key, Location::Value& to, Locatio
   const bool is_pair = node.IsSequence() && node.size() == 2;
   const std::optional<double> latitude = is_pair ? degrees(0, 90) : std::nullopt;
   const std::optional<double> longitude = is_pair ? degrees(1, 180) : std::nullopt;
-  if (!latitude || !longitude) return report_invalid(full_key_path(key), node, expected(kind));
+  if (!latitude || !longitude) return report_invalid(full_key_path(key), node, describe_value_syntax(kind));
   to = geo::Coordinates{static_cast<float>(*latitude), static_cast<float>(*longitude)};
 }
 

@@ -145,9 +145,10 @@ class YamlMappingReader {
   // node.
   template <class Kind>
   YAML::Node consume_mapping(std::string_view key, Kind kind, const ValueConstraints& allowed) {
-    const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
+    const YAML::Node node =
+        consume_key(key, allowed.required, [&] { return std::string(describe_value_syntax(kind)); });
     if (!node.IsDefined() || (node.IsMap() && node.size() <= kMaxKeys)) return node;
-    report_invalid(full_key_path(key), node, expected(kind));
+    report_invalid(full_key_path(key), node, describe_value_syntax(kind));
     return YAML::Node(YAML::NodeType::Undefined);
   }
   template <class Struct>
@@ -184,17 +185,18 @@ class YamlMappingReader {
     if (!node.IsDefined() || !node.IsScalar()) return read_list(key, to, kind, allowed);
     known_.push_back(key);
     auto member = parse_list_item(kind, node.Scalar());
-    if (!member) return report_invalid(full_key_path(key), node, expected(kind));
+    if (!member) return report_invalid(full_key_path(key), node, describe_value_syntax(kind));
     to.assign(1, *std::move(member));
   }
   template <class Kind>
   void read_list(std::string_view key, typename Kind::Value& to, Kind kind, const ValueConstraints& allowed) {
-    const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
+    const YAML::Node node =
+        consume_key(key, allowed.required, [&] { return std::string(describe_value_syntax(kind)); });
     if (!node.IsDefined()) return;
     const std::string path = full_key_path(key);
     const bool fits =
         node.IsSequence() && node.size() <= kMaxListMembers && (allowed.may_be_empty || node.size() > 0);
-    if (!fits) return report_invalid(path, node, expected(kind));
+    if (!fits) return report_invalid(path, node, describe_value_syntax(kind));
     to.clear();
     std::size_t i = 0;
     for (const YAML::Node& member : node) {
@@ -207,7 +209,7 @@ class YamlMappingReader {
       if (value)
         to.push_back(std::move(*value));
       else
-        report_invalid(at, member, expected(kind));
+        report_invalid(at, member, describe_value_syntax(kind));
     }
   }
 

@@ -36,7 +36,8 @@ Checked with_flags(config::ControlConfig config, const Flags& flags) {
   if (!flags.data.empty()) config.data_folder = flags.data;
   if (!flags.node.empty()) {
     const auto node = config::parse(config::Token{}, flags.node);
-    if (!node) return refused("--node: must be " + std::string(config::expected(config::Token{})));
+    if (!node)
+      return refused("--node: must be " + std::string(config::describe_value_syntax(config::Token{})));
     config.node = *node;
   }
   if (!flags.restore.empty()) {

@@ -14,7 +14,7 @@ inline std::string convert_duration_to_ms(std::string& text) {
     return {};
   }
   if (config::parse(config::Count{}, text)) return text + ": a duration needs a unit, as in " + text + "s";
-  return text + ": must be " + std::string(config::expected(config::Milliseconds{}));
+  return text + ": must be " + std::string(config::describe_value_syntax(config::Milliseconds{}));
 }
 
 }  // namespace meridian::cli

@@ -36,7 +36,7 @@ Result<LinkShape> parse_link_shape(std::string_view text) {
       const auto ms = config::parse(config::Milliseconds{}, value);
       if (!ms) {
         return wrong("'" + std::string(part) + "': expected " +
-                     std::string(config::expected(config::Milliseconds{})));
+                     std::string(config::describe_value_syntax(config::Milliseconds{})));
       }
       (name == "delay" ? shape.delay_ns : shape.jitter_ns) = *ms * kNsOfMs;
     } else if (name == "loss") {

@@ -83,7 +83,7 @@ TEST(Values, TokensAndChoices) {
     EXPECT_EQ(parse_list_item(Tokens{}, bad), std::nullopt) << bad;
   EXPECT_EQ(parse(Choice<LoadBalancingPolicy>{}, "consistent-hash"), LoadBalancingPolicy::kConsistentHash);
   EXPECT_EQ(parse(Choice<LoadBalancingPolicy>{}, "random"), std::nullopt);
-  EXPECT_EQ(expected(Choice<QueryPolicy>{}), "keep | sort | drop");
+  EXPECT_EQ(describe_value_syntax(Choice<QueryPolicy>{}), "keep | sort | drop");
 }
 
 TEST(Nearest, ByEditDistance) {
