@@ -25,6 +25,7 @@ int serve(const config::ControlConfig& config) {
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
+  log_started_version();
   process_logger().info("the log is in " + (*program)->log_store_description());
   std::printf("listening on %s\n", (*program)->listen_address().to_string().c_str());
   std::fflush(stdout);

@@ -196,6 +196,7 @@ int serve(const CommandLineFlags& flags, const std::string& program,
   BinaryUpgrade upgrade(**loop, program, arguments, (*server)->cache().ssd_handover());
   SignalHandler handler(**loop, **server, admin.get(), upgrade);
   SignalWatch signals(**loop, kSignals, [&handler](int signal) { handler.on_signal(signal); });
+  log_started_version();
   for (const SocketAddress& address : (*server)->listeners().addresses())
     std::printf("listening on %s\n", address.to_string().c_str());
   if (admin) std::printf("admin on %s\n", admin->address().to_string().c_str());

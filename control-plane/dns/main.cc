@@ -25,6 +25,7 @@ int run(const meridian::config::DnsConfig& config) {
     meridian::notify_systemd("STOPPING=1");
     (*program)->loop().stop();
   });
+  meridian::log_started_version();
   for (const meridian::SocketAddress& address : (*program)->listen_addresses())
     std::printf("listening on %s\n", address.to_string().c_str());
   if (const auto* admin = (*program)->admin_server())

@@ -207,6 +207,7 @@ void DnsServerProgram::set_fleet_config(config::FleetZoneConfig new_config) {
   if (health_monitor_ != nullptr) health_monitor_->set_fleet_config(new_config.fleet);
   for (const std::string& warning : new_config.warnings) process_logger().warning(warning);
   new_config.serial = advance_soa_serial(new_config.checksum);
+  process_logger().info("loaded the zone with serial " + std::to_string(new_config.serial));
   zone_config_ = std::make_shared<const config::FleetZoneConfig>(std::move(new_config));
   zones_->set_input_and_rebuild(zone_config_);
   geo_status_->update(zone_config_.get());

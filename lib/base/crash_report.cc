@@ -9,6 +9,7 @@
 #include <initializer_list>
 #include <memory>
 
+#include "lib/base/logger.h"
 #include "lib/base/version.h"
 
 namespace meridian {
@@ -27,10 +28,13 @@ struct FatalSignal {
 constexpr FatalSignal kFatalSignals[] = {{SIGSEGV, "SIGSEGV"}, {SIGBUS, "SIGBUS"},   {SIGILL, "SIGILL"},
                                          {SIGFPE, "SIGFPE"},   {SIGABRT, "SIGABRT"}, {SIGTRAP, "SIGTRAP"}};
 constexpr int kMaxFrames = 64;
-// SIGALRM ends the process after this time, in case standard error is a full pipe.
+// The report is abandoned after this time, in case standard error is a full pipe.
 constexpr unsigned kCrashReportTimeoutS = 5;
 
 const char* crashing_program = "";
+// The start of each line: the syslog priority "critical" if standard error is the journal.
+const char* crash_line_prefix = "";
+volatile std::sig_atomic_t crash_signal = 0;
 
 class SignalStack {
  public:
@@ -50,19 +54,39 @@ class SignalStack {
   std::unique_ptr<char[]> memory_;
 };
 
+void write_crash_text(std::initializer_list<const char*> texts) {
+  for (const char* text : texts) {
+    if (::write(STDERR_FILENO, text, std::strlen(text)) < 0) break;
+  }
+}
+
+// Ends the process with the original signal, so that it still dumps core.
+void on_crash_report_timeout(int) {
+  std::signal(crash_signal, SIG_DFL);
+  sigset_t original;
+  sigemptyset(&original);
+  sigaddset(&original, crash_signal);
+  ::pthread_sigmask(SIG_UNBLOCK, &original, nullptr);
+  std::raise(crash_signal);
+}
+
 // Must not allocate or lock, because the crash may have happened inside malloc().
 void on_fatal_signal(int number) {
+  crash_signal = number;
+  std::signal(SIGALRM, on_crash_report_timeout);
   ::alarm(kCrashReportTimeoutS);
   const char* name = "";
   for (const FatalSignal& signal : kFatalSignals) {
     if (signal.number == number) name = signal.name;
   }
-  for (const char* text :
-       {crashing_program, " ", build_version(), " crashed with ", name, ". Backtrace:\n"}) {
-    if (::write(STDERR_FILENO, text, std::strlen(text)) < 0) break;
-  }
+  write_crash_text(
+      {crash_line_prefix, crashing_program, " ", build_version(), " crashed with ", name, ". Backtrace:\n"});
   std::array<void*, kMaxFrames> frames{};
-  ::backtrace_symbols_fd(frames.data(), ::backtrace(frames.data(), kMaxFrames), STDERR_FILENO);
+  const int frame_count = ::backtrace(frames.data(), kMaxFrames);
+  for (int i = 0; i < frame_count; ++i) {
+    write_crash_text({crash_line_prefix});
+    ::backtrace_symbols_fd(frames.data() + i, 1, STDERR_FILENO);
+  }
   // Re-raise the signal with its default action. The signal is delivered only after this handler returns, so
   // a core dump shows the faulting instruction and not the handler.
   std::signal(number, SIG_DFL);
@@ -74,6 +98,7 @@ void on_fatal_signal(int number) {
 void install_crash_report(const char* program) {
   if (!kReportsCrashes) return;
   crashing_program = program;
+  if (is_stderr_systemd_journal()) crash_line_prefix = "<2>";
   // Call backtrace() once now: its first call loads the unwinder, which allocates and is unsafe in a signal
   // handler.
   void* frame = nullptr;

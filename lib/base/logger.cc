@@ -10,6 +10,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json_string.h"
+#include "lib/base/version.h"
 
 namespace meridian {
 namespace {
@@ -56,6 +57,10 @@ std::string LogFormatter::format(LogLevel level, std::string_view message, std::
     bytes.append(R"(","level":")").append(kLogLevelNames[index]).append(R"(","program":)");
     append_json_quoted(program, bytes);
     bytes.append(R"(,"message":)");
+    // The text format marks some warnings with a prefix, which would repeat the level here.
+    constexpr std::string_view kWarningPrefix = "warning: ";
+    if (level == LogLevel::kWarning && message.starts_with(kWarningPrefix))
+      message.remove_prefix(kWarningPrefix.size());
     append_json_quoted(message, bytes);
     bytes.append("}\n");
     return bytes;
@@ -78,10 +83,13 @@ bool is_systemd_journal_fd(int fd, std::string_view journal_stream) {
          journal_stream == std::to_string(status.st_dev).append(":").append(std::to_string(status.st_ino));
 }
 
-void configure_process_logger(std::string_view program, const LogOptions& options) {
+bool is_stderr_systemd_journal() {
   const char* const stream = std::getenv("JOURNAL_STREAM");
-  const bool is_journal = stream != nullptr && is_systemd_journal_fd(STDERR_FILENO, stream);
-  process_log_formatter = {program, options.encoding, is_journal};
+  return stream != nullptr && is_systemd_journal_fd(STDERR_FILENO, stream);
+}
+
+void configure_process_logger(std::string_view program, const LogOptions& options) {
+  process_log_formatter = {program, options.encoding, is_stderr_systemd_journal()};
   process_log_min_level = options.min_level;
 }
 
@@ -90,6 +98,8 @@ Logger process_logger() {
     write_log_message(process_log_formatter, level, message);
   };
 }
+
+void log_started_version() { process_logger().info(std::string("started version ") + build_version()); }
 
 void log_internal_error(const std::string& message) {
   LogFormatter formatter = process_log_formatter;

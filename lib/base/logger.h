@@ -56,12 +56,18 @@ struct LogFormatter {
 // Returns true if `fd` is the stream that `journal_stream`, the value of $JOURNAL_STREAM, identifies.
 bool is_systemd_journal_fd(int fd, std::string_view journal_stream);
 
+// Returns true if standard error is connected to the systemd journal.
+bool is_stderr_systemd_journal();
+
 // Configures process_logger(). Call before any thread starts. `program` must be a string literal.
 void configure_process_logger(std::string_view program, const LogOptions& options);
 
 // Returns the thread-safe logger that writes to standard error, with one blocking write for each message.
 // Callers must rate-limit messages that requests can trigger.
 Logger process_logger();
+
+// Logs the program's version. A server calls this once it has started.
+void log_started_version();
 
 // Logs an internal error to standard error, like process_logger(). In the text format it omits the program
 // name, because the message starts with a source location.

@@ -24,6 +24,7 @@ int serve(const config::OriginServerConfig& config) {
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
+  log_started_version();
   std::printf("listening on %s\n", (*program)->address().to_string().c_str());
   if (const auto* admin = (*program)->admin_api())
     std::printf("admin on %s\n", admin->address().to_string().c_str());

@@ -56,6 +56,11 @@ TEST(LogFormatter, JsonHasTimeLevelProgramAndMessage) {
             "\xEF\xBF\xBD\"}\n");
 }
 
+TEST(LogFormatter, JsonDoesNotRepeatTheLevelInTheMessage) {
+  const LogFormatter formatter{"edge", LogEncoding::kJson};
+  EXPECT_TRUE(formatter.format(LogLevel::kWarning, "warning: a", 0).ends_with("\"message\":\"a\"}\n"));
+}
+
 TEST(LogFormatter, JsonIsOneValidLineForAnyBytes) {
   const LogFormatter formatter{"edge", LogEncoding::kJson};
   std::mt19937 random(29);

@@ -22,6 +22,8 @@ def memory_kib(pid):
 def test_memory_of_a_connection(start, app, tmp_path, by_tls):
     row = section("operate/capacity.md", "An edge")
     documented = int(re.search(r"(\d+) KiB for each open connection with TLS" if by_tls else r"(\d+) KiB for one without", row)[1])
+    if by_tls and ssl.OPENSSL_VERSION_INFO >= (3, 5):
+        documented = int(re.search(r"(\d+) KiB with OpenSSL 3.5", row)[1])
     app.say("/", Say(200, {"Cache-Control": "max-age=600"}, "ok"))
     certificate, key = Authority(tmp_path / "authority").issue("site")
     tls = f", tls: {{ certificate: {certificate}, key: {key} }}" if by_tls else ""

@@ -56,3 +56,22 @@ def test_crash_prints_version_and_backtrace(tmp_path, fatal):
     offsets = re.findall(r"meridian-edge\(\+(0x[0-9a-f]+)\)", backtrace)
     functions = subprocess.run(["addr2line", "-Cfe", binary("meridian-edge"), *offsets], capture_output=True, text=True, check=True).stdout
     assert "meridian::EventLoop::run" in functions
+
+
+def test_start_and_crash_have_journal_priorities(tmp_path):
+    if is_sanitized("meridian-edge"):
+        pytest.skip("sanitizers print their own reports")
+    log = tmp_path / "log"
+    with open(log, "wb") as output:
+        status = log.stat()
+        edge = subprocess.Popen([binary("meridian-edge"), "--listen", "127.0.0.1:0", "--origin", "http://127.0.0.1:1"],
+                                stdout=subprocess.DEVNULL, stderr=output, env={"JOURNAL_STREAM": f"{status.st_dev}:{status.st_ino}"},
+                                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CORE, (0, 0)))
+    started = f"<6>meridian-edge: started version {version_of('meridian-edge')}\n"
+    try:
+        until(lambda: started in log.read_text())
+    finally:
+        edge.send_signal(signal.SIGABRT)
+    assert edge.wait() == -signal.SIGABRT
+    report = log.read_text().partition(started)[2].splitlines()
+    assert len(report) > 3 and all(line.startswith("<2>") for line in report), report
