@@ -11,7 +11,8 @@ meridian_module(meridian_base UNIT lib_hot DIR base
   LINK unit_version PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # Chosen at run time, where the processor has it.
-  set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib_hot PROPERTIES COMPILE_OPTIONS "-mavx2;-O3")
+  set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib_hot PROPERTIES COMPILE_OPTIONS "-mavx2;-O3"
+    SKIP_PRECOMPILE_HEADERS ON)
 endif()
 meridian_module(meridian_wire UNIT lib_hot DIR wire
   COLD area_traffic edge_condition event event_stream_parser fault_summary fleet_config fleet_entries edge_record_view hot_object join json_object_reader json_format
