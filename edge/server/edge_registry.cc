@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "lib/base/version.h"
+
 namespace meridian::edge {
 namespace {
 
@@ -23,7 +25,6 @@ constexpr std::string_view kMissTokens[] = {
 #define REFUSAL(id, token, status, explanation) token,
 constexpr std::string_view kAccessTokens[] = {
 #include "edge/access/refusal.def"
-#include "lib/base/version.h"
 };
 #undef REFUSAL
 

@@ -84,6 +84,9 @@ if(MERIDIAN_SANITIZE)
 elseif(MERIDIAN_QUICK_COMPILE)
   # With -O1 g++ 12 warns of uninitialized values in an std::optional that has been checked.
   set(cold_options -O1 -g0 $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+else()
+  # With -O2 g++ 12 warns in the same way about a Result that is moved into a callback.
+  set(cold_options $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 
 # Tests spend their time in the libraries, which are optimised; optimising the tests too would double their build.
