@@ -113,8 +113,8 @@ Ref<Object> TieredStore::with_updated_head(const Object& stale, const ObjectMeta
   if (const std::optional<BodyEncodingInfo> encoding_info = body_encoding_info(stale))
     set_body_encoding_info(*encoding_info, noted_head, noted_meta);
   Ref<Object> fresh = stale.with_new_head(noted_meta, noted_head);
-  // If the new head is to be written to SSD immediately, mark_stored_in_cold_tier() below makes replace() do so.
-  // Otherwise the head is written on eviction from RAM.
+  // If the new head is to be written to SSD immediately, mark_stored_in_cold_tier() below makes replace() do
+  // so. Otherwise the head is written on eviction from RAM.
   if (!fresh) return fresh;
   const bool writes_through =
       ssd_ && fresh->detached_body() == nullptr && meta.lifetime_s >= kMinRewriteLifetimeS &&

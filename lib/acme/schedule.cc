@@ -9,8 +9,8 @@ namespace {
 constexpr std::uint64_t kMaxDoublings = 6;
 // An order is abandoned after this many transient errors, so that another CA is tried.
 constexpr std::uint64_t kMaxInterruptions = 3;
-// Minimum time between two renewals of a certificate, as a multiple of AcmeSettings::retry_ms. Prevents a tight
-// loop of orders if the CA keeps reporting that a renewal is due.
+// Minimum time between two renewals of a certificate, as a multiple of AcmeSettings::retry_ms. Prevents a
+// tight loop of orders if the CA keeps reporting that a renewal is due.
 constexpr std::int64_t kMinRenewalPause = 30;
 
 // Upper bound on any backoff or Retry-After delay.

@@ -38,7 +38,7 @@ class MetricsRegistry {
       std::function<void(MetricSink&)> read) = 0;
 
   // A scrape calls these functions in order:
-  // 1. run_source_callbacks() runs the add_scrape_callback() callbacks. Call it on the thread that they expect.
+  // 1. run_source_callbacks() runs the add_scrape_callback() callbacks. Call it on their thread.
   // 2. read_thread_counters() adds the per-thread counters and process metrics, on any thread.
   // 3. to_text() formats the result.
   virtual MetricsSnapshot run_source_callbacks() = 0;

@@ -95,9 +95,8 @@ void RunningFetch::wait_for_rate_limit() {
   const std::optional<std::int64_t> wait_ms = chosen_target().request_pacer().reserve_send_time(
       core_->loop().now_ms(), core_->options().queue_timeout_ms);
   if (!wait_ms)
-    return reject_request(
-        record_error_and_prefix_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
-                                     "this edge's share of the origin's budget is used up"}));
+    return reject_request(record_with_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
+                                           "this edge's share of the origin's budget is used up"}));
   if (*wait_ms == 0) return acquire_slot();
   awaits_budget_ = true;
   timer_.arm(*wait_ms);
@@ -108,7 +107,7 @@ void RunningFetch::acquire_slot() {
   if (slot_) return reuse_or_connect(false);
   ticket_ = chosen_target().concurrency_limiter().enqueue_waiter(core_->loop(), *this, quota_.queue_class());
   if (!ticket_)
-    return reject_request(record_error_and_prefix_url(
+    return reject_request(record_with_url(
         {ErrorCode::kRefused, ErrorSource::kEdge, false, "too many requests are waiting for this origin"}));
   wait_until_ms_ = core_->loop().now_ms() + core_->options().queue_timeout_ms;
   timer_.arm(
@@ -134,8 +133,7 @@ void RunningFetch::reuse_or_connect(bool fresh_only) {
   start_exchange_on_transport();
 }
 
-// Returns true if a pooled connection is reused. Checks that it is still open (a system call) only if the
-// request cannot be resent.
+// Returns true if it reuses a pooled connection. Probes the socket only if the request cannot be resent.
 bool RunningFetch::try_reuse_connection() {
   const bool may_repeat = idempotent_ && outgoing_.is_finished() && outgoing_.is_replayable();
   if (uses_http2()) stream_ = h2_pool().try_open_stream(!may_repeat);
@@ -176,7 +174,7 @@ void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
   end_phase();
   last_unreachable_ = !granted;
   if (!granted) {
-    Error error = record_error_and_prefix_url(std::move(granted.error()));
+    Error error = record_with_url(std::move(granted.error()));
     if (error.code == ErrorCode::kTimeout) stall_.probe_target_now();
     finish_attempt(AttemptOutcome::kUnreachable);
     const NetworkPathFault fault = classify_connect_error(error);
@@ -210,7 +208,6 @@ void RunningFetch::start_exchange_on_transport() {
   on_request_progress();
 }
 
-// Ends the attempt and records its outcome. Closes the connection unless it was pooled.
 void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   end_phase();
   timer_.cancel();
@@ -314,10 +311,8 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   const bool is_of_target = failure.error.source == ErrorSource::kOrigin;
   reporter_.record_error(failure.error.code);
   // Add the origin's URL only to origin failures, because clients can see the other errors.
-  Error error =
-      is_of_target ? record_error_and_prefix_url(std::move(failure.error)) : std::move(failure.error);
-  // Do not blame the target if this request forced HTTP/1.1 in an HTTP/2 group. Otherwise a client could get
-  // an HTTP/2-only origin marked unhealthy.
+  Error error = is_of_target ? record_with_url(std::move(failure.error)) : std::move(failure.error);
+  // If the request forced HTTP/1.1, do not blame the target: clients could get an HTTP/2-only origin ejected.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   if (head_delivered_ || !is_of_target) return finish_with_error(std::move(error));
@@ -401,7 +396,7 @@ void RunningFetch::on_timer() {
     chosen_target().preemptible_slots().preempt_oldest();
     return timer_.arm(preemption_poll_interval_ms(left_ms, core_->options().queue_timeout_ms));
   }
-  reject_request(record_error_and_prefix_url(
+  reject_request(record_with_url(
       {ErrorCode::kRefused, ErrorSource::kEdge, false, "the request waited too long for a free connection"}));
 }
 
@@ -414,7 +409,7 @@ void RunningFetch::fail_on_grpc_deadline() {
 
 void RunningFetch::on_total_timeout() {
   if (call_ && call_->is_past_deadline(core_->loop().now_ms())) return fail_on_grpc_deadline();
-  Error error = record_error_and_prefix_url(
+  Error error = record_with_url(
       {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the exchange took longer than total_timeout"});
   // Without a concurrency slot, the request timed out in the edge's own queue, so do not blame the target.
   finish_attempt(slot_ ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
@@ -441,7 +436,7 @@ void RunningFetch::finish_with_error(Error error) {
   handler_.on_error(error);
 }
 
-Error RunningFetch::record_error_and_prefix_url(Error error) {
+Error RunningFetch::record_with_url(Error error) {
   reporter_.record_error(error.code);
   error.context = chosen_target().options().url + ": " + error.context;
   return error;
@@ -461,9 +456,9 @@ void RunningFetch::on_slot_preempted() {
   slow_client_.unmark_preemptible();
   if (is_finished_ || !slot_) return;
   chosen_target().counters().yielded.fetch_add(1, std::memory_order_relaxed);
-  finish_with_error(record_error_and_prefix_url(
-      {ErrorCode::kRefused, ErrorSource::kEdge, false,
-       "the client was slow, and other requests waited for its connection to the origin"}));
+  finish_with_error(
+      record_with_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
+                       "the client was slow, and other requests waited for its connection to the origin"}));
 }
 
 void RunningFetch::send_body(std::string_view bytes) {

@@ -111,11 +111,13 @@ class RunningFetch final : public UpstreamFetch,
   void retry_or_fail(Error error, bool safe, NetworkPathFault fault);
   void schedule_retry();
   bool may_retry();
+  // Ends the attempt and records its outcome. Closes the connection unless it was pooled.
   void finish_attempt(AttemptOutcome outcome);
   void reject_request(Error error);
   void schedule_failure(Error error);
   void finish_with_error(Error error);
-  Error record_error_and_prefix_url(Error error);
+  // Reports the error's code, and returns the error with the target's URL in front.
+  Error record_with_url(Error error);
 
   const std::shared_ptr<PerWorkerUpstreamState> core_;
   const std::shared_ptr<PinnedConnectionPool> pinned_;
