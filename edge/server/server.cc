@@ -93,7 +93,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
   subscriptions_ = std::make_unique<FleetSubscriptions>(main_loop_, config(), std::move(callbacks));
   counters_ = std::make_unique<WorkerCounters>(worker_count(config()), *registry_,
                                                subscriptions_->has_steering_map());
-  purges_ = std::make_unique<PurgeIndexManager>(sites_.site_table(), is_upgrade, logger_);
+  purges_ = std::make_unique<PurgeIndexOwner>(sites_.site_table(), is_upgrade, logger_);
   if (config().control) {
     auto agent = FleetAgent::create_and_replay_journal(config(), is_upgrade,
                                                        {.purges = purges_->index(),

@@ -20,7 +20,7 @@
 #include "edge/server/geo_databases.h"
 #include "edge/server/graceful_shutdown.h"
 #include "edge/server/memory_trimmer.h"
-#include "edge/server/purge_index_manager.h"
+#include "edge/server/purge_index_owner.h"
 #include "edge/server/request_telemetry.h"
 #include "edge/server/restart_required_check.h"
 #include "edge/server/tiered_cache.h"
@@ -141,7 +141,7 @@ class Server {
   std::unique_ptr<FleetSubscriptions> subscriptions_;
   std::unique_ptr<WorkerCounters> counters_;
   LiveQueryDispatcher live_queries_;
-  std::unique_ptr<PurgeIndexManager> purges_;
+  std::unique_ptr<PurgeIndexOwner> purges_;
   std::unique_ptr<FleetAgent> agent_;  // nullptr if the edge has no `control`
   std::unique_ptr<TieredCache> cache_;
   std::unique_ptr<RequestTelemetry> telemetry_;

@@ -35,7 +35,7 @@ bool has_write_budget(const config::CacheConfig& config) {
 
 }  // namespace
 
-TieredCache::TieredCache(EventLoop& main_loop, const config::CacheConfig& config, PurgeIndexManager& purges,
+TieredCache::TieredCache(EventLoop& main_loop, const config::CacheConfig& config, PurgeIndexOwner& purges,
                          const Callbacks& callbacks, Logger logger)
     : main_loop_(main_loop),
       purges_(purges),
@@ -59,8 +59,8 @@ RamTier::Options TieredCache::ram_options(const config::CacheConfig& config) {
 
 Result<std::unique_ptr<TieredCache>> TieredCache::create(EventLoop& main_loop,
                                                          const config::CacheConfig& config,
-                                                         PurgeIndexManager& purges,
-                                                         const Callbacks& callbacks, Logger logger) {
+                                                         PurgeIndexOwner& purges, const Callbacks& callbacks,
+                                                         Logger logger) {
   auto stack =
       std::unique_ptr<TieredCache>(new TieredCache(main_loop, config, purges, callbacks, std::move(logger)));
   RamTier& ram = stack->ram_;

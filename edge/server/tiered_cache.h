@@ -10,7 +10,7 @@
 #include "config/edge_config.h"
 #include "edge/encodings/variant_encoder.h"
 #include "edge/fill/loop_context.h"
-#include "edge/server/purge_index_manager.h"
+#include "edge/server/purge_index_owner.h"
 #include "edge/store/cold_tiers.h"
 #include "edge/store/hot_object_lister.h"
 #include "edge/store/purge_sweeper.h"
@@ -43,7 +43,7 @@ class TieredCache {
   // requests are served without it.
   [[nodiscard]] static Result<std::unique_ptr<TieredCache>> create(EventLoop& main_loop,
                                                                    const config::CacheConfig& config,
-                                                                   PurgeIndexManager& purges,
+                                                                   PurgeIndexOwner& purges,
                                                                    const Callbacks& callbacks, Logger logger);
   TieredCache(const TieredCache&) = delete;
   TieredCache& operator=(const TieredCache&) = delete;
@@ -83,13 +83,13 @@ class TieredCache {
   void report_metrics(stats::MetricSink& to);
 
  private:
-  TieredCache(EventLoop& main_loop, const config::CacheConfig& config, PurgeIndexManager& purges,
+  TieredCache(EventLoop& main_loop, const config::CacheConfig& config, PurgeIndexOwner& purges,
               const Callbacks& callbacks, Logger logger);
   RamTier::Options ram_options(const config::CacheConfig& config);
   void on_key_removed_by_old_process(std::string_view key);
 
   EventLoop& main_loop_;
-  PurgeIndexManager& purges_;
+  PurgeIndexOwner& purges_;
   const Logger logger_;
   std::uint64_t configured_ram_bytes_;
   bool has_write_budget_;

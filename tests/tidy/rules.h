@@ -136,7 +136,7 @@ inline const std::vector<Room> kRooms = {
       "control-plane/cli/drill", "control-plane/cli/drill/all", "control-plane/cli/doctor",
       "control-plane/cli/dns"}},
     {"control-plane",
-     {"lib/base", "lib/stats", "lib/net", "lib/http", "lib/probe", "lib/acme", "config",
+     {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http", "lib/probe", "lib/acme", "config",
       "control-plane/observer", "control-plane/store", "control-plane/cluster", "control-plane/leader",
       "control-plane/api", "control-plane/steering", "control-plane/steering/fleet"}},
     {"deploy/lab", {"lib/base", "lib/wire", "lib/net", "lib/geo", "config"}},
@@ -188,20 +188,13 @@ inline const std::vector<std::string_view> kSystemHeaders = {
 // Classes, by folder and name, whose member functions are still defined in more than one source file. Remove
 // an entry when its class has been split, and add none.
 inline const std::vector<std::string_view> kClassesInSeveralFiles = {
-    "config/YamlMappingReader",
-    "control-plane/ControlNodeProcess",
-    "control-plane/api/EdgeRoutes",
-    "control-plane/log/Membership",
-    "control-plane/log/ClusterState",
-    "control-plane/store/EtcdStore",
-    "edge/store/TieredStore",
-    "edge/tiers/Object",
-    "edge/tiers/ssd/SegmentLog",
-    "edge/tiers/ssd/SsdReader",
-    "edge/tiers/ssd/SsdTier",
-    "lib/http/H1Connection",
-    "lib/http/h2/ServerExchange",
-    "lib/wire/Json",
+    "config/YamlMappingReader",       "control-plane/ControlNodeProcess",
+    "control-plane/api/EdgeRoutes",   "control-plane/log/Membership",
+    "control-plane/log/ClusterState", "control-plane/store/EtcdStore",
+    "edge/store/TieredStore",         "edge/tiers/Object",
+    "edge/tiers/ssd/SegmentLog",      "edge/tiers/ssd/SsdReader",
+    "edge/tiers/ssd/SsdTier",         "lib/http/H1Connection",
+    "lib/http/h2/ServerExchange",     "lib/wire/Json",
 };
 
 inline constexpr std::size_t kMostLines = 500;

@@ -1,6 +1,7 @@
 // Faults of single edges, address families and sites. The bars are those of docs/concepts/health.md.
 #include <gtest/gtest.h>
 
+#include "lib/health/probe_state.h"
 #include "tests/base/rounds.h"
 #include "tests/health/simulated/partial_world.h"
 

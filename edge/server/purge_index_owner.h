@@ -13,10 +13,10 @@ namespace meridian::edge {
 
 // Owns the purge index, and keeps it correct when sites change their cache-key rules and while two processes
 // overlap in an upgrade. Main thread only; the index and the local purges are safe on any thread.
-class PurgeIndexManager {
+class PurgeIndexOwner {
  public:
   // `is_upgrade` is true if the previous process still runs.
-  PurgeIndexManager(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Logger logger);
+  PurgeIndexOwner(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Logger logger);
 
   // Finds the sites whose cache key rules have changed, and invalidates their older responses. Earlier purges
   // were turned into cache keys by other rules, so they may have missed those responses. At startup, call

@@ -1,4 +1,4 @@
-#include "edge/server/purge_index_manager.h"
+#include "edge/server/purge_index_owner.h"
 
 #include <utility>
 
@@ -6,8 +6,8 @@
 
 namespace meridian::edge {
 
-PurgeIndexManager::PurgeIndexManager(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade,
-                                     Logger logger)
+PurgeIndexOwner::PurgeIndexOwner(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade,
+                                 Logger logger)
     : logger_(std::move(logger)),
       has_control_(sites->config().control.has_value()),
       owns_files_(!is_upgrade),
@@ -17,19 +17,19 @@ PurgeIndexManager::PurgeIndexManager(const std::shared_ptr<const SiteTable>& sit
   set_upgrade_in_progress(is_upgrade, *sites);
 }
 
-void PurgeIndexManager::record_cache_key_rules(const SiteTable& sites) {
+void PurgeIndexOwner::record_cache_key_rules(const SiteTable& sites) {
   index_.invalidate_sites(key_rules_.update_key_schemes(sites, index_.newest_purge_seq()));
   save_cache_key_rules();
 }
 
-void PurgeIndexManager::set_sites(const std::shared_ptr<const SiteTable>& sites) {
+void PurgeIndexOwner::set_sites(const std::shared_ptr<const SiteTable>& sites) {
   index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
   record_cache_key_rules(*sites);
 }
 
 // Saves the cache key rules to their file. Does nothing while this process is the new process of an
 // unfinished upgrade: if the upgrade fails, the old process continues and needs its own rules in the file.
-void PurgeIndexManager::save_cache_key_rules() {
+void PurgeIndexOwner::save_cache_key_rules() {
   if (!owns_files_) return;
   if (const auto saved = key_rules_.save(); !saved)
     logger_.error("cannot save the cache-key rules of the sites: " + saved.error().context);
@@ -37,20 +37,20 @@ void PurgeIndexManager::save_cache_key_rules() {
 
 // Applies only to an edge without `control`. The two processes of an upgrade then do not see each other's
 // purges, so both must revalidate every response. That is skipped if no site allows purging.
-void PurgeIndexManager::set_upgrade_in_progress(bool overlaps, const SiteTable& sites) {
+void PurgeIndexOwner::set_upgrade_in_progress(bool overlaps, const SiteTable& sites) {
   if (has_control_) return;
   bool may_purge = false;
   for (std::size_t i = 0; i < sites.size(); ++i) may_purge = may_purge || sites.at(i).config.purge;
   local_purges_.set_other_process_running(overlaps && may_purge);
 }
 
-void PurgeIndexManager::take_over_from_predecessor(const SiteTable& sites) {
+void PurgeIndexOwner::take_over_from_predecessor(const SiteTable& sites) {
   owns_files_ = true;
   save_cache_key_rules();
   set_upgrade_in_progress(false, sites);
 }
 
-void PurgeIndexManager::hand_over_to_successor() {
+void PurgeIndexOwner::hand_over_to_successor() {
   if (!has_control_) local_purges_.set_other_process_running(true);
 }
 
