@@ -109,6 +109,7 @@ def changes(setting: Setting) -> Figures:
     settings = start_origin(setting)
     others = set(harness.descendants(os.getpid()))
     edge = servers.Edge(setting.stage, settings).start()
+    harness.wait_for_port(edge.tls_port, edge.child)
 
     def edges() -> list[int]:
         """The process that an upgrade starts is a child of this program too."""
