@@ -47,7 +47,13 @@ std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& d
   if (need.log_format <= oldest.node.log_format ||
       need.log_format <= required_log_format(parse_stored_fleet_config(history.newest())).log_format)
     return std::nullopt;
-  std::string detail = "`" + std::string(need.block) + "` adds log entries at which older nodes stop. ";
+  return require_log_format(need.log_format, "`" + std::string(need.block) + "`", oldest);
+}
+
+std::optional<ApiResponse> require_log_format(std::uint64_t log_format, std::string_view feature,
+                                              const OutdatedControlNodeReport& oldest) {
+  if (log_format <= oldest.node.log_format) return std::nullopt;
+  std::string detail = std::string(feature) + " adds log entries at which older nodes stop. ";
   detail += "The control node " + oldest.node.url;
   if (oldest.node.log_format == 0) {
     detail += " has not told the edge " + oldest.edge +

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "config/fleet_config.h"
 #include "control-plane/api/problem.h"
@@ -35,5 +36,10 @@ std::optional<OutdatedControlNodeReport> find_most_outdated_node(const EdgeRepor
 std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& document,
                                                     const ConfigHistory& history,
                                                     const OutdatedControlNodeReport& oldest);
+
+// Returns an error response if `oldest` cannot read entries of `log_format`; otherwise nullopt. `feature`
+// starts the message, as in "A secret".
+std::optional<ApiResponse> require_log_format(std::uint64_t log_format, std::string_view feature,
+                                              const OutdatedControlNodeReport& oldest);
 
 }  // namespace meridian::control

@@ -42,9 +42,9 @@ std::optional<double> ttfb_quantile_ms(const FirstByteHistogram& counts, double 
   if (all == 0) return std::nullopt;
   double left = all * share;
   double from_ms = 0;
-  for (std::size_t i = 0; i < wire::kFirstByteBoundsMs.size(); ++i) {
+  for (std::size_t i = 0; i < wire::kFirstByteBoundsUs.size(); ++i) {
     const auto count = static_cast<double>(counts[i]);
-    const auto to_ms = static_cast<double>(wire::kFirstByteBoundsMs[i]);
+    const auto to_ms = static_cast<double>(wire::kFirstByteBoundsUs[i]) / 1000;
     if (count > 0 && left <= count) return from_ms + (to_ms - from_ms) * left / count;
     left -= count;
     from_ms = to_ms;

@@ -29,12 +29,7 @@ std::uint64_t histogram_count(const stats::ThreadCounters& counters,
 }
 
 wire::FirstByteHistogram first_byte_histogram(const SiteCounterTotals& sums, stats::AnsweredFrom from) {
-  using Bounds = stats::buckets::kSiteDuration;
-  static_assert(std::equal(Bounds::kBounds.begin(), Bounds::kBounds.end(), wire::kFirstByteBoundsMs.begin(),
-                           wire::kFirstByteBoundsMs.end(),
-                           [](std::int64_t us, std::uint64_t ms) {
-                             return us == static_cast<std::int64_t>(ms) * 1000;
-                           }),
+  static_assert(std::ranges::equal(stats::buckets::kSiteDuration::kBounds, wire::kFirstByteBoundsUs),
                 "reports have the bounds of the metric; others need a new member of the report");
   return sums.first_byte[static_cast<std::size_t>(from)].counts;
 }

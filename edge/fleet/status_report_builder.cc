@@ -25,6 +25,7 @@ void StatusReportBuilder::populate_report(wire::EdgeStatusReport& report) {
   report.region = region_;
   report.version = process_.version;
   report.started_ms = process_.started_ms;
+  report.sent_ms = system_clock().wall_ms();
   report.after_crash = process_.follows_crash;
   report.draining = sources_.is_draining();
   report.load_permille = measure_cpu_load_permille();

@@ -30,9 +30,42 @@ void write_sites(const std::vector<SiteTraffic>& sites, JsonWriter& writer) {
         .number(sites[i].span_ms)
         .key("counts")
         .string(serialize_site_counts(sites[i].counts));
+    if (!sites[i].counts.misses.empty())
+      writer.key("misses").string(serialize_miss_counts(sites[i].counts.misses));
     writer.end_object();
   }
   writer.end_array();
+}
+
+void write_observed_problems(const std::vector<ObservedProblem>& problems, JsonWriter& writer) {
+  writer.key("problems").begin_array();
+  for (std::size_t i = 0; i < std::min(problems.size(), kMaxReportedProblems); ++i) {
+    const ObservedProblem& problem = problems[i];
+    writer.begin_object().key("kind").string(truncate_utf8(problem.kind, kMaxProblemNameBytes));
+    writer.key("site").string(truncate_utf8(problem.site, kMaxProblemNameBytes));
+    writer.key("region").string(truncate_utf8(problem.region, kMaxProblemNameBytes));
+    writer.key("subject").string(truncate_utf8(problem.subject, kMaxProblemNameBytes));
+    writer.key("cause").string(truncate_utf8(problem.cause, kMaxProblemCauseBytes));
+    writer.key("age_ms").number(problem.age_ms).end_object();
+  }
+  writer.end_array();
+}
+
+void write_monitoring_members(const EdgeStatusReport& report, JsonWriter& writer) {
+  if (report.sent_ms > 0) writer.key("sent_ms").integer(report.sent_ms);
+  if (!report.problems.empty()) write_observed_problems(report.problems, writer);
+  if (report.checks) {
+    writer.key("checks").begin_object().key("passed").number(report.checks->passed);
+    writer.key("failed").number(report.checks->failed);
+    writer.key("pending").number(report.checks->pending).end_object();
+  }
+  if (report.client_errors) writer.key("client_errors").number(*report.client_errors);
+  if (report.unknown_host_requests > 0)
+    writer.key("unknown_host_requests").number(report.unknown_host_requests);
+  std::string hosts;
+  for (std::size_t i = 0; i < std::min(report.requested_hosts.size(), kMaxRequestedHosts); ++i)
+    hosts.append(i == 0 ? "" : " ").append(truncate_utf8(report.requested_hosts[i], kMaxProblemNameBytes));
+  if (!hosts.empty()) writer.key("requested_hosts").string(hosts);
 }
 
 // Returns the index at which the last `max_count` items begin, or 0 if there are fewer.
@@ -82,6 +115,9 @@ SiteTraffic read_site(JsonObjectReader& fields) {
   const auto counts = parse_site_counts(fields.read_string("counts", 1, kMaxCountsBytes));
   if (!counts) fields.report_invalid("counts", "must be at least 17 numbers");
   site.counts = counts.value_or(SiteRequestCounters());
+  auto misses = parse_miss_counts(fields.read_string_or("misses", "", kMaxCountsBytes));
+  if (!misses) fields.report_invalid("misses", "must be names of reasons with one number each");
+  site.counts.misses = std::move(misses).value_or(MissCounts());
   return site;
 }
 
@@ -92,6 +128,36 @@ void read_older_node(const Json& json, EdgeStatusReport& to, JsonObjectReader& o
       OutdatedControlNode{fields.read_string("url", 0, kMaxNodeUrlBytes), fields.read_number("log_format")};
   if (const auto finished = fields.finish_validation(); !finished)
     outer.report_invalid("older_node", finished.error().context);
+}
+
+ObservedProblem read_observed_problem(JsonObjectReader& fields) {
+  return {.kind = fields.read_string("kind", 0, kMaxProblemNameBytes),
+          .site = fields.read_string_or("site", "", kMaxProblemNameBytes),
+          .region = fields.read_string_or("region", "", kMaxProblemNameBytes),
+          .subject = fields.read_string_or("subject", "", kMaxProblemNameBytes),
+          .cause = fields.read_string_or("cause", "", kMaxProblemCauseBytes),
+          .age_ms = fields.read_number_or("age_ms", 0)};
+}
+
+void read_check_totals(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer) {
+  JsonObjectReader fields(json, "checks");
+  fields.allow_unknown();
+  to.checks = OutsideCheckTotals{fields.read_number_or("passed", 0), fields.read_number_or("failed", 0),
+                                 fields.read_number_or("pending", 0)};
+  if (const auto finished = fields.finish_validation(); !finished)
+    outer.report_invalid("checks", finished.error().context);
+}
+
+void read_monitoring_members(JsonObjectReader& fields, EdgeStatusReport& to) {
+  if (fields.has_member("sent_ms")) to.sent_ms = fields.read_time_ms("sent_ms");
+  to.problems = read_list<ObservedProblem>(fields, "problems", kMaxReportedProblems, read_observed_problem);
+  if (const Json* const checks = fields.has_member("checks") ? fields.read_object("checks") : nullptr)
+    read_check_totals(*checks, to, fields);
+  if (fields.has_member("client_errors")) to.client_errors = fields.read_number("client_errors");
+  to.unknown_host_requests = fields.read_number_or("unknown_host_requests", 0);
+  const std::string hosts = fields.read_string_or("requested_hosts", "", kMaxReportBytes);
+  for (std::string_view rest = hosts; !rest.empty() && to.requested_hosts.size() < kMaxRequestedHosts;)
+    to.requested_hosts.emplace_back(consume_until(" ", rest));
 }
 
 void read_numbers(JsonObjectReader& fields, EdgeStatusReport& to) {
@@ -146,6 +212,7 @@ std::string serialize(const EdgeStatusReport& report) {
   if (!report.metrics.empty() && report.metrics.size() <= kMaxMetricsBytes)
     writer.key("metrics").string(report.metrics);
   if (!report.sites.empty()) write_sites(report.sites, writer);
+  write_monitoring_members(report, writer);
   if (report.older_node) {
     writer.key("older_node").begin_object();
     writer.key("url").string(truncate_utf8(report.older_node->url, kMaxNodeUrlBytes));
@@ -189,6 +256,7 @@ Result<EdgeStatusReport> parse_edge_status_report(std::string_view text) {
     fields.report_invalid("areas", "must be names of areas with three numbers each");
   report.metrics = fields.read_string_or("metrics", "", kMaxMetricsBytes);
   report.sites = read_list<SiteTraffic>(fields, "sites", kMaxReportedSites, read_site);
+  read_monitoring_members(fields, report);
   if (const Json* const node = fields.has_member("older_node") ? fields.read_object("older_node") : nullptr)
     read_older_node(*node, report, fields);
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());

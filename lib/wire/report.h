@@ -9,6 +9,7 @@
 #include "lib/base/result.h"
 #include "lib/wire/area_traffic.h"
 #include "lib/wire/names.h"
+#include "lib/wire/observed_problem.h"
 #include "lib/wire/site_traffic.h"
 #include "lib/wire/verdict.h"
 
@@ -60,10 +61,11 @@ struct RejectedConfigVersion {
 // Format versions of the control plane's log:
 // - 1: the first release.
 // - 2: adds entries for region health verdicts, steering maps, region drains, client load and certificates.
+// - 3: adds entries for secrets and reusable join tokens, and API tokens that expire.
 // A control node sends its format version in the kLogFormatField header of every response to an edge's status
 // report.
 inline constexpr std::uint64_t kFirstLogFormat = 1;
-inline constexpr std::uint64_t kLogFormat = 2;
+inline constexpr std::uint64_t kLogFormat = 3;
 inline constexpr std::string_view kLogFormatField = "Meridian-Log-Format";
 
 // A control node that cannot, or may not be able to, read entries of kLogFormat. Control nodes do not
@@ -116,12 +118,25 @@ struct EdgeStatusReport {
   // The most outdated of the other control nodes that this edge reports to, by log format version. nullopt if
   // none is outdated.
   std::optional<OutdatedControlNode> older_node;
+  // The time of the report as Unix time, by the edge's clock; 0 if the edge's release does not send it.
+  std::int64_t sent_ms = 0;
+  // The edge's current problems, the most severe first. Every report has the whole list.
+  std::vector<ObservedProblem> problems;
+  // nullopt if the edge runs no outside checks.
+  std::optional<OutsideCheckTotals> checks;
+  // Requests with a status from 400 to 499, and those of them that asked for a host that no site serves.
+  // nullopt if the edge's release does not send them.
+  std::optional<std::uint64_t> client_errors;
+  std::uint64_t unknown_host_requests = 0;
+  // Hosts of sites that had requests in the last minutes. Included only in some reports.
+  std::vector<std::string> requested_hosts;
   bool operator==(const EdgeStatusReport&) const = default;
 };
 
 inline constexpr std::size_t kMaxReportBytes = 256 * 1024;
 inline constexpr std::size_t kMaxPurgeHits = 256;
 inline constexpr std::size_t kMaxWidened = 16;
+inline constexpr std::size_t kMaxRequestedHosts = 200;
 inline constexpr std::size_t kMaxReasonBytes = 1024;
 inline constexpr std::size_t kMaxMetricsBytes = 300;
 inline constexpr std::size_t kMaxNodeUrlBytes = 300;

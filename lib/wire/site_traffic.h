@@ -2,6 +2,8 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,8 +12,14 @@ namespace meridian::wire {
 
 // Upper bounds of the time-to-first-byte histogram buckets. Counts are non-cumulative, with one extra bucket
 // for slower responses.
-inline constexpr std::array<std::uint64_t, 5> kFirstByteBoundsMs = {5, 25, 100, 500, 2500};
-using FirstByteHistogram = std::array<std::uint64_t, kFirstByteBoundsMs.size() + 1>;
+inline constexpr std::array<std::int64_t, 7> kFirstByteBoundsUs = {100,     1'000,   5'000,    25'000,
+                                                                   100'000, 500'000, 2'500'000};
+using FirstByteHistogram = std::array<std::uint64_t, kFirstByteBoundsUs.size() + 1>;
+
+// Requests that the cache could not answer alone, by the reason's name in lib/http/miss_reason.def. No count
+// is 0.
+using MissCounts = std::map<std::string, std::uint64_t, std::less<>>;
+inline constexpr std::size_t kMaxMissReasons = 24;
 
 // An edge's request counters for one site.
 struct SiteRequestCounters {
@@ -25,6 +33,9 @@ struct SiteRequestCounters {
   std::uint64_t origin_errors = 0;
   FirstByteHistogram from_cache = {};
   FirstByteHistogram from_origin = {};
+  std::uint64_t sent_bytes = 0;
+  std::array<std::uint64_t, 4> statuses = {};  // responses with the status 2xx, 3xx, 4xx and 5xx
+  MissCounts misses = {};
   bool operator==(const SiteRequestCounters&) const = default;
 
   SiteRequestCounters& operator+=(const SiteRequestCounters& other);
@@ -46,10 +57,17 @@ struct SiteTraffic {
 inline constexpr std::size_t kMaxReportedSites = 200;
 inline constexpr std::size_t kMaxSiteNameBytes = 256;
 
-// Serializes the counts in declaration order, such as "120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0".
+// Serializes the counts except `misses`. The first 17 numbers are those that every release reads: the five
+// totals, and both histograms with the buckets up to 5 ms as one. They are followed by the two lowest buckets
+// of each histogram, `sent_bytes` and `statuses`.
 std::string serialize_site_counts(const SiteRequestCounters& counts);
 // Parses the output of serialize_site_counts(), ignoring extra numbers from later versions. Returns nullopt
 // if the text is malformed.
 std::optional<SiteRequestCounters> parse_site_counts(std::string_view text);
+
+// Serializes the counts as in "stale 3 uri-miss 12".
+std::string serialize_miss_counts(const MissCounts& misses);
+// Returns nullopt if the text is malformed. Ignores reasons beyond kMaxMissReasons.
+std::optional<MissCounts> parse_miss_counts(std::string_view text);
 
 }  // namespace meridian::wire

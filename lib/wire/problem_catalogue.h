@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace meridian::wire {
+
+enum class ProblemKind : std::uint8_t {
+#define PROBLEM(id, ...) id,
+#include "lib/wire/problems.def"
+#undef PROBLEM
+};
+
+// In ascending order. problems.def defines the values.
+enum class ProblemSeverity : std::uint8_t { kNotice, kWarning, kCritical };
+std::string_view name_of(ProblemSeverity severity);
+
+// A row of problems.def.
+struct ProblemDescription {
+  ProblemKind kind;
+  std::string_view name;
+  ProblemSeverity severity;
+  std::string_view runbook;
+  std::string_view title;
+  std::string_view next_step;
+};
+
+std::span<const ProblemDescription> problem_catalogue();
+const ProblemDescription& describe_problem(ProblemKind kind);
+// Returns nullptr for a name that this release does not know.
+const ProblemDescription* find_problem_description(std::string_view name);
+
+}  // namespace meridian::wire
