@@ -8,10 +8,19 @@
 #include "control-plane/restore.h"
 #include "lib/base/logger.h"
 #include "lib/base/systemd.h"
+#include "lib/net/certificate_file_watcher.h"
 #include "lib/net/signal_watch.h"
 
 namespace meridian::control {
 namespace {
+
+CertificateFileWatcher::Paths node_certificate_paths(const config::ControlConfig& config) {
+  CertificateFileWatcher::Paths paths;
+  if (config.tls && !config.tls->own) paths.files = {config.tls->certificate_file, config.tls->key_file};
+  if (config.etcd && !config.etcd->certificate_file.empty())
+    paths.files.insert(paths.files.end(), {config.etcd->certificate_file, config.etcd->key_file});
+  return paths;
+}
 
 int serve(const config::ControlConfig& config) {
   SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
@@ -25,6 +34,9 @@ int serve(const config::ControlConfig& config) {
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
+  CertificateFileWatcher certificate_watcher((*program)->loop(),
+                                             [&config] { return node_certificate_paths(config); },
+                                             [&program] { (*program)->reload_certificates(); });
   log_started_version();
   process_logger().info("the log is in " + (*program)->log_store_description());
   std::printf("listening on %s\n", (*program)->listen_address().to_string().c_str());

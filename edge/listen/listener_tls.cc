@@ -104,6 +104,19 @@ Result<std::shared_ptr<const SniSettings>> build_sni_config(const config::Listen
   return offer;
 }
 
+CertificateFileWatcher::Paths listener_certificate_paths(const config::EdgeConfig& config) {
+  CertificateFileWatcher::Paths paths;
+  for (const config::ListenConfig& listen : config.listen) {
+    if (!listen.tls) continue;
+    const config::ListenTlsConfig& tls = *listen.tls;
+    if (!tls.certificate.empty()) paths.files.insert(paths.files.end(), {tls.certificate, tls.key});
+    for (const config::CertificateFilesConfig& each : tls.certificates)
+      paths.files.insert(paths.files.end(), {each.certificate, each.key});
+    if (!tls.folder.empty()) paths.folders.push_back(tls.folder);
+  }
+  return paths;
+}
+
 Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
   constexpr std::size_t kMinBytes = 32, kMaxBytes = 4096;
   if (config.ticket_secret_file.empty()) return std::string();

@@ -9,6 +9,7 @@
 #include "config/edge_config.h"
 #include "edge/sites/site_table.h"
 #include "lib/base/result.h"
+#include "lib/net/certificate_file_watcher.h"
 #include "lib/net/sni_tls_context.h"
 #include "lib/net/tls.h"
 
@@ -29,6 +30,9 @@ SniTlsContext::Options sni_options(const config::ListenTlsConfig& tls);
 // nullptr. Fails if the default certificate is unusable; other broken files are tolerated.
 [[nodiscard]] Result<std::shared_ptr<const SniSettings>> build_sni_config(
     const config::ListenTlsConfig& tls, std::shared_ptr<const SiteTable> sites, const SniSettings* previous);
+
+// Returns the certificate files and folders of all client listeners.
+CertificateFileWatcher::Paths listener_certificate_paths(const config::EdgeConfig& config);
 
 // Reads the TLS session ticket secret. Returns "" if the configuration names no file.
 [[nodiscard]] Result<std::string> read_ticket_secret(const config::EdgeConfig& config);

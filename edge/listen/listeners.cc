@@ -178,8 +178,27 @@ Listeners::Set Listeners::activate_pending_listeners(PendingListeners next) {
         files_of(*old) == files_of(entry) && old->edge_tls->reload())
       entry.edge_tls = old->edge_tls;
   }
-  store_->set_certificate_files(std::move(files), std::move(next.ticket_secret));
+  ticket_secret_ = std::move(next.ticket_secret);
+  store_->set_certificate_files(std::move(files), ticket_secret_);
   return std::exchange(current_, std::move(next.set));
+}
+
+void Listeners::reload_certificate_files(const std::shared_ptr<const SiteTable>& sites) {
+  // After take_all_listeners() the certificate store must keep its files.
+  if (current_->empty()) return;
+  auto next = std::make_shared<std::vector<BoundListener>>(*current_);
+  for (BoundListener& entry : *next) {
+    if (!entry.sni) continue;
+    const BoundListener old = entry;
+    const std::string listener = entry.sockets->front().address().to_string();
+    if (const auto loaded = set_up_client_tls(entry, &old, sites); !loaded) {
+      logger_.warning("the certificate files of " + listener +
+                      " have changed, but the old certificates stay in use: " + loaded.error().context);
+    } else if (entry.sni_settings->files->all_certificates() != old.sni_settings->files->all_certificates()) {
+      logger_.info("the changed certificate files of " + listener + " are in use");
+    }
+  }
+  activate_pending_listeners({std::move(next), ticket_secret_});
 }
 
 std::vector<const ListenSocket*> Listeners::sockets() const {

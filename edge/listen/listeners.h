@@ -62,6 +62,9 @@ class Listeners {
                                                                 InheritedSockets& inherited) const;
   // Makes `next` the current set, and returns the previous one.
   Set activate_pending_listeners(PendingListeners next);
+  // Reads the certificate files of the client listeners again, without any other change. A listener whose
+  // files are unusable keeps its certificates.
+  void reload_certificate_files(const std::shared_ptr<const SiteTable>& sites);
   // Removes all listeners from this object and returns them. The certificate store keeps their certificate
   // files loaded, for the connections that remain open.
   Set take_all_listeners() { return std::exchange(current_, std::make_shared<std::vector<BoundListener>>()); }
@@ -84,6 +87,7 @@ class Listeners {
   const std::shared_ptr<PeerCredentials> credentials_;
   const std::shared_ptr<CertificateStore> store_;
   const Logger logger_;
+  std::string ticket_secret_;
   Set current_ = std::make_shared<std::vector<BoundListener>>();
 };
 

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "edge/listen/listener_tls.h"
 #include "edge/server/edge_registry.h"
 #include "edge/store/tier_report.h"
 #include "lib/base/version.h"
@@ -168,6 +169,9 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
   if (auto prepared = announcer_.add_local_addresses(config().announce); !prepared) return prepared;
   listeners_ = std::make_unique<Listeners>(counters_->worker_count(), sites_.credentials(),
                                            certificate_store_, logger_);
+  certificate_watcher_ = std::make_unique<CertificateFileWatcher>(
+      main_loop_, [this] { return listener_certificate_paths(config()); },
+      [this] { listeners_->reload_certificate_files(sites_.site_table()); });
   auto opened = listeners_->open_pending_listeners(sites_.site_table(), inherited);
   if (!opened) return Failure(opened.error());
   listeners_->activate_pending_listeners(*std::move(opened));

@@ -28,6 +28,7 @@
 #include "edge/worker/worker_pool.h"
 #include "lib/base/logger.h"
 #include "lib/base/result.h"
+#include "lib/net/certificate_file_watcher.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
 
@@ -148,6 +149,7 @@ class Server {
   std::unique_ptr<AdmissionControlState> limits_;
   const std::shared_ptr<CertificateStore> certificate_store_ = std::make_shared<CertificateStore>();
   std::unique_ptr<Listeners> listeners_;
+  std::unique_ptr<CertificateFileWatcher> certificate_watcher_;
   std::unique_ptr<WorkerPool> workers_;
   // Declared after `workers_`, because the threads of these two members post to the workers' event loops, and
   // must stop before those loops are destroyed. The workers' requests are destroyed earlier, in ~Server().

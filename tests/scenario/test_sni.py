@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from certificates import Authority
-from conftest import binary
+from conftest import binary, until
 from h2_client import Client2
 from scripted_origin import Say, ScriptedOrigin
 from secure_edge import SecureEdge, browser, files, site
@@ -140,6 +140,27 @@ def test_certificates_are_loaded_at_first_use_and_kept_over_reloads(tmp_path, is
         served.reload()
         assert shows(served, "b.test", issued["b-renewed"]) and shows(served, "a.test", issued["a"])
         is_closed(served, "c.test", "tls-no-certificate")
+
+
+def test_renewed_files_are_used_without_a_signal(tmp_path, issued, shop):
+    """The folder is a Kubernetes volume, which changes by a swap of the symbolic link `..data`."""
+    folder = tmp_path / "certificates"
+    for version, name in (("..1", "b"), ("..2", "b-renewed")):
+        (folder / version).mkdir(parents=True)
+        place(issued[name], folder / version / "b/tls.crt", folder / version / "b/tls.key")
+    (folder / "..data").symlink_to("..1")
+    (folder / "b").symlink_to("..data/b")
+    place(issued["c"], folder / "c.pem", folder / "c.key")
+    with SecureEdge(tmp_path, {"folder": folder}, [site(["a.test", "b.test", "c.test"], shop)]) as served:
+        with served.visit("b.test", browser()) as open_connection:
+            (folder / "..next").symlink_to("..2")
+            (folder / "..next").replace(folder / "..data")
+            place(issued["a"], folder / "a.pem")
+            shutil.copy(issued["d"][1], folder / "c.key")
+            served.process.wait_for_error(r"c.pem: the key does not belong .* read before stays in use")
+            until(lambda: shows(served, "b.test", issued["b-renewed"]))
+            assert shows(served, "a.test", issued["a"]) and shows(served, "c.test", issued["c"])
+            assert open_connection.ask("/").status == 200
 
 
 def test_a_reload_refuses_a_folder_that_was_emptied(tmp_path, issued, shop):

@@ -55,6 +55,8 @@ def test_etcd_with_client_certificates(control, secure_etcd):
     authority.issue("client", days=2)
     node.process.signal(signal.SIGHUP)
     until(lambda: days_left() > 1.9)
+    authority.issue("client", days=3)
+    until(lambda: days_left() > 2.9)  # without a signal
     assert node.process.stop() == 0  # before its store
 
 
