@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "config/check_parts.h"
+#include "config/secret_references.h"
 
 namespace meridian::config {
 namespace {
@@ -36,7 +37,8 @@ void check_acme(const AcmeConfig& acme, FileLocation files, Diagnostics& problem
     if (ca.eab_id.empty() != ca.eab_key_file.empty())
       problems.add_error(path, "needs both `eab_id` and `eab_key`, or neither");
     check_acme_file(ca.ca_file, path + ".ca", files, problems);
-    check_acme_file(ca.eab_key_file, path + ".eab_key", files, problems);
+    if (secret_of_placeholder(ca.eab_key_file).empty())
+      check_acme_file(ca.eab_key_file, path + ".eab_key", files, problems);
   }
 }
 

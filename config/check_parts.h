@@ -25,7 +25,7 @@ class DuplicateChecker {
     const auto [first, fresh] = paths_.emplace(value, path);
     if (!fresh)
       problems_.add_error(path, std::string(what) + " " + quote_for_error_message(value) +
-                                    " is already used by " + first->second);
+                                    " is already used by " + problems_.describe_place(first->second));
   }
 
  private:

@@ -51,16 +51,53 @@ void Diagnostics::promote_warnings() {
 
 Diagnostics::Line Diagnostics::format_line(FilePosition place, const std::string& path,
                                            std::string_view sentence) const {
-  std::string text = file_;
+  const std::string& file = find_file(path);
+  std::string text = file;
   if (place.line > 0) text += ":" + std::to_string(place.line) + ":" + std::to_string(place.column);
   text += ": ";
   if (!path.empty()) text += path + ": ";
-  return {place, text.append(sentence)};
+  const std::size_t start = text.size();
+  text.append(sentence);
+  for (const auto& [quoted, replacement] : replacements_) {
+    const std::size_t at = text.find(quoted, start);
+    if (at != std::string::npos) text.replace(at, quoted.size(), replacement);
+  }
+  return {place, std::move(text), &file == &file_ ? "" : file};
+}
+
+const std::string& Diagnostics::find_file(const std::string& path) const {
+  if (files_.empty()) return file_;
+  const auto included = files_.find(path.substr(0, path.find('.')));
+  return included == files_.end() ? file_ : included->second;
+}
+
+void Diagnostics::replace_quoted_value(std::string_view value, std::string replacement) {
+  // Every message is searched for every entry, so their number is limited.
+  constexpr std::size_t kMaxReplacements = 1000;
+  if (replacements_.size() < kMaxReplacements)
+    replacements_.emplace(quote_for_error_message(value), std::move(replacement));
+}
+
+std::string Diagnostics::describe_place(const std::string& path) const {
+  if (files_.empty()) return path;
+  return path + " in " + find_file(path) + ":" + std::to_string(find_position(path).line);
+}
+
+std::string Diagnostics::message_prefix(const std::string& path) const {
+  return format_line(find_position(path), path, "").text;
+}
+
+void Diagnostics::merge(Diagnostics other) {
+  for (Line& line : other.lines_) store_line({line.place, std::move(line.text), other.file_});
+  for (Line& line : other.warnings_) warnings_.push_back({line.place, std::move(line.text), other.file_});
+  omitted_ += other.omitted_;
+  replacements_.merge(other.replacements_);
 }
 
 // Inserts an error in file order. Keeps only the first kMaxShown errors, because a file may have millions.
 void Diagnostics::store_line(Line line) {
   const auto is_before = [](const Line& a, const Line& b) {
+    if (a.included_file != b.included_file) return a.included_file < b.included_file;
     return a.place.line != b.place.line ? a.place.line < b.place.line : a.place.column < b.place.column;
   };
   const auto position = std::upper_bound(lines_.begin(), lines_.end(), line, is_before);

@@ -24,6 +24,15 @@ class Diagnostics {
 
   void record_position(const std::string& path, FilePosition place) { positions_.emplace(path, place); }
 
+  // Records that the value at the top-level `path`, such as "sites[3]", comes from an included file.
+  void record_included_file(const std::string& path, std::string file) { files_[path] = std::move(file); }
+  // Makes messages show `replacement` wherever they would quote `value`.
+  void replace_quoted_value(std::string_view value, std::string replacement);
+  // Returns `path`, followed by its file and line if the configuration has included files.
+  std::string describe_place(const std::string& path) const;
+  // Returns "file:line:column: path: ", the prefix of a message about the value at `path`.
+  std::string message_prefix(const std::string& path) const;
+
   // Adds an error of the form "found ..., allowed: ...".
   void add_invalid_value(const std::string& path, std::string_view found, std::string_view allowed);
   // Adds an error with a free-form message about the value at `path`.
@@ -37,6 +46,8 @@ class Diagnostics {
   }
   void warn_at(FilePosition place, const std::string& path, std::string_view sentence);
   void promote_warnings();
+  // Adds the errors and warnings of another file.
+  void merge(Diagnostics other);
 
   bool empty() const { return lines_.empty(); }
   // Returns true if an error was recorded for exactly this path.
@@ -48,12 +59,17 @@ class Diagnostics {
  private:
   // Returns the position of the value at `path`, or of its nearest ancestor that appears in the file.
   FilePosition find_position(std::string path) const;
+  // Returns the file that holds the value at `path`.
+  const std::string& find_file(const std::string& path) const;
 
   std::string file_;
+  std::map<std::string, std::string> files_;
+  std::map<std::string, std::string> replacements_;  // keyed by the quoted value
   std::map<std::string, FilePosition> positions_;
   struct Line {
     FilePosition place;
     std::string text;
+    std::string included_file = {};  // empty for the main file
   };
   Line format_line(FilePosition place, const std::string& path, std::string_view sentence) const;
   void store_line(Line line);

@@ -8,6 +8,7 @@
 #include "config/check_parts.h"
 #include "config/flattening.h"
 #include "config/fleet_config.h"
+#include "config/secret_references.h"
 
 namespace meridian::config {
 namespace {
@@ -112,8 +113,11 @@ bool add_missing_requirements(std::vector<RuleConfig> rules, const std::vector<H
 }  // namespace
 
 bool add_access_requirements(std::string_view fleet_config_text, EdgeConfig& to) {
-  const Result<FleetConfig> fleet = parse_fleet_config(fleet_config_text, "document");
+  Result<FleetConfig> fleet = parse_fleet_config(fleet_config_text, "document");
   if (!fleet) return false;
+  // A missing secret keeps its placeholder. That is no readable file, so its requirement admits no client.
+  Diagnostics unread("document");
+  resolve_secrets(*fleet, secrets_folder(to), unread);
   bool has_added = false;
   for (const auto& [sites, hosts] : shared_hosts(to.sites, fleet->sites)) {
     std::vector<RuleConfig> rules = requirements_as_rules(fleet->sites[sites.second]);

@@ -76,6 +76,13 @@ FlatConfig keys_of_places(const std::vector<PlaceConfig>& places) {
   return keys;
 }
 
+// Flattens the `certificates` list for comparison, keyed by the certificate.
+FlatConfig keys_of_certificates(const std::vector<CertificateFilesConfig>& certificates) {
+  FlatConfig keys;
+  for (const CertificateFilesConfig& each : certificates) keys[each.certificate + ".key"] = each.key;
+  return keys;
+}
+
 }  // namespace
 
 std::string_view name_of(ChangeKind kind) {
@@ -90,6 +97,10 @@ std::vector<FleetConfigChange> diff_fleet_configs(const FleetConfig& before, con
   std::vector<ConfigKeyChange> places =
       diff_keys(keys_of_places(before.places), keys_of_places(after.places));
   if (!places.empty()) changes.push_back({"places", "", ChangeKind::kChanged, std::move(places)});
+  std::vector<ConfigKeyChange> certificates =
+      diff_keys(keys_of_certificates(before.certificates), keys_of_certificates(after.certificates));
+  if (!certificates.empty())
+    changes.push_back({"certificates", "", ChangeKind::kChanged, std::move(certificates)});
   compare_block("peers", before.peers, after.peers, changes);
   compare_optional_block("health", before.health, after.health, changes);
   compare_optional_block("acme", before.acme, after.acme, changes);

@@ -41,6 +41,7 @@ struct WeightedServer {
 struct HeaderValue {
   std::string name;
   std::string value;
+  std::string secret = {};  // the name of the fleet's secret that supplies `value`; empty for a literal value
   bool operator==(const HeaderValue&) const = default;
 };
 

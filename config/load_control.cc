@@ -54,7 +54,8 @@ void check(const ControlConfig& config, Diagnostics& problems) {
 
 Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name) {
   // Do not validate yet: flags may still change the configuration, so validate_control_config() runs later.
-  return read_config<ControlConfig>(text, name, [](const ControlConfig&, Diagnostics&) {});
+  return read_config<ControlConfig>(
+      text, name, [](const ControlConfig&, Diagnostics&) {}, VariableMode::kExpand);
 }
 
 Result<ControlConfig> load_control_config(const std::string& path) {

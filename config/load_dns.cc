@@ -1,5 +1,6 @@
 #include "config/check_parts.h"
 #include "config/dns_tables.h"
+#include "config/fleet_document.h"
 #include "config/warnings.h"
 #include "config/yaml_reader.h"
 #include "lib/base/hash.h"
@@ -41,10 +42,21 @@ void check_name_server(const DnsConfig& config, Diagnostics& problems) {
   }
 }
 
+Result<FleetZoneConfig> make_fleet_zone_config(FleetConfig fleet, Warnings warnings, std::string_view text,
+                                               const std::string& name) {
+  if (!fleet.steering || fleet.steering->zone.empty()) {
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+                name + ": steering.zone is missing: set it to the zone that meridian-dns is to serve");
+  }
+  DnsZoneLayout layout = build_zone_layout(fleet);
+  return FleetZoneConfig{std::move(fleet), std::move(layout), std::move(warnings),
+                         static_cast<std::uint32_t>(hash_bytes(text))};
+}
+
 }  // namespace
 
 Result<DnsConfig> parse_dns_config(std::string_view text, const std::string& name) {
-  return read_config<DnsConfig>(text, name, check_name_server);
+  return read_config<DnsConfig>(text, name, check_name_server, VariableMode::kExpand);
 }
 
 Result<DnsConfig> load_dns_config(const std::string& path) {
@@ -52,20 +64,17 @@ Result<DnsConfig> load_dns_config(const std::string& path) {
 }
 
 Result<FleetZoneConfig> load_fleet_zone_config(const std::string& path) {
-  return load_config_file(path, parse_fleet_zone_config);
+  Result<FleetDocument> document = load_fleet_document(path);
+  if (!document) return Failure(document.error());
+  return make_fleet_zone_config(std::move(document->config), std::move(document->warnings), document->text,
+                                path);
 }
 
 Result<FleetZoneConfig> parse_fleet_zone_config(std::string_view text, const std::string& name) {
   Warnings warnings;
   Result<FleetConfig> fleet = parse_fleet_config(text, name, warnings);
   if (!fleet) return Failure(fleet.error());
-  if (!fleet->steering || fleet->steering->zone.empty()) {
-    return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                name + ": steering.zone is missing: set it to the zone that meridian-dns is to serve");
-  }
-  DnsZoneLayout layout = build_zone_layout(*fleet);
-  return FleetZoneConfig{*std::move(fleet), std::move(layout), std::move(warnings),
-                         static_cast<std::uint32_t>(hash_bytes(text))};
+  return make_fleet_zone_config(*std::move(fleet), std::move(warnings), text, name);
 }
 
 }  // namespace meridian::config

@@ -15,13 +15,15 @@ std::string hash_config_text(std::string_view text) {
   return hex;
 }
 
-Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, Warnings& warnings) {
+Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, bool is_file,
+                             Warnings& warnings) {
   Diagnostics problems(name);
   ConfigReadState state{problems, parent_directory(name)};
+  state.sources = {VariableMode::kExpand, true, is_file ? name : ""};
   EdgeConfig config;
   config.source = wire::truncate_utf8(name, name.size());
-  config.version = hash_config_text(text);
   if (read_yaml_into(text, state, config)) apply_defaults_and_validate(config, problems);
+  config.version = hash_config_text(std::string(text).append(state.sources.included_text));
   if (!problems.empty()) return to_config_failure(problems);
   warn_unused_client_ip_headers(config, problems);
   warnings = collect_rule_warnings(config.sites, problems);
@@ -37,16 +39,18 @@ std::vector<std::string> secret_parameters() {
 
 Result<EdgeConfig> parse_edge_config(std::string_view text, const std::string& name) {
   Warnings unread;
-  return read_edge(text, name, unread);
+  return read_edge(text, name, false, unread);
 }
 
 Result<EdgeConfig> load_edge_config(const std::string& path, Warnings& warnings) {
-  return load_config_file(
-      path, [&](std::string_view text, const std::string& name) { return read_edge(text, name, warnings); });
+  return load_config_file(path, [&](std::string_view text, const std::string& name) {
+    return read_edge(text, name, true, warnings);
+  });
 }
 
 Result<EdgeConfig> load_edge_config(const std::string& path) {
-  return load_config_file(path, parse_edge_config);
+  Warnings unread;
+  return load_edge_config(path, unread);
 }
 
 Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_view origin) {

@@ -5,12 +5,14 @@
 #include "config/check_parts.h"
 #include "config/check_steering.h"
 #include "config/fleet_access.h"
+#include "config/fleet_document.h"
 #include "config/fleet_tables.h"
 #include "config/origin_addresses.h"
 #include "config/probed_sites.h"
 #include "config/site_overrides.h"
 #include "config/warnings.h"
 #include "config/yaml_reader.h"
+#include "config/yaml_tree.h"
 #include "config/zone_names.h"
 #include "lib/wire/json.h"
 
@@ -20,7 +22,8 @@ namespace {
 // Reports an error if `file` is a relative path. The fleet configuration has no base directory, because every
 // program reads it on its own machine.
 void check_path(const std::string& file, const std::string& path, Diagnostics& problems) {
-  if (!file.empty() && file.front() != '/')
+  const bool is_secret = !secret_of_placeholder(file).empty() && !path.ends_with(".directory");
+  if (!file.empty() && file.front() != '/' && !is_secret && !problems.has_error_at(path))
     problems.add_error(path, "found " + quote_for_error_message(file) +
                                  "; allowed: an absolute path (each edge reads the file on its own disk)");
 }
@@ -38,6 +41,11 @@ void check_site_paths(const SiteConfig& site, const std::string& path, Diagnosti
 }
 
 void check_paths(const FleetConfig& config, Diagnostics& problems) {
+  for (std::size_t i = 0; i < config.certificates.size(); ++i) {
+    const std::string path = config_path_with_index("certificates", i);
+    check_path(config.certificates[i].certificate, path + ".certificate", problems);
+    check_path(config.certificates[i].key, path + ".key", problems);
+  }
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
     check_site_paths(site, config_path_with_index("sites", i), problems);
@@ -154,14 +162,19 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
   check_dns_zone_config(config, problems);
 }
 
-void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& config) {
+// Resolves `include` only if `sources` is given.
+void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& config,
+                DocumentSources* sources = nullptr) {
   // The configuration is sent to edges inside JSON, which would corrupt text that is not UTF-8.
   if (!wire::is_utf8(text)) return problems.add_error("", "the document is not UTF-8");
   const std::vector<std::string_view> of_edges = TopLevelKeyCollector::collect_keys<EdgeConfig>();
   ConfigReadState state{problems, ""};
   state.misplaced_keys = of_edges;
   state.misplaced_message = "belongs in the configuration file of each edge";
+  state.allows_secrets = true;
+  state.sources = {VariableMode::kWarn, true, sources == nullptr ? "" : sources->including_file};
   if (read_yaml_into(text, state, config)) check_fleet(config, problems);
+  if (sources != nullptr) *sources = std::move(state.sources);
 }
 
 #define PARAM(key, member, kind, value, allowed, doc) to.member = from.member;
@@ -207,6 +220,23 @@ Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string&
   return parse_fleet_config(text, name, unread);
 }
 
+Result<FleetDocument> assemble_fleet_document(std::string_view text, const std::string& file) {
+  Diagnostics problems(file);
+  FleetDocument document;
+  DocumentSources sources{.including_file = file};
+  read_fleet(text, problems, document.config, &sources);
+  if (!problems.empty()) return to_config_failure(problems);
+  document.text = sources.joined ? to_yaml(to_yaml_tree(*sources.joined)) : std::string(text);
+  for (const SecretReference& reference : find_secret_references(document.config))
+    document.secrets.push_back({reference, problems.message_prefix(reference.path)});
+  document.warnings = collect_rule_warnings(document.config.sites, problems);
+  return document;
+}
+
+Result<FleetDocument> load_fleet_document(const std::string& file) {
+  return load_config_file(file, assemble_fleet_document);
+}
+
 Result<void> check_access_files(const EdgeConfig& config, std::string_view fleet_config_text,
                                 const std::string& name) {
   Diagnostics found(name);
@@ -217,6 +247,7 @@ Result<void> check_access_files(const EdgeConfig& config, std::string_view fleet
   Diagnostics placed(name);
   FleetConfig fleet;
   read_fleet(fleet_config_text, placed, fleet);
+  resolve_secrets(fleet, secrets_folder(config), placed);
   check_files_of_sites(fleet.sites, placed);
   return to_config_failure(placed.empty() ? found : placed);
 }
@@ -247,6 +278,11 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   local.has_fleet_sites = true;
   local.health = fleet.health;
   local.acme = fleet.acme;
+  for (ListenConfig& listen : local.listen) {
+    if (listen.tls)
+      listen.tls->certificates.insert(listen.tls->certificates.end(), fleet.certificates.begin(),
+                                      fleet.certificates.end());
+  }
   local.edges = std::max<std::size_t>(members.size(), 1);
   // Insert the fleet's `places` before the local ones. For equal networks the last entry wins, so local
   // entries override the fleet's.
@@ -336,6 +372,7 @@ Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::str
   Diagnostics problems(name);
   FleetConfig fleet;
   read_fleet(fleet_config_text, problems, fleet);
+  if (problems.empty()) resolve_secrets(fleet, secrets_folder(local), problems);
   if (!problems.empty()) return to_config_failure(problems);
   EdgeConfig config = local;
   merge_fleet_config(config, fleet, self, members);

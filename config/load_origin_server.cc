@@ -74,11 +74,13 @@ void check_faults(const std::vector<FaultConfig>& faults, Diagnostics& problems)
 }  // namespace
 
 Result<OriginServerConfig> parse_origin_server_config(std::string_view text, const std::string& name) {
-  return read_config<OriginServerConfig>(text, name,
-                                         [](const OriginServerConfig& config, Diagnostics& problems) {
-                                           check_rules(config.rules, problems);
-                                           check_faults(config.faults, problems);
-                                         });
+  return read_config<OriginServerConfig>(
+      text, name,
+      [](const OriginServerConfig& config, Diagnostics& problems) {
+        check_rules(config.rules, problems);
+        check_faults(config.faults, problems);
+      },
+      VariableMode::kExpand);
 }
 
 Result<OriginServerConfig> load_origin_server_config(const std::string& path) {

@@ -135,6 +135,12 @@ void YamlMappingReader::param(std::string_view key, HeaderValues::Value& to, Hea
     if (!name.IsScalar() || name.Scalar().empty() || !parse(Token{}, name.Scalar())) {
       state_.problems.add_error_at(to_file_position(name), path,
                                    "found " + describe_node(name) + ", allowed: the name of a header");
+    } else if (is_secret_reference(value) && key != "request_headers") {
+      state_.problems.add_error_at(to_file_position(value), path + "." + name.Scalar(),
+                                   "cannot be a secret; of all headers, only `request_headers` can");
+    } else if (is_secret_reference(value)) {
+      const std::string secret = read_secret_reference(value, path + "." + name.Scalar(), state_);
+      to.push_back({name.Scalar(), secret_placeholder(secret), secret});
     } else if (!has_value || !text) {
       state_.problems.add_error_at(
           to_file_position(value), path + "." + name.Scalar(),

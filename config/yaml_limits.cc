@@ -238,15 +238,23 @@ YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems)
     DocumentBounds bounds(input);
     parser.HandleNextDocument(bounds);
     YAML::Node document = YAML::Load(copy);
-    if (!document.IsMap()) return document;
+    if (!document.IsMap() && !document.IsSequence()) return document;
     // Avoid YAML::LoadAll: it loops forever on some inputs, such as a leading comma.
     parser.HandleNextDocument(bounds);
-    check_expanded_size(document);
+    if (document.IsMap()) check_expanded_size(document);
     return document;
   } catch (const LimitExceeded& exceeded) {
     problems.add_error_at(exceeded.place, "", exceeded.message);
   }
   return {};
+}
+
+void check_joined_document_size(const YAML::Node& document, Diagnostics& problems) {
+  try {
+    check_expanded_size(document);
+  } catch (const LimitExceeded& exceeded) {
+    problems.add_error_at({}, "include", exceeded.message);
+  }
 }
 
 }  // namespace meridian::config

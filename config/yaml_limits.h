@@ -32,5 +32,7 @@ inline FilePosition to_file_position(const YAML::Node& node) { return to_file_po
 // Parses the YAML document in `text`. If a limit is exceeded, records an error and returns a null node;
 // limits on the text are checked before any node is built. Throws YAML::Exception for a syntax error.
 YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems);
+// Checks the limits on copies of sites and rules again, for a document that was joined from several files.
+void check_joined_document_size(const YAML::Node& document, Diagnostics& problems);
 
 }  // namespace meridian::config

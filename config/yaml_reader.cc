@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <cmath>
 
+#include "config/warnings.h"
 #include "lib/base/bounded_file.h"
+#include "lib/base/logger.h"
+#include "lib/wire/secret.h"
 
 namespace meridian::config {
 namespace {
@@ -66,6 +69,36 @@ Result<std::string> read_file(const std::string& path) {
 
 Failure to_config_failure(const Diagnostics& problems) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, problems.format_errors());
+}
+
+void log_config_warnings(Diagnostics& problems) {
+  for (const std::string& warning : collect_rule_warnings({}, problems)) process_logger().warning(warning);
+}
+
+bool is_secret_reference(const YAML::Node& node) { return node.IsMap() && node["secret"].IsDefined(); }
+
+std::string read_secret_reference(const YAML::Node& node, const std::string& path, ConfigReadState& state) {
+  const YAML::Node name = node["secret"];
+  state.problems.record_position(path, to_file_position(node));
+  if (!state.allows_secrets) {
+    state.problems.add_error(
+        path, "only the fleet's configuration can refer to a secret; here, name a file or write \"${NAME}\"");
+  } else if (node.size() > 1) {
+    state.problems.add_error(path, "has further keys beside `secret`; allowed: { secret: NAME }");
+  } else if (!wire::is_secret_name(name.Scalar())) {
+    state.problems.add_invalid_value(path, describe_node(name) + " as a secret's name",
+                                     wire::kSecretNameSyntax);
+  } else {
+    return name.Scalar();
+  }
+  return {};
+}
+
+std::string YamlMappingReader::folder_of_site(std::size_t index, const std::string& folder) const {
+  const std::vector<std::string>& files = state_.sources.site_files;
+  // The fleet configuration has no base directory: its paths are those of other machines.
+  if (state_.allows_secrets || index >= files.size() || files[index].empty()) return folder;
+  return parent_directory(files[index]);
 }
 
 YamlMappingReader::YamlMappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path)
@@ -177,15 +210,22 @@ void YamlMappingReader::param(std::string_view key, Location::Value& to, Locatio
 }
 
 YAML::Node parse_yaml_document(std::string_view text, Diagnostics& problems) {
+  YAML::Node document = parse_yaml_value(text, problems);
+  if (document.IsMap()) return document;
+  if (problems.empty())
+    problems.add_error("", "found " + describe_node(document) + ", allowed: a mapping (key: value)");
+  return {};
+}
+
+YAML::Node parse_yaml_value(std::string_view text, Diagnostics& problems) {
   try {
-    YAML::Node document = load_yaml_within_limits(text, problems);
-    if (document.IsMap()) return document;
-    if (problems.empty())
-      problems.add_error("", "found " + describe_node(document) + ", allowed: a mapping (key: value)");
+    return load_yaml_within_limits(text, problems);
   } catch (const YAML::Exception& error) {
     const std::string blank = describe_bad_whitespace(text, to_file_position(error.mark).line);
+    const bool has_variable = blank.empty() && text.find("${") != std::string_view::npos;
     problems.add_error_at(to_file_position(error.mark), "",
-                          "not YAML: " + (blank.empty() ? error.msg : blank));
+                          "not YAML: " + (blank.empty() ? error.msg : blank) +
+                              (has_variable ? "; within [] or {}, \"${NAME}\" needs quotes" : ""));
   }
   return {};
 }

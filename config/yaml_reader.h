@@ -10,11 +10,13 @@
 #include <vector>
 
 #include "config/diagnostics.h"
+#include "config/secret_references.h"
 #include "config/short_forms.h"
 #include "config/site_overrides.h"
 #include "config/tables.h"
 #include "config/values.h"
 #include "config/yaml_limits.h"
+#include "config/yaml_sources.h"
 
 // Reads YAML into the configuration structs. Include it only from loaders, because yaml-cpp is slow to
 // compile.
@@ -42,7 +44,15 @@ struct ConfigReadState {
   std::string_view misplaced_message = {};
   // The initial value of every site, once `site_defaults` has been read.
   std::optional<SiteConfig> default_site = {};
+  DocumentSources sources = {};
+  bool allows_secrets = false;  // true for the fleet configuration
 };
+
+// Returns true if the node is a mapping with the key `secret`.
+bool is_secret_reference(const YAML::Node& node);
+// Returns the name in `{ secret: NAME }`. Reports an error and returns "" if the reference is malformed or
+// not allowed in this file.
+std::string read_secret_reference(const YAML::Node& node, const std::string& path, ConfigReadState& state);
 
 // Visitor (see tables.h) that fills one struct from one YAML mapping. report_unknown_keys() reports unknown
 // keys.
@@ -81,6 +91,10 @@ class YamlMappingReader {
     if (!node.IsDefined()) return;
     if constexpr (requires { parse_shorthand(key, state_.folder, *to); }) {
       if (node.IsScalar() && parse_shorthand(node.Scalar(), state_.folder, to.emplace())) return;
+      if (!std::is_same_v<Struct, RedirectConfig> && is_secret_reference(node)) {
+        const std::string name = read_secret_reference(node, full_key_path(key), state_);
+        return static_cast<void>(parse_shorthand(secret_placeholder(name), "", to.emplace()));
+      }
     }
     read_mapping(node, full_key_path(key), to.emplace());
   }
@@ -105,12 +119,17 @@ class YamlMappingReader {
     if (!node.IsSequence()) return report_invalid(path, node, allowed());
     if (node.size() < min_count || node.size() > max_count) return report_invalid(path, node, allowed());
     to.clear();
+    const std::string folder = state_.folder;
     std::size_t i = 0;
     for (const YAML::Node& member : node) {
       Struct& made = to.emplace_back();
-      if constexpr (std::is_same_v<Struct, SiteConfig>) apply_site_defaults(made);
+      if constexpr (std::is_same_v<Struct, SiteConfig>) {
+        apply_site_defaults(made);
+        state_.folder = folder_of_site(i, folder);
+      }
       read_mapping(member, path + "[" + std::to_string(i++) + "]", made);
     }
+    state_.folder = folder;
   }
 
   // Reads the site settings in this mapping into `to`. Used for a rule and for `site_defaults`, which both
@@ -123,6 +142,8 @@ class YamlMappingReader {
   static constexpr std::string_view kMapping = "a mapping (key: value)";
 
   void apply_site_defaults(SiteConfig& site) const;
+  // Returns the base directory of a site's relative paths: that of its included file, or else `folder`.
+  std::string folder_of_site(std::size_t index, const std::string& folder) const;
 
   std::string full_key_path(std::string_view key) const {
     return path_.empty() ? std::string(key) : path_ + "." + std::string(key);
@@ -167,6 +188,12 @@ class YamlMappingReader {
         consume_key(key, allowed.required, [&] { return describe_allowed_values(kind, allowed); });
     if (!node.IsDefined()) return;
     const std::string path = full_key_path(key);
+    if constexpr (std::is_same_v<Kind, FilePath>) {
+      if (is_secret_reference(node)) {
+        to = secret_placeholder(read_secret_reference(node, path, state_));
+        return;
+      }
+    }
     if (!node.IsScalar()) return report_invalid(path, node, describe_allowed_values(kind, allowed));
     auto value = parse(kind, node.Scalar());
     bool fits = value.has_value();
@@ -226,13 +253,16 @@ class YamlMappingReader {
   bool is_partial_ = false;  // true while reading overrides, where no key is required
 };
 
+// Parses `text` as one YAML document of any type. Errors go to `problems`.
+YAML::Node parse_yaml_value(std::string_view text, Diagnostics& problems);
 // Parses `text` as one YAML document that must be a mapping. Errors go to `problems`.
 YAML::Node parse_yaml_document(std::string_view text, Diagnostics& problems);
 
 // Reads `text` into `to`. Returns false if the text could not be parsed, so there is nothing to validate.
 template <class Root>
 bool read_yaml_into(std::string_view text, ConfigReadState& state, Root& to) {
-  const YAML::Node document = parse_yaml_document(text, state.problems);
+  YAML::Node document = parse_yaml_document(text, state.problems);
+  if (state.problems.empty()) prepare_document(document, text, state.sources, state.problems);
   if (!state.problems.empty()) return false;
   YamlMappingReader reader(state, document, "");
   visit(reader, to);
@@ -240,15 +270,21 @@ bool read_yaml_into(std::string_view text, ConfigReadState& state, Root& to) {
   return true;
 }
 
-// Parses and validates a whole configuration. `check(config, problems)` adds errors that involve several
-// keys.
+// Writes the warnings of a valid configuration to the process's log. Do not use `problems` afterwards.
+void log_config_warnings(Diagnostics& problems);
+
+// Parses and validates a whole configuration, and logs its warnings. `check(config, problems)` adds errors
+// that involve several keys.
 template <class Root, class Check>
-Result<Root> read_config(std::string_view text, const std::string& name, Check&& check) {
+Result<Root> read_config(std::string_view text, const std::string& name, Check&& check,
+                         VariableMode variables = VariableMode::kIgnore) {
   Diagnostics problems(name);
   ConfigReadState state{problems, parent_directory(name)};
+  state.sources.variables = variables;
   Root config;
   if (read_yaml_into(text, state, config)) check(config, problems);
   if (!problems.empty()) return to_config_failure(problems);
+  log_config_warnings(problems);
   return config;
 }
 

@@ -98,6 +98,8 @@ Result<YamlTree> parse_yaml_tree(std::string_view text, const std::string& name)
 
 Result<std::string> read_yaml_text(const std::string& path) { return read_file(path); }
 
+YamlTree to_yaml_tree(const YAML::Node& node) { return tree_of_node(node); }
+
 std::string to_yaml(const YamlTree& tree) {
   YAML::Emitter out;
   emit_tree(tree, out);

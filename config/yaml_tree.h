@@ -7,6 +7,10 @@
 
 #include "lib/base/result.h"
 
+namespace YAML {
+class Node;
+}
+
 namespace meridian::config {
 
 // A YAML document as an editable value. Aliases are expanded, and comments are not kept.
@@ -39,6 +43,7 @@ struct YamlTree {
 // Returns the content of a configuration file.
 [[nodiscard]] Result<std::string> read_yaml_text(const std::string& path);
 
+YamlTree to_yaml_tree(const YAML::Node& node);
 std::string to_yaml(const YamlTree& tree);
 
 }  // namespace meridian::config

@@ -216,7 +216,7 @@ void ControlNodeProcess::create_components() {
     observers_->set_allowed_name_servers(settings.name_servers);
     maps_->set_fleet_inputs({settings.version, settings.steering, settings.health.has_value()});
     certificates_->set_acme_settings(settings.acme);
-    if (certificate_controller_ != nullptr) certificate_controller_->set_settings(settings.acme);
+    if (acme_secrets_ != nullptr) acme_secrets_->set_settings(settings.acme);
   });
   drains_ = std::make_unique<DrainExpiryController>(*loop_, *log_, *leadership_);
   steering_ = std::make_unique<SteeringRoutes>(*log_, *maps_, thread_.get());
@@ -263,6 +263,10 @@ void ControlNodeProcess::create_components() {
   parts.oldest_node = [this] {
     return find_most_outdated_node(*reports_, log_->state()->membership().edges(), loop_->now_ms());
   };
+  secret_routes_ = std::make_unique<SecretRoutes>(
+      SecretRoutes::Dependencies{*loop_, *log_, secret_cipher_.get(), thread_.get(), config_.heartbeat_ms,
+                                 parts.oldest_node, process_logger()});
+  parts.secrets = secret_routes_.get();
   handlers_ = std::make_unique<RouteHandlers>(parts);
   api_ = std::make_unique<ApiDispatcher>(*loop_, *log_, *rates_, handlers_->handlers_by_route_group(),
                                          sessions_.get());
@@ -276,6 +280,9 @@ void ControlNodeProcess::create_acme_components() {
   certificate_controller_ = std::make_unique<FleetCertificateController>(
       FleetCertificateController::Dependencies{*loop_, *allowed_resolver_, *log_, *leadership_, *secrets_,
                                                certificates_->edge_sync_tracker(), process_logger()});
+  acme_secrets_ = std::make_unique<AcmeSecretResolver>(
+      *log_, *secret_cipher_,
+      [this](AcmeSecretResolver::Settings acme) { certificate_controller_->set_settings(std::move(acme)); });
 }
 
 Result<void> ControlNodeProcess::start_health_observer() {
@@ -306,6 +313,7 @@ Result<void> ControlNodeProcess::load_cluster_key() {
   if (!config_.tls) return {};
   if (*key) cluster_ca_ = std::make_unique<ClusterCa>(**key);
   if (*key) secrets_ = std::make_unique<CertificateSecrets>(**key);
+  if (*key) secret_cipher_ = std::make_unique<SecretCipher>(**key);
   if (cluster_ca_ != nullptr || !config_.tls->own) return {};
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "tls.own needs a cluster key: set cluster_key");
 }

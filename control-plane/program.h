@@ -4,6 +4,7 @@
 #include <string>
 
 #include "config/control_config.h"
+#include "control-plane/acme_secret_resolver.h"
 #include "control-plane/api/api_server.h"
 #include "control-plane/api/certificate_routes.h"
 #include "control-plane/api/console_routes.h"
@@ -15,6 +16,7 @@
 #include "control-plane/api/purge_receipt_routes.h"
 #include "control-plane/api/region_routes.h"
 #include "control-plane/api/route_handlers.h"
+#include "control-plane/api/secret_routes.h"
 #include "control-plane/api/site_history.h"
 #include "control-plane/api/steering_routes.h"
 #include "control-plane/api/traffic_routes.h"
@@ -93,11 +95,14 @@ class ControlNodeProcess {
   std::unique_ptr<ClusterCa> cluster_ca_;  // the cluster CA; nullptr if edges cannot join
   std::unique_ptr<CaRotationController> ca_controller_;
   std::unique_ptr<CertificateSecrets> secrets_;  // nullptr without TLS or a cluster key
+  std::unique_ptr<SecretCipher> secret_cipher_;  // likewise
 
   // DNS resolver for URLs in the fleet configuration; returns only addresses that the outbound rules allow.
   std::unique_ptr<Resolver> allowed_resolver_;
   std::unique_ptr<FleetCertificateController> certificate_controller_;
   std::unique_ptr<CertificateRoutes> certificates_;
+  std::unique_ptr<AcmeSecretResolver> acme_secrets_;
+  std::unique_ptr<SecretRoutes> secret_routes_;
   std::unique_ptr<EdgeReports> reports_;
   std::unique_ptr<PurgeLatencyTracker> purge_times_;
   std::unique_ptr<RolloutController> rollout_;

@@ -4,6 +4,7 @@
 
 #include "control-plane/api/computation.h"
 #include "control-plane/api/purge_request.h"
+#include "control-plane/api/secret_usage.h"
 #include "control-plane/cluster/config_versions.h"
 #include "lib/http/idempotency_key.h"
 #include "lib/wire/json_object_reader.h"
@@ -85,6 +86,9 @@ auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiReq
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
     Expected<ValidatedConfig, ApiResponse> wanted =
         validate_config_request(*body, origins.get(), state->membership().edges());
+    if (const auto refusal =
+            wanted ? check_secret_references(wanted->document, state->secrets()) : std::nullopt)
+      wanted = Unexpected<ApiResponse>(*refusal);
     if (!wanted || !oldest) return wanted;
     if (const auto refusal = check_node_compatibility(wanted->document, state->config_history(), *oldest))
       wanted = Unexpected<ApiResponse>(*refusal);
@@ -215,6 +219,9 @@ void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedCo
                          "Version " + std::to_string(rollout->config_version.version) +
                              " is still being rolled out: wait until it finishes, or roll it back first."));
   }
+  // A secret may have been removed while the document was validated.
+  if (const auto refusal = check_secret_references(wanted.document, state.secrets()))
+    return request.respond(*refusal);
   entry.baseline_ppm = parts_.rollout.baseline_error_rate_ppm(entry.plan.min_requests);
   append_config_version(request, like, std::move(entry), is_wanted);
 }
@@ -268,6 +275,8 @@ void ConfigRoutes::roll_back_config(const ApiRequest& request) {
             ? problem_response(409, "no-version-before", "There is no earlier version to restore.")
             : problem_response(404, "no-such-version", "This version does not exist, or is no longer kept."));
   }
+  if (const auto refusal = check_secrets_of_version(*to, parts_.log.state()->secrets()))
+    return request.respond(*refusal);
   append_config_version(request, like, make_rollback_entry(config, *to, wanted->message), is_wanted);
 }
 

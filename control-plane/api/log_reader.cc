@@ -87,10 +87,11 @@ bool LogFilter::matches(const LogEntry& entry) const {
 }
 
 std::string serialize_redacted(const LogEntry& entry) {
-  constexpr std::array<std::string_view, 6> kWithSecrets = {"token",
+  constexpr std::array<std::string_view, 7> kWithSecrets = {"token",
                                                             "edge-added",
                                                             "edge-token",
                                                             "authority-key",
+                                                            SecretState::kSetKind,
                                                             CertificateState::kAccountKind,
                                                             CertificateState::kRecordKind};
   if (std::find(kWithSecrets.begin(), kWithSecrets.end(), entry.kind) == kWithSecrets.end())

@@ -20,6 +20,7 @@ RouteHandlers::RouteHandlers(const Dependencies& parts)
       overview_(parts.overview),
       traffic_(parts.traffic),
       certificates_(parts.certificates),
+      secrets_(parts.secrets),
       observers_(parts.observers) {}
 
 RouteHandlerTable RouteHandlers::handlers_by_route_group() {
@@ -43,6 +44,7 @@ RouteHandlerTable RouteHandlers::handlers_by_route_group() {
   set(RouteGroup::kOverview, overview_);
   set(RouteGroup::kTraffic, traffic_);
   set(RouteGroup::kCertificates, certificates_);
+  set(RouteGroup::kSecrets, secrets_);
   set(RouteGroup::kObservers, observers_);
   return table;
 }

@@ -49,6 +49,7 @@ class RouteHandlers {
     RouteHandler* overview = nullptr;
     RouteHandler* traffic = nullptr;
     RouteHandler* certificates = nullptr;
+    RouteHandler* secrets = nullptr;
     ConfigRoutes::OldestNode oldest_node = nullptr;
     RouteHandler* observers = nullptr;
   };
@@ -75,6 +76,7 @@ class RouteHandlers {
   RouteHandler* const overview_;
   RouteHandler* const traffic_;
   RouteHandler* const certificates_;
+  RouteHandler* const secrets_;
   RouteHandler* const observers_;
 };
 

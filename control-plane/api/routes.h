@@ -37,9 +37,10 @@ enum class RouteGroup : std::uint8_t {
   kOverview,
   kTraffic,
   kCertificates,
+  kSecrets,
   kObservers
 };
-inline constexpr std::size_t kRouteGroups = 17;
+inline constexpr std::size_t kRouteGroups = 18;
 
 // The callers that may use a route.
 struct RouteAccess {

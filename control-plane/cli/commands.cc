@@ -24,6 +24,7 @@
 #include "control-plane/cli/region_commands.h"
 #include "control-plane/cli/region_drill.h"
 #include "control-plane/cli/router_config.h"
+#include "control-plane/cli/secret_commands.h"
 #include "control-plane/cli/sign_command.h"
 #include "control-plane/cli/table.h"
 #include "lib/net/certificates.h"
@@ -219,6 +220,12 @@ Result<void> run_cli_command(const CliOptions& options) {
       return make_token(**session, options);
     case CliOptions::Command::kTokenRevoke:
       return revoke_token(**session, options);
+    case CliOptions::Command::kSecretSet:
+      return set_secret(**session, options);
+    case CliOptions::Command::kSecretList:
+      return list_secrets(**session, options);
+    case CliOptions::Command::kSecretRemove:
+      return remove_secret(**session, options);
     case CliOptions::Command::kBackup:
       return save_backup(**session, options);
     case CliOptions::Command::kDeadLetters:

@@ -9,6 +9,7 @@
 #include "control-plane/cli/fleet_file.h"
 #include "control-plane/cli/geo_check.h"
 #include "control-plane/cli/output.h"
+#include "control-plane/cli/secret_commands.h"
 #include "control-plane/cli/table.h"
 #include "lib/http/message.h"
 #include "lib/wire/rollout_plan.h"
@@ -20,14 +21,14 @@ constexpr std::int64_t kRolloutPollMs = 300;
 
 // Reads the configuration file, validates it and returns its text. Validation is done locally, so that error
 // messages can include the file name.
-Result<std::string> checked_document(const CliOptions& options) {
-  Result<std::string> text = read_config_file(options.file);
-  if (!text) return text;
-  config::Warnings warnings;
-  const auto read = config::parse_fleet_config(*text, file_display_name(options.file), warnings);
-  if (!read) return Failure(read.error());
-  for (const std::string& warning : warnings) std::cerr << "meridian: " << warning << '\n';
-  return text;
+Result<std::string> checked_document(const CliOptions& options, ApiSession* session = nullptr) {
+  Result<config::FleetDocument> document = read_fleet_document(options.file);
+  if (!document) return Failure(document.error());
+  for (const std::string& warning : document->warnings) std::cerr << "meridian: " << warning << '\n';
+  if (session != nullptr) {
+    if (const auto found = check_secrets_exist(*session, *document); !found) return Failure(found.error());
+  }
+  return std::move(document->text);
 }
 
 Result<std::string> request_body(const CliOptions& options, const std::string& document) {
@@ -57,7 +58,7 @@ struct PlannedChange {
   wire::Json plan;
 };
 Result<PlannedChange> fetch_plan(ApiSession& session, const CliOptions& options) {
-  const Result<std::string> document = checked_document(options);
+  const Result<std::string> document = checked_document(options, &session);
   if (!document) return Failure(document.error());
   Result<std::string> body = request_body(options, *document);
   if (!body) return Failure(body.error());

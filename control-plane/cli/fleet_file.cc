@@ -25,13 +25,14 @@ std::size_t host_match_specificity(const config::HostPattern& pattern, const std
 
 }  // namespace
 
-Result<std::string> read_config_file(const std::string& file) {
+Result<config::FleetDocument> read_fleet_document(const std::string& file) {
   // The size limit for YAML files. A control node accepts less (wire::kMaxFleetConfigBytes).
   constexpr std::size_t kMaxBytes = 8 * config::kMiB;
-  Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
-                                         : read_bounded_file(file, kMaxBytes);
+  const Result<std::string> text = file == "-"
+                                       ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
+                                       : read_bounded_file(file, kMaxBytes);
   if (!text) return make_user_error(text.error().context);
-  return text;
+  return config::assemble_fleet_document(*text, file_display_name(file));
 }
 
 std::string file_display_name(const std::string& file) { return file == "-" ? "standard input" : file; }
@@ -41,9 +42,9 @@ Result<config::FleetConfig> parse_fleet_config(const std::string& text, const st
 }
 
 Result<config::FleetConfig> read_fleet_config(const std::string& file) {
-  const Result<std::string> text = read_config_file(file);
-  if (!text) return Failure(text.error());
-  return parse_fleet_config(*text, file);
+  Result<config::FleetDocument> document = read_fleet_document(file);
+  if (!document) return Failure(document.error());
+  return std::move(document->config);
 }
 
 const config::SiteConfig* find_site_by_host(const config::FleetConfig& fleet, const std::string& host) {

@@ -3,15 +3,15 @@
 #include <string>
 #include <vector>
 
-#include "config/fleet_config.h"
+#include "config/fleet_document.h"
 #include "lib/base/result.h"
 #include "lib/geo/locator.h"
 
 // Reads a fleet configuration from a file, for commands that need no control plane.
 namespace meridian::cli {
 
-// Returns the contents of `file`; "-" means standard input.
-[[nodiscard]] Result<std::string> read_config_file(const std::string& file);
+// Reads and validates `file` with the files that it includes; "-" means standard input.
+[[nodiscard]] Result<config::FleetDocument> read_fleet_document(const std::string& file);
 // Returns the name to use for `file` in messages.
 std::string file_display_name(const std::string& file);
 // Parses a fleet configuration. Error messages include the name of `file`.

@@ -21,6 +21,7 @@ void add_map_commands(CLI::App& app, CliOptions& options);
 void add_bird_command(CLI::App& app, CliOptions& options);
 void add_live_request_commands(CLI::App& app, CliOptions& options);
 void add_dns_commands(CLI::App& app, CliOptions& options);
+void add_secret_commands(CLI::App& app, CliOptions& options);
 void add_sign_command(CLI::App& app, CliOptions& options);
 
 // Adds the --timeout option. `otherwise` is the default value to show in the help text.

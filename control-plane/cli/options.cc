@@ -210,6 +210,7 @@ void add_all(CLI::App& app, std::string& output, CliOptions& options) {
   add_purge(app, options);
   add_sign_command(app, options);
   add_config_commands(app, options);
+  add_secret_commands(app, options);
   add_edge_commands(app, options);
   add_region_commands(app, options);
   add_tokens(app, options);

@@ -48,6 +48,8 @@ const ClusterState::EntryKind* ClusterState::find_entry_kind(std::string_view na
       {wire::SteeringMapAssembler::kKind, true, &ClusterState::apply_steering_map_entry},
       {wire::kRegionDrainKind, true, &ClusterState::apply_region_drain_entry},
       {SteeringState::kLoadKind, false, &ClusterState::apply_client_load_entry},
+      {SecretState::kSetKind, false, &ClusterState::apply_secret_entry},
+      {SecretState::kRemovedKind, false, &ClusterState::apply_secret_removal_entry},
       {CertificateState::kAccountKind, false, &ClusterState::apply_certificate_entry},
       {CertificateState::kWantedKind, false, &ClusterState::apply_certificate_entry},
       {CertificateState::kRecordKind, false, &ClusterState::apply_certificate_entry},

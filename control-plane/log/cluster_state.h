@@ -14,6 +14,7 @@
 #include "control-plane/log/log_entry.h"
 #include "control-plane/log/membership.h"
 #include "control-plane/log/region_verdicts.h"
+#include "control-plane/log/secret_state.h"
 #include "control-plane/log/steering_state.h"
 #include "control-plane/log/tokens.h"
 #include "lib/base/result.h"
@@ -94,6 +95,7 @@ class ClusterState {
   const SteeringState& steering_state() const { return steering_; }
   // Returns the ACME account and the host certificates.
   const CertificateState& certificates() const { return certificates_; }
+  const SecretState& secrets() const { return secrets_; }
 
   const IdempotencyKeyCache& idempotency_keys() const { return idempotency_keys_; }
 
@@ -152,6 +154,10 @@ class ClusterState {
   bool apply_region_drain_entry(const LogEntry& entry) { return steering_.apply_region_drain_entry(entry); }
   bool apply_client_load_entry(const LogEntry& entry) { return steering_.apply_client_load_entry(entry); }
   bool apply_certificate_entry(const LogEntry& entry) { return certificates_.apply(entry); }
+  bool apply_secret_entry(const LogEntry& entry) { return secrets_.apply_set_entry(entry); }
+  bool apply_secret_removal_entry(const LogEntry& entry) {
+    return secrets_.apply_removal_entry(entry, config_->current_fleet_config().latest_version_number());
+  }
 
   std::uint64_t seq_ = 0;
   std::uint64_t epoch_ = 0;
@@ -167,6 +173,7 @@ class ClusterState {
   RegionVerdicts verdicts_;
   SteeringState steering_;
   CertificateState certificates_;
+  SecretState secrets_;
   IdempotencyKeyCache idempotency_keys_;
   std::uint64_t era_ = 0;
 };

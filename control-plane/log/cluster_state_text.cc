@@ -67,6 +67,7 @@ std::string ClusterState::to_snapshot_json() const {
   if (!verdicts_.empty()) verdicts_.write_json_array(writer.key("verdicts"));
   steering_.write_snapshot_json(writer, false);
   certificates_.write_snapshot_json(writer);
+  secrets_.write_snapshot_json(writer);
   writer.end_object();
   return text;
 }
@@ -123,6 +124,7 @@ Result<ClusterState> ClusterState::parse(std::string_view text) {
   if (fields.has_member("verdicts")) state.verdicts_.read_json_array("verdicts", fields);
   state.steering_.read_snapshot_json(fields);
   state.certificates_.read_snapshot_json(fields);
+  state.secrets_.read_snapshot_json(fields);
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return state;
 }

@@ -101,6 +101,8 @@ class FleetAdapter {
     adapt_sites(*origins);
     add_places();
     if (tree_.erase("acme")) layout_.notes.emplace_back("acme is replaced by certificates of the lab's CA");
+    if (tree_.erase("certificates"))
+      layout_.notes.emplace_back("certificates are replaced by those of the lab's CA");
     if (tree_.erase("rollout"))
       layout_.notes.emplace_back("rollout is dropped: changes apply to all edges at once");
     layout_.fleet = config::to_yaml(tree_);
@@ -343,7 +345,10 @@ class FleetAdapter {
     layout_.aliases.clear();
     SiteConfigAdapter adapter(layout_, origins, input_.exists);
     std::vector<YamlTree>& sites = items_of("sites");
-    if (YamlTree* const defaults = tree_.find("site_defaults")) expand_defaults(*defaults, sites);
+    if (YamlTree* const defaults = tree_.find("site_defaults")) {
+      adapter.drop_secret_headers(*defaults, "site_defaults.");
+      expand_defaults(*defaults, sites);
+    }
     for (std::size_t i = 0; i < sites.size(); ++i) {
       name_site(fleet_.sites[i], sites[i]);
       adapter.adapt_site(sites[i], layout_.sites.back().name, i == 0);

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "config/fleet_document.h"
 #include "config/yaml_tree.h"
 #include "deploy/lab/apps.h"
 #include "deploy/lab/child_processes.h"
@@ -85,9 +86,9 @@ Result<LabLayout> load_plain_world(const LabOptions& plan, const std::vector<Ori
 Result<LabLayout> load_fleet_world(const LabOptions& plan, std::vector<OriginOption> apps) {
   FleetLabInput input;
   input.fleet_name = plan.fleet;
-  Result<std::string> text = config::read_yaml_text(plan.fleet);
-  if (!text) return Failure(text.error());
-  input.fleet = *std::move(text);
+  Result<config::FleetDocument> document = config::load_fleet_document(plan.fleet);
+  if (!document) return Failure(document.error());
+  input.fleet = std::move(document->text);
   if (plan.world && !plan.world->empty()) {
     input.world_name = *plan.world;
     Result<std::string> world = config::read_yaml_text(*plan.world);

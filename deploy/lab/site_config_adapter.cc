@@ -39,9 +39,12 @@ bool SiteConfigAdapter::refers_to_missing_file(const YamlTree* block,
                                                std::initializer_list<std::string_view> keys) const {
   if (block == nullptr) return false;
   if (block->kind == YamlTree::Kind::kScalar) return !exists_(block->text);
+  // The lab has none of the fleet's secrets.
+  if (block->find("secret") != nullptr) return true;
   return std::any_of(keys.begin(), keys.end(), [&](std::string_view key) {
     const YamlTree* const file = block->find(key);
-    return file != nullptr && !file->text.empty() && !exists_(file->text);
+    return file != nullptr &&
+           (file->find("secret") != nullptr || (!file->text.empty() && !exists_(file->text)));
   });
 }
 
@@ -91,7 +94,18 @@ void SiteConfigAdapter::adapt_access_rules(YamlTree& keys, const std::string& wh
   if (!has("network") && !has("country")) keys.erase("require");
 }
 
+void SiteConfigAdapter::drop_secret_headers(YamlTree& keys, const std::string& where) {
+  YamlTree* const headers = keys.find("request_headers");
+  if (headers == nullptr) return;
+  const std::vector<std::string> names = headers->keys;
+  for (const std::string& name : names) {
+    if (headers->find(name)->find("secret") != nullptr)
+      drop_setting(headers, name, where + "request_headers.", "the lab has none of the fleet's secrets");
+  }
+}
+
 void SiteConfigAdapter::adapt_site_or_rule_settings(YamlTree& keys, const std::string& where, bool has_app) {
+  drop_secret_headers(keys, where);
   if (YamlTree* const upstream = keys.find("upstream")) {
     if (refers_to_missing_file(upstream->find("tls"), {"ca", "certificate", "key"}))
       drop_setting(upstream, "tls", where + "upstream.", kFileIsAbsent);

@@ -20,6 +20,8 @@ class SiteConfigAdapter {
 
   // Rewrites one site in place. The relevant keys of `site_defaults` must already be merged into `site`.
   void adapt_site(config::YamlTree& site, const std::string& name, bool is_first);
+  // Removes the `request_headers` whose values are secrets. `keys` is a site, a rule or `site_defaults`.
+  void drop_secret_headers(config::YamlTree& keys, const std::string& where);
 
  private:
   // In these functions, `keys` is the YAML mapping of a site or of one of its rules.

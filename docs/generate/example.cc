@@ -79,6 +79,7 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"tracing.ca", "collector-ca.pem"},
     {"tracing.hide_query", "[sig, token]"},
     {"resolver.nameserver", "127.0.0.53:53"},
+    {"include", "[sites/*.yaml]"},
     {"sites.name", "www"},
     {"sites.hosts", "[\"www.example.test\", \"*.example.test\", \"*\"]"},
     {"sites.origins.url", "http://127.0.0.1:3000"},

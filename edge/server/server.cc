@@ -110,9 +110,24 @@ Result<void> Server::join_fleet(bool is_upgrade) {
                                                         .logger = logger_});
     if (!agent) return Failure(agent.error());
     agent_ = *std::move(agent);
+    create_secret_updater(is_upgrade);
   }
   purges_->record_cache_key_rules(sites());
   return {};
+}
+
+void Server::create_secret_updater(bool is_upgrade) {
+  std::shared_ptr<TlsClientContext> tls = agent_->control_thread().control_plane_tls_context();
+  if (tls == nullptr) return;
+  secrets_ = std::make_unique<SecretUpdater>(
+      config(), is_upgrade,
+      SecretUpdater::Dependencies{.loop = main_loop_,
+                                  .fleet_config = fleet_config_loader(),
+                                  .tls = std::move(tls),
+                                  .is_draining = [this] { return is_draining(); },
+                                  .reload = [this] { return reload_and_record_result(); },
+                                  .apply_fleet_config = [this] { apply_fleet_config(); },
+                                  .logger = logger_});
 }
 
 Result<void> Server::create_cache() {
@@ -216,6 +231,7 @@ Server::~Server() {
 
 Result<std::string> Server::reload() {
   Result<std::string> reloaded = reload_and_record_result();
+  if (reloaded && secrets_) secrets_->apply_pending_changes();
   // Retry a rejected fleet configuration, because the reloaded local file may have resolved the conflict.
   if (reloaded && fleet_config_loader().status().refused) apply_fleet_config();
   return reloaded;
@@ -295,10 +311,12 @@ void Server::update_peers() {
 void Server::apply_fleet_config() {
   const std::shared_ptr<const DesiredFleetConfig>& overlay = subscriptions_->desired_config();
   if (overlay == nullptr || !overlay->has_fleet_config() || is_draining()) return;
+  if (secrets_ && !secrets_->is_ready_for(overlay->fleet_config)) return;
   loader_.apply_fleet_config(
       overlay,
       {.reload = [this] { return reload_and_record_result(); },
        .replace_sites = [this](const config::EdgeConfig& stricter) { return replace_sites(stricter); }});
+  if (secrets_) secrets_->apply_pending_changes();
   prefetch_from_draining_peers();
   agent_->control_thread().schedule_status_report();
 }

@@ -23,6 +23,7 @@
 #include "edge/server/purge_index_owner.h"
 #include "edge/server/request_telemetry.h"
 #include "edge/server/restart_required_check.h"
+#include "edge/server/secret_updater.h"
 #include "edge/server/tiered_cache.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/worker/worker_pool.h"
@@ -107,6 +108,7 @@ class Server {
   // The steps of start(), in order.
   [[nodiscard]] Result<void> load_sites();
   [[nodiscard]] Result<void> join_fleet(bool is_upgrade);
+  void create_secret_updater(bool is_upgrade);
   [[nodiscard]] Result<void> create_cache();
   [[nodiscard]] Result<void> create_workers();
   [[nodiscard]] Result<void> open_listeners(InheritedSockets& inherited);
@@ -143,7 +145,8 @@ class Server {
   std::unique_ptr<WorkerCounters> counters_;
   LiveQueryDispatcher live_queries_;
   std::unique_ptr<PurgeIndexOwner> purges_;
-  std::unique_ptr<FleetAgent> agent_;  // nullptr if the edge has no `control`
+  std::unique_ptr<FleetAgent> agent_;       // nullptr if the edge has no `control`
+  std::unique_ptr<SecretUpdater> secrets_;  // nullptr unless the edge joins a control plane
   std::unique_ptr<TieredCache> cache_;
   std::unique_ptr<RequestTelemetry> telemetry_;
   std::unique_ptr<AdmissionControlState> limits_;

@@ -191,11 +191,11 @@ Result<std::string> AcmeAccount::registration_payload() const {
   writer.begin_object().key("termsOfServiceAgreed").boolean(true);
   if (!contact_.empty()) writer.key("contact").begin_array().string("mailto:" + contact_).end_array();
   if (!ca_settings_.eab_id.empty()) {
-    std::string line;
+    std::string line = ca_settings_.eab_key;
     // Read the key only from a regular file. The configuration may name any path, and a device or a pipe
     // would block the event loop.
     std::error_code error;
-    if (std::filesystem::is_regular_file(ca_settings_.eab_key_file, error))
+    if (line.empty() && std::filesystem::is_regular_file(ca_settings_.eab_key_file, error))
       std::ifstream(ca_settings_.eab_key_file) >> std::setw(kMaxBindingKeyBytes) >> line;
     const std::optional<std::string> secret = decode_base64url(line);
     if (!secret || secret->empty()) {

@@ -18,6 +18,7 @@ struct CaSettings {
   std::string eab_id;
   std::string eab_key_file;
   std::string profile;
+  std::string eab_key = {};  // if not empty, replaces the content of `eab_key_file`
   bool operator==(const CaSettings&) const = default;
 };
 

@@ -51,7 +51,7 @@ TEST(Routes, AnEdgeMayDoWhatItsWorkNeedsAndNothingElse) {
   }
   EXPECT_EQ(allowed, (std::set<std::string>{"/v1/stream", "/v1/purges", "/v1/edges/self/report",
                                             "/v1/edges/self/certificate", "/v1/edges/self/certificates",
-                                            "/v1/edges/self/answers/{id}"}));
+                                            "/v1/edges/self/answers/{id}", "/v1/edges/self/secrets"}));
   EXPECT_EQ(find_route(http::Method::kPost, "/v1/edges/self/report").route->id, RouteId::kReport);
   const RouteMatch token = find_route(http::Method::kPost, "/v1/edges/fra-1/token");
   EXPECT_EQ(token.route->id, RouteId::kJoinToken);

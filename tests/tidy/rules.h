@@ -181,9 +181,9 @@ inline const std::vector<ThirdParty> kThirdParty = {
 // slash).
 inline const std::vector<std::string_view> kSystemFolders = {"sys/", "netinet/", "arpa/", "linux/", "net/"};
 inline const std::vector<std::string_view> kSystemHeaders = {
-    "unistd.h",    "fcntl.h",     "dirent.h", "signal.h", "poll.h",    "netdb.h", "malloc.h",
-    "pthread.h",   "sched.h",     "stdlib.h", "string.h", "strings.h", "time.h",  "spawn.h",
-    "emmintrin.h", "immintrin.h", "errno.h",  "getopt.h", "ifaddrs.h", "dlfcn.h", "execinfo.h"};
+    "unistd.h", "fcntl.h",  "dirent.h",  "signal.h",  "poll.h",     "netdb.h", "malloc.h",    "pthread.h",
+    "sched.h",  "stdlib.h", "string.h",  "strings.h", "time.h",     "spawn.h", "emmintrin.h", "immintrin.h",
+    "errno.h",  "getopt.h", "ifaddrs.h", "dlfcn.h",   "execinfo.h", "glob.h"};
 
 // Classes, by folder and name, whose member functions are still defined in more than one source file. Remove
 // an entry when its class has been split, and add none.
