@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -16,8 +17,9 @@ namespace meridian::config {
 
 using FlatConfig = std::map<std::string, std::string>;
 
-// Returns the values that a rule sets explicitly, including those equal to the defaults.
-FlatConfig flatten_site_settings(const SiteOverrides& settings);
+// Returns the values that a rule sets explicitly, including those equal to the defaults. `implied` is as for
+// FlatteningVisitor.
+FlatConfig flatten_site_settings(const SiteOverrides& settings, std::set<std::string>* implied = nullptr);
 
 namespace detail {
 
@@ -69,7 +71,10 @@ inline std::string list_element_name(const Struct&) {
 // A visitor that writes every configuration value as text under its dotted path.
 class FlatteningVisitor {
  public:
-  FlatteningVisitor(std::string path, FlatConfig& to) : path_(std::move(path)), to_(to) {}
+  // `implied` may be nullptr. It receives the keys of optional blocks and list elements that have their
+  // default values. If all keys of such a block do, the block's own path gets the value "{}" in `to`.
+  FlatteningVisitor(std::string path, FlatConfig& to, std::set<std::string>* implied = nullptr)
+      : path_(std::move(path)), to_(to), implied_(implied) {}
 
   template <class Kind>
   void param(std::string_view key, const typename Kind::Value& value, Kind kind, const ValueConstraints&,
@@ -78,40 +83,62 @@ class FlatteningVisitor {
   }
   template <class Struct>
   void block(std::string_view key, Struct& block, std::string_view) {
-    FlatteningVisitor inner(child_path(key), to_);
+    FlatteningVisitor inner(child_path(key), to_, implied_);
     visit(inner, block);
   }
   template <class Struct>
-  void optional_block(std::string_view key, std::optional<Struct>& block, std::string_view doc) {
-    if (block) this->block(key, *block, doc);
+  void optional_block(std::string_view key, std::optional<Struct>& block, std::string_view) {
+    if (block) flatten_element(child_path(key), *block);
   }
   template <class Struct>
   void blocks(std::string_view key, std::vector<Struct>& blocks, std::size_t, std::size_t, std::string_view) {
     std::size_t i = 0;
     for (Struct& block : blocks) {
       const std::string name = detail::list_element_name(block);
-      FlatteningVisitor inner(child_path(key) + "[" + (name.empty() ? std::to_string(i) : name) + "]", to_);
-      visit(inner, block);
+      flatten_element(child_path(key) + "[" + (name.empty() ? std::to_string(i) : name) + "]", block);
       ++i;
     }
   }
   void settings(const std::shared_ptr<const SiteOverrides>& settings, std::string_view) {
-    for (const auto& [key, value] : flatten_site_settings(*settings)) to_[child_path(key)] = value;
+    std::set<std::string> implied;
+    for (const auto& [key, value] :
+         flatten_site_settings(*settings, implied_ == nullptr ? nullptr : &implied))
+      to_[child_path(key)] = value;
+    for (const std::string& key : implied) implied_->insert(child_path(key));
   }
 
  private:
+  template <class Struct>
+  void flatten_element(const std::string& path, Struct& element) {
+    const std::size_t keys_before = to_.size();
+    FlatteningVisitor inner(path, to_, implied_);
+    visit(inner, element);
+    if (implied_ == nullptr) return;
+    FlatConfig defaults;
+    FlatteningVisitor of_defaults(path, defaults);
+    Struct fresh;
+    visit(of_defaults, fresh);
+    std::size_t implied_keys = 0;
+    for (const auto& [key, value] : defaults) {
+      if (to_[key] != value) continue;
+      implied_->insert(key);
+      ++implied_keys;
+    }
+    if (implied_keys == to_.size() - keys_before) to_[path] = "{}";
+  }
   std::string child_path(std::string_view key) const {
     return path_.empty() ? std::string(key) : path_ + "." + std::string(key);
   }
 
   std::string path_;
   FlatConfig& to_;
+  std::set<std::string>* implied_;
 };
 
 template <class Struct>
-FlatConfig flatten_config(Struct block) {
+FlatConfig flatten_config(Struct block, std::set<std::string>* implied = nullptr) {
   FlatConfig keys;
-  FlatteningVisitor visitor("", keys);
+  FlatteningVisitor visitor("", keys, implied);
   visit(visitor, block);
   return keys;
 }

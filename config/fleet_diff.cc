@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
+#include <type_traits>
 
 #include "config/flattening.h"
 #include "config/fleet_tables.h"
@@ -25,6 +27,54 @@ std::vector<ConfigKeyChange> diff_keys(const FlatConfig& before, const FlatConfi
   return changes;
 }
 
+// Returns the values of one rule, keyed without the rule's path.
+FlatConfig values_of_rule(const FlatConfig& site, const std::string& path) {
+  FlatConfig values;
+  for (auto at = site.lower_bound(path); at != site.end() && at->first.starts_with(path); ++at)
+    values.emplace(at->first.substr(path.size()), at->second);
+  return values;
+}
+
+// Erases the equal rules at the end of both sites. Rules are compared by position, so a rule that is inserted
+// or removed would otherwise change all later ones.
+void erase_equal_last_rules(std::size_t old_count, std::size_t new_count, FlatConfig& before,
+                            FlatConfig& after) {
+  const auto path = [](std::size_t count) { return "rules[" + std::to_string(count - 1) + "]"; };
+  for (; old_count > 0 && new_count > 0; --old_count, --new_count) {
+    const FlatConfig rule = values_of_rule(before, path(old_count));
+    if (rule != values_of_rule(after, path(new_count))) return;
+    for (const auto& value : rule) {
+      before.erase(path(old_count) + value.first);
+      after.erase(path(new_count) + value.first);
+    }
+  }
+}
+
+// Returns the changed keys as a user would write them: of a block or list element that only one side has, the
+// values that are not defaults.
+template <class Struct>
+std::vector<ConfigKeyChange> diff_written_keys(const Struct& before, const Struct& after) {
+  if (flatten_config(before) == flatten_config(after)) return {};
+  std::set<std::string> old_implied;
+  std::set<std::string> new_implied;
+  FlatConfig old_keys = flatten_config(before, &old_implied);
+  FlatConfig new_keys = flatten_config(after, &new_implied);
+  if constexpr (std::is_same_v<Struct, SiteConfig>)
+    erase_equal_last_rules(before.rules.size(), after.rules.size(), old_keys, new_keys);
+  std::vector<ConfigKeyChange> changes = diff_keys(old_keys, new_keys);
+  std::erase_if(changes, [&](const ConfigKeyChange& change) {
+    const auto has_block = [&change](const FlatConfig& keys) {
+      const auto first = keys.lower_bound(change.key + ".");
+      return first != keys.end() && first->first.starts_with(change.key + ".");
+    };
+    // The "{}" of a block is no change if both sides have the block.
+    if (has_block(old_keys) && has_block(new_keys)) return true;
+    return (!old_keys.contains(change.key) && new_implied.contains(change.key)) ||
+           (!new_keys.contains(change.key) && old_implied.contains(change.key));
+  });
+  return changes;
+}
+
 // Compares two lists of named sections, matching them by name.
 template <class Struct>
 void compare(std::string_view part, const std::vector<Struct>& before, const std::vector<Struct>& after,
@@ -34,8 +84,7 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
   for (const Struct& each : after) {
     const auto found = old.find(each.name);
     const bool is_new = found == old.end();
-    std::vector<ConfigKeyChange> keys =
-        diff_keys(flatten_config(is_new ? Struct() : *found->second), flatten_config(each));
+    std::vector<ConfigKeyChange> keys = diff_written_keys(is_new ? Struct() : *found->second, each);
     if (is_new) std::erase_if(keys, [](const ConfigKeyChange& change) { return change.key == "name"; });
     if (is_new || !keys.empty())
       to.push_back({std::string(part), each.name, is_new ? ChangeKind::kAdded : ChangeKind::kChanged, keys});
@@ -49,7 +98,7 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
 template <class Struct>
 void compare_block(std::string_view part, const Struct& before, const Struct& after,
                    std::vector<FleetConfigChange>& to) {
-  std::vector<ConfigKeyChange> keys = diff_keys(flatten_config(before), flatten_config(after));
+  std::vector<ConfigKeyChange> keys = diff_written_keys(before, after);
   if (!keys.empty()) to.push_back({std::string(part), "", ChangeKind::kChanged, std::move(keys)});
 }
 
@@ -58,9 +107,7 @@ template <class Struct>
 void compare_optional_block(std::string_view part, const std::optional<Struct>& before,
                             const std::optional<Struct>& after, std::vector<FleetConfigChange>& to) {
   if (before && after) return compare_block(part, *before, *after, to);
-  if (after)
-    to.push_back({std::string(part), "", ChangeKind::kAdded,
-                  diff_keys(flatten_config(Struct()), flatten_config(*after))});
+  if (after) to.push_back({std::string(part), "", ChangeKind::kAdded, diff_written_keys(Struct(), *after)});
   if (before) to.push_back({std::string(part), "", ChangeKind::kRemoved, {}});
 }
 

@@ -26,6 +26,12 @@ Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, boo
   config.version = hash_config_text(std::string(text).append(state.sources.included_text));
   if (!problems.empty()) return to_config_failure(problems);
   warn_unused_client_ip_headers(config, problems);
+  if (("/" + config.access_log.path).find("/syslog:") != std::string::npos) {
+    problems.add_error(
+        "access_log.path",
+        "is the name of a file, because the edge does not send to syslog; use \"-\" and let the "
+        "journal or a log shipper forward standard output");
+  }
   warnings = collect_rule_warnings(config.sites, problems);
   return config;
 }

@@ -88,8 +88,8 @@ class Target final : public SettingsVisitor<Target> {
 
 }  // namespace
 
-FlatConfig flatten_site_settings(const SiteOverrides& settings) {
-  FlatConfig values = flatten_config(settings.values);
+FlatConfig flatten_site_settings(const SiteOverrides& settings, std::set<std::string>* implied) {
+  FlatConfig values = flatten_config(settings.values, implied);
   std::erase_if(values, [&](const auto& each) {
     const std::string_view key = std::string_view(each.first).substr(0, each.first.find('['));
     return std::none_of(settings.keys.begin(), settings.keys.end(), [&](const std::string& set) {

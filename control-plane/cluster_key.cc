@@ -48,20 +48,24 @@ Result<void> make_key(const std::string& path) {
 
 }  // namespace
 
-Result<std::optional<Aes256Gcm::Key>> load_or_create_cluster_key(const config::ControlConfig& config) {
+Result<std::optional<Aes256Gcm::Key>> load_cluster_key_if_present(const config::ControlConfig& config) {
   std::string path = config.cluster_key_file;
   if (path.empty()) {
     path = config.data_folder + "/cluster.key";
-    struct stat info {};
-    const bool is_there = ::stat(path.c_str(), &info) == 0;
-    if (!is_there && config.etcd) return std::nullopt;
-    if (!is_there) {
-      if (const auto made = make_key(path); !made) return Failure(made.error());
-    }
+    if (::access(path.c_str(), F_OK) != 0) return std::nullopt;
   }
   Result<Aes256Gcm::Key> key = read_key(path);
   if (!key) return Failure(key.error());
   return std::optional(*key);
 }
+
+Result<std::optional<Aes256Gcm::Key>> load_or_create_cluster_key(const config::ControlConfig& config) {
+  Result<std::optional<Aes256Gcm::Key>> key = load_cluster_key_if_present(config);
+  if (!key || *key || config.etcd) return key;
+  if (const auto made = make_key(config.data_folder + "/cluster.key"); !made) return Failure(made.error());
+  return load_cluster_key_if_present(config);
+}
+
+Failure missing_cluster_key_error() { return bad_key("tls.own needs a cluster key: set cluster_key"); }
 
 }  // namespace meridian::control

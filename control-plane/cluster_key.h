@@ -15,5 +15,11 @@ namespace meridian::control {
 // users can read the file.
 [[nodiscard]] Result<std::optional<Aes256Gcm::Key>> load_or_create_cluster_key(
     const config::ControlConfig& config);
+// Does the same, but creates no key.
+[[nodiscard]] Result<std::optional<Aes256Gcm::Key>> load_cluster_key_if_present(
+    const config::ControlConfig& config);
+
+// The error for `tls.own` on a node without a cluster key.
+Failure missing_cluster_key_error();
 
 }  // namespace meridian::control

@@ -46,7 +46,6 @@ Checked with_flags(config::ControlConfig config, const Flags& flags) {
   }
   if (const auto checked = config::validate_control_config(config); !checked)
     return {std::nullopt, checked.error().context + "\n", 2};
-  if (flags.check) return {std::nullopt, "the configuration is valid\n", 0};
   return {std::move(config), "", 0, flags.log};
 }
 
@@ -71,10 +70,10 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   CLI::App app{std::string(kDescription), "meridian-control"};
   add_options(app, flags);
   if (auto end = config::parse_cli_arguments(app, argc, argv)) return {*end, ""};
-  if (flags.file.empty()) return {with_flags({}, flags), flags.restore};
+  if (flags.file.empty()) return {with_flags({}, flags), flags.restore, flags.check};
   Result<config::ControlConfig> loaded = config::load_control_config(flags.file);
   if (!loaded) return {{std::nullopt, loaded.error().context + "\n", 2}, ""};
-  return {with_flags(*std::move(loaded), flags), flags.restore};
+  return {with_flags(*std::move(loaded), flags), flags.restore, flags.check};
 }
 
 config::CommandDescription describe_command_line() {

@@ -12,6 +12,7 @@
 #include "config/origin_addresses.h"
 #include "control-plane/cluster_key.h"
 #include "control-plane/restore.h"
+#include "control-plane/startup_check.h"
 #include "control-plane/store/etcd_store.h"
 #include "control-plane/store/log_restore.h"
 #include "control-plane/store/sqlite_store.h"
@@ -54,14 +55,6 @@ Result<void> make_folder(const std::filesystem::path& path) {
 
 std::string node_name(const config::ControlConfig& config) {
   return config.node.empty() ? machine_name() : config.node;
-}
-
-TlsClientOptions etcd_tls_options(const config::ControlEtcdConfig& etcd) {
-  TlsClientOptions options;
-  options.ca_file = etcd.ca_file;
-  options.certificate_file = etcd.certificate_file;
-  options.key_file = etcd.key_file;
-  return options;
 }
 
 ClusterLog::Limits log_limits(const config::ControlConfig& config) {
@@ -219,6 +212,7 @@ void ControlNodeProcess::create_components() {
     if (acme_secrets_ != nullptr) acme_secrets_->set_settings(settings.acme);
   });
   drains_ = std::make_unique<DrainExpiryController>(*loop_, *log_, *leadership_);
+  token_expiry_ = std::make_unique<TokenExpiryController>(*loop_, *log_, *leadership_);
   steering_ = std::make_unique<SteeringRoutes>(*log_, *maps_, thread_.get());
   regions_ = std::make_unique<RegionRoutes>(*loop_, *log_, *health_, *reports_);
   targets_ = std::make_unique<PrometheusTargetRoutes>(*loop_, *log_, *reports_, config_.edge_silence_ms);
@@ -260,6 +254,8 @@ void ControlNodeProcess::create_components() {
   parts.overview = overview_.get();
   parts.traffic = traffic_.get();
   parts.certificates = certificates_.get();
+  requested_hosts_ = std::make_unique<RequestedHosts>(*reports_);
+  parts.requested_hosts = [this] { return requested_hosts_->list(loop_->now_ms()); };
   parts.oldest_node = [this] {
     return find_most_outdated_node(*reports_, log_->state()->membership().edges(), loop_->now_ms());
   };
@@ -315,14 +311,7 @@ Result<void> ControlNodeProcess::load_cluster_key() {
   if (*key) secrets_ = std::make_unique<CertificateSecrets>(**key);
   if (*key) secret_cipher_ = std::make_unique<SecretCipher>(**key);
   if (cluster_ca_ != nullptr || !config_.tls->own) return {};
-  return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "tls.own needs a cluster key: set cluster_key");
-}
-
-TlsServerOptions ControlNodeProcess::listener_tls_options() const {
-  TlsServerOptions options;
-  options.certificate_file = config_.tls->certificate_file;
-  options.key_file = config_.tls->key_file;
-  return options;
+  return missing_cluster_key_error();
 }
 
 std::vector<std::string> ControlNodeProcess::certificate_host_names() const {
@@ -344,11 +333,7 @@ std::vector<RolloutEdgeStatus> ControlNodeProcess::edge_statuses_for_rollout() c
     edge.region = record.region;
     edge.labels.assign(record.labels.begin(), record.labels.end());
     if (const EdgeReports::EdgeStatus* const known = reports_->find(name)) {
-      const wire::EdgeStatusReport& status_report = known->report;
-      edge.report =
-          RolloutEdgeReport{status_report.started_ms,     status_report.after_crash, status_report.draining,
-                            status_report.config_version, status_report.refused,     status_report.requests,
-                            status_report.errors};
+      edge.report = to_rollout_report(known->report);
       edge.last_report_ms = known->received_ms;
     }
   }
@@ -373,12 +358,12 @@ void ControlNodeProcess::warn_if_cluster_log_unhealthy() {
 
 Result<void> ControlNodeProcess::open_listener() {
   if (config_.tls) {
-    auto made = TlsServerContext::create(listener_tls_options());
+    auto made = TlsServerContext::create(listener_tls_options(config_));
     if (!made) return Failure(made.error());
     tls_ = *std::move(made);
     std::optional<NodeTlsIdentity::ClusterCertOptions> own;
     if (config_.tls->own) own.emplace(*cluster_ca_, certificate_host_names(), config_.certificate_life_ms);
-    identity_ = std::make_unique<NodeTlsIdentity>(*loop_, *log_, tls_, listener_tls_options(),
+    identity_ = std::make_unique<NodeTlsIdentity>(*loop_, *log_, tls_, listener_tls_options(config_),
                                                   config_.data_folder + "/ca.pem", std::move(own));
   }
   Result<ListenSocket> socket = ListenSocket::open(config_.listen);

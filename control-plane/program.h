@@ -20,6 +20,7 @@
 #include "control-plane/api/site_history.h"
 #include "control-plane/api/steering_routes.h"
 #include "control-plane/api/traffic_routes.h"
+#include "control-plane/cluster/requested_hosts.h"
 #include "control-plane/fleet_settings.h"
 #include "control-plane/leader/admin_token_bootstrap.h"
 #include "control-plane/leader/ca_rotation_controller.h"
@@ -27,6 +28,7 @@
 #include "control-plane/leader/drain_expiry_controller.h"
 #include "control-plane/leader/fleet_certificate_controller.h"
 #include "control-plane/leader/steering_map_controller.h"
+#include "control-plane/leader/token_expiry_controller.h"
 #include "control-plane/node_health_observer.h"
 #include "control-plane/node_tls_identity.h"
 #include "control-plane/observer_routes.h"
@@ -71,7 +73,6 @@ class ControlNodeProcess {
   [[nodiscard]] Result<void> start_health_observer();
   void warn_if_cluster_log_unhealthy();
   std::vector<RolloutEdgeStatus> edge_statuses_for_rollout() const;
-  TlsServerOptions listener_tls_options() const;
   std::vector<std::string> certificate_host_names() const;
   void report_metrics(stats::MetricSink& scrape) const;
 
@@ -104,6 +105,7 @@ class ControlNodeProcess {
   std::unique_ptr<AcmeSecretResolver> acme_secrets_;
   std::unique_ptr<SecretRoutes> secret_routes_;
   std::unique_ptr<EdgeReports> reports_;
+  std::unique_ptr<RequestedHosts> requested_hosts_;
   std::unique_ptr<PurgeLatencyTracker> purge_times_;
   std::unique_ptr<RolloutController> rollout_;
   std::unique_ptr<HealthController> health_;
@@ -113,6 +115,7 @@ class ControlNodeProcess {
   std::unique_ptr<ObserverRoutes> observers_;
   std::unique_ptr<FleetSettingsReader> settings_;
   std::unique_ptr<DrainExpiryController> drains_;
+  std::unique_ptr<TokenExpiryController> token_expiry_;
   std::unique_ptr<LiveQueryRoutes> live_;
   std::unique_ptr<EdgeRoutes> edges_;
   std::unique_ptr<PurgeReceiptRoutes> receipts_;

@@ -6,6 +6,7 @@
 #include "control-plane/options.h"
 #include "control-plane/program.h"
 #include "control-plane/restore.h"
+#include "control-plane/startup_check.h"
 #include "lib/base/logger.h"
 #include "lib/base/systemd.h"
 #include "lib/net/certificate_file_watcher.h"
@@ -23,13 +24,15 @@ CertificateFileWatcher::Paths node_certificate_paths(const config::ControlConfig
 }
 
 int serve(const config::ControlConfig& config) {
-  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
+  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1});
+  start_process_log_thread();
   auto program = ControlNodeProcess::create(config);
   if (!program) {
     process_logger().error(program.error().context);
     return 1;
   }
-  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
+  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP, SIGUSR1}, [&](int signal) {
+    if (signal == SIGUSR1) return;  // log rotation; this program has no log file
     if (signal == SIGHUP) return (*program)->reload_certificates();
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
@@ -56,14 +59,26 @@ int restore_and_report(const config::ControlConfig& config, const std::string& b
   return 1;
 }
 
+int check_and_report(const config::ControlConfig& config) {
+  const Result<std::string> warnings = check_startup(config);
+  if (!warnings) {
+    std::fprintf(stderr, "%s\n", warnings.error().context.c_str());
+    return 2;
+  }
+  std::fputs(warnings->c_str(), stderr);
+  std::puts("the configuration is valid");
+  return 0;
+}
+
 }  // namespace
 
 int run(int argc, char** argv) {
   // A reload signal that arrives while the configuration is read must not end the process.
-  SignalWatch::block_signals({SIGHUP});
+  SignalWatch::block_signals({SIGHUP, SIGUSR1});
   const auto line = parse_command_line(argc, argv);
   configure_process_logger("meridian-control", line.log);
   if (line.config && !line.restore.empty()) return restore_and_report(*line.config, line.restore);
+  if (line.config && line.check) return check_and_report(*line.config);
   if (line.config) return serve(*line.config);
   std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;

@@ -13,7 +13,8 @@ constexpr std::string_view kDescription =
     "  meridian-edge --config edge.yaml\n";
 
 constexpr std::string_view kFooter =
-    "\nSignals: SIGHUP reloads the configuration. SIGTERM and SIGINT finish running requests and end the "
+    "\nSignals: SIGHUP reloads the configuration. SIGUSR1 reopens the access log. SIGTERM and SIGINT finish "
+    "running requests and end the "
     "program; a second one ends it at once. SIGUSR2 starts a new process, which takes over, and then ends "
     "this one.\n"
     "The program prints its addresses as 'listening on ADDRESS:PORT' and 'admin on ADDRESS:PORT'. See "

@@ -8,6 +8,8 @@
 
 #include "config/check.h"
 #include "config/edge_config.h"
+#include "config/machine_warnings.h"
+#include "config/memory_limit.h"
 #include "config/warnings.h"
 #include "edge/admin/admin.h"
 #include "edge/listen/listener_tls.h"
@@ -25,7 +27,7 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR2};
+constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR1, SIGUSR2};
 
 // Loads the configuration from the file or the flags. `logged` holds the warnings of the previous load;
 // warnings are logged again only if they have changed.
@@ -52,8 +54,8 @@ void log_upgrade_error(const std::string& line) {
   notify_systemd("STATUS=" + line);
 }
 
-// SIGHUP reloads, SIGTERM and SIGINT drain (a second one exits at once), and SIGUSR2
-// upgrades.
+// SIGHUP reloads, SIGTERM and SIGINT drain (a second one exits at once), SIGUSR1 reopens the access log, and
+// SIGUSR2 upgrades.
 class SignalHandler {
  public:
   SignalHandler(EventLoop& loop, Server& server, AdminApi* admin, BinaryUpgrade& upgrade)
@@ -61,6 +63,7 @@ class SignalHandler {
 
   void on_signal(int signal) {
     if (signal == SIGHUP) return reload();
+    if (signal == SIGUSR1) return server_.reopen_access_log();
     if (signal == SIGUSR2) return upgrade();
     drain();
   }
@@ -133,6 +136,21 @@ class SignalHandler {
   BinaryUpgrade& upgrade_;
 };
 
+void log_machine_warnings(config::EdgeConfig& config) {
+  const std::string memory = config::clamp_cache_to_memory(config.cache, config::available_memory_bytes());
+  if (!memory.empty()) process_logger().warning("warning: " + memory);
+  if (const auto token = read_admin_token(config.admin); !token)
+    process_logger().warning("warning: admin.token_file: a start would fail: " + token.error().context);
+  config::MachineWarnings warnings;
+  // With `announce`, the edge adds its addresses to the machine when it starts.
+  for (std::size_t i = 0; !config.announce && i < config.listen.size(); ++i)
+    warnings.check_listen_address("listen[" + std::to_string(i) + "].address", config.listen[i].address);
+  warnings.check_listen_address("admin.address", config.admin.address);
+  warnings.check_log_file("access_log.path", config.access_log.path);
+  if (config.control) warnings.check_data_folder("control.data", config.control->data_folder);
+  for (const std::string& warning : warnings.lines()) process_logger().warning(warning);
+}
+
 int check(const CommandLineFlags& flags) {
   config::Warnings logged;
   auto config = load(flags, logged);
@@ -158,6 +176,7 @@ int check(const CommandLineFlags& flags) {
   if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty())
     process_logger().warning(warning);
   for (const std::string& warning : geo_warnings(*config)) process_logger().warning(warning);
+  log_machine_warnings(*config);
   std::printf("%s is valid\n", config->source.c_str());
   return 0;
 }
@@ -165,6 +184,7 @@ int check(const CommandLineFlags& flags) {
 int serve(const CommandLineFlags& flags, const std::string& program,
           const std::vector<std::string>& arguments) {
   SignalWatch::block_signals(kSignals);
+  start_process_log_thread();
   const auto give_up = [](const Error& error) {
     process_logger().error("cannot start:\n" + error.context);
     return 1;

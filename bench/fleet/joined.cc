@@ -131,7 +131,7 @@ class JoinedEdge {
       counts.hits = counts.requests * 9 / 10;
       counts.client_errors = i % 3;
       counts.from_cache = {counts.hits};
-      counts.from_origin = {0, 0, counts.requests - counts.hits};
+      counts.from_origin = {0, 0, 0, 0, counts.requests - counts.hits};
       const std::size_t site = (index_ * wire::kMaxReportedSites + i) % plan_.sites;
       sites.push_back({"site-" + std::to_string(site), kReportsWithSites * kReportMs, counts});
     }

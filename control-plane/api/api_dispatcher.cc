@@ -110,7 +110,7 @@ ApiDispatcher::AuthResult ApiDispatcher::authorise_edge_certificate(ApiRequest& 
 ApiDispatcher::AuthResult ApiDispatcher::authenticate(ApiRequest& request) const {
   constexpr std::string_view kNoToken = "This route needs a token: send Authorization: Bearer mer_...";
   constexpr std::string_view kUnknown =
-      "The cluster does not know this token: it was revoked, or belongs to another cluster.";
+      "The cluster does not know this token: it has expired or was revoked, or belongs to another cluster.";
   const http::FieldList& fields = request.call->request().fields;
   const std::string_view text = http::bearer_token(fields.value(http::FieldId::kAuthorization));
   const auto session =
@@ -120,6 +120,8 @@ ApiDispatcher::AuthResult ApiDispatcher::authenticate(ApiRequest& request) const
   if (token == nullptr && !id.empty()) return {true, problem_response(401, "token", kUnknown)};
   if (token == nullptr || !(session || verify_token_secret(*token, text)))
     return {false, problem_response(401, "token", text.empty() ? kNoToken : kUnknown)};
+  if (token->has_expired(loop_.wall_ms()))
+    return {false, problem_response(401, "token", "The token has expired.")};
   request.token = session ? limit_token_to_operator_role(*token) : *token;
   request.session_until_ms = session ? session->until_ms : 0;
   if (session) request.call->set_session(*session);

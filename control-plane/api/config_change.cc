@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "config/fleet_diff.h"
+#include "config/lost_hosts.h"
 #include "config/origin_addresses.h"
 #include "lib/wire/json_object_reader.h"
 
@@ -199,19 +200,27 @@ Expected<ValidatedConfig, ApiResponse> validate_config_request(std::string_view 
   return ValidatedConfig{*std::move(request), *std::move(document), *std::move(plan)};
 }
 
-std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
-                              const wire::RolloutPlan& plan, std::span<const RolloutEdgeStatus> edges) {
-  const auto changes = config::diff_fleet_configs(parse_stored_fleet_config(history.newest()), document);
+std::string rollout_plan_json(const ConfigHistory& history, const ValidatedConfig& wanted,
+                              std::span<const RolloutEdgeStatus> edges,
+                              const std::vector<std::string>& requested_hosts) {
+  const ConfigVersion* const newest = history.newest();
+  const config::FleetConfig before = parse_stored_fleet_config(newest);
+  const auto changes = config::diff_fleet_configs(before, wanted.document);
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(history.current_fleet_config().latest_version_number() + 1);
-  writer.key("changes").begin_array();
+  writer.key("unchanged")
+      .boolean(newest != nullptr && newest->text != nullptr && *newest->text == wanted.request.document);
+  writer.key("warnings").begin_array();
+  for (const std::string& warning : config::lost_host_warnings(before, wanted.document, requested_hosts))
+    writer.string(warning);
+  writer.end_array().key("changes").begin_array();
   std::size_t budget = kMaxListedKeyBytes;
   for (const config::FleetConfigChange& change : changes) write_change(change, budget, writer);
   writer.end_array().key("stages").begin_array();
   std::vector<bool> is_taken(edges.size());
   std::size_t touched = 0;
-  for (const wire::RolloutStage& stage : plan.stages) {
+  for (const wire::RolloutStage& stage : wanted.plan.stages) {
     writer.begin_object().key("stage").string(describe_stage(stage)).key("wait_ms").integer(stage.wait_ms);
     writer.key("edges").begin_array();
     for (std::size_t i = 0; i < edges.size(); ++i) {

@@ -64,9 +64,11 @@ struct ValidatedConfig {
     std::string_view body, const OutboundAddressRules* origins, const Membership::Edges& edges);
 
 // Returns, as JSON, the changes that a configuration would make and the edges of each rollout stage:
-// {"version", "changes": [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
-std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
-                              const wire::RolloutPlan& plan, std::span<const RolloutEdgeStatus> edges);
+// {"version", "unchanged", "changes": [...], "warnings": [...], "stages": [{"stage", "wait_ms", "edges":
+// [...]}], "touched": N}. `requested_hosts` are the hosts with recent traffic.
+std::string rollout_plan_json(const ConfigHistory& history, const ValidatedConfig& wanted,
+                              std::span<const RolloutEdgeStatus> edges,
+                              const std::vector<std::string>& requested_hosts);
 
 // Writes a version's metadata, without the configuration text, into an open JSON object.
 void write_config_version_json(const ConfigVersion& version, wire::JsonWriter& to);

@@ -5,6 +5,7 @@
 #include "control-plane/api/computation.h"
 #include "control-plane/api/purge_request.h"
 #include "control-plane/api/secret_usage.h"
+#include "control-plane/api/site_change_permission.h"
 #include "control-plane/cluster/config_versions.h"
 #include "lib/http/idempotency_key.h"
 #include "lib/wire/json_object_reader.h"
@@ -83,9 +84,14 @@ void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
 // may run on another thread.
 auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiRequest& request) {
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
-          oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
+          token = request.token, oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
     Expected<ValidatedConfig, ApiResponse> wanted =
         validate_config_request(*body, origins.get(), state->membership().edges());
+    if (wanted && token.is_site_scoped()) {
+      const config::FleetConfig before = parse_stored_fleet_config(state->config_history().newest());
+      if (const auto refusal = refuse_change_beyond_token_sites(token, before, *wanted))
+        wanted = Unexpected<ApiResponse>(*refusal);
+    }
     if (const auto refusal =
             wanted ? check_secret_references(wanted->document, state->secrets()) : std::nullopt)
       wanted = Unexpected<ApiResponse>(*refusal);
@@ -99,6 +105,9 @@ auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiReq
 }  // namespace
 
 void ConfigRoutes::handle(RouteId route, const ApiRequest& request) {
+  if (request.token.is_site_scoped() && request.token.role < TokenRole::kOperator)
+    return request.respond(problem_response(
+        403, "site", "This route concerns the whole fleet; the token is limited to some sites."));
   switch (route) {
     case RouteId::kConfig:
       return get_current_config(request);
@@ -170,11 +179,12 @@ void ConfigRoutes::get_config_version(const ApiRequest& request) {
 
 void ConfigRoutes::preview_config_rollout(const ApiRequest& request) {
   const auto plan = [check = make_config_validator(parts_, request), state = parts_.log.state(),
-                     edges = parts_.rollout.edges_with_latest_reports()] {
+                     edges = parts_.rollout.edges_with_latest_reports(),
+                     hosts = parts_.requested_hosts ? parts_.requested_hosts() : std::vector<std::string>()] {
     const auto wanted = check();
     if (!wanted) return wanted.error();
     const ConfigHistory& config = state->config_history();
-    return with_etag(json_answer(rollout_plan_json(config, wanted->document, wanted->plan, edges)),
+    return with_etag(json_answer(rollout_plan_json(config, *wanted, edges, hosts)),
                      config.current_fleet_config().latest_version_number());
   };
   run_in_background(plans_, parts_.thread, request, plan,
@@ -182,9 +192,16 @@ void ConfigRoutes::preview_config_rollout(const ApiRequest& request) {
 }
 
 void ConfigRoutes::apply_config(const ApiRequest& request) {
+  const auto newest_version = [this] {
+    return parts_.log.state()->config_history().current_fleet_config().latest_version_number();
+  };
   run_in_background(checks_, parts_.thread, request, make_config_validator(parts_, request),
-                    [this, request](Expected<ValidatedConfig, ApiResponse> wanted) {
+                    [this, request, newest_version,
+                     compared = newest_version()](Expected<ValidatedConfig, ApiResponse> wanted) {
                       if (!wanted) return request.respond(wanted.error());
+                      // The permission of a site-scoped token holds only for the version that was compared.
+                      if (request.token.is_site_scoped() && compared != newest_version())
+                        return request.respond(conflict_response());
                       apply_validated_config(request, *std::move(wanted));
                     });
 }

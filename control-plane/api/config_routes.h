@@ -4,6 +4,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "control-plane/api/api_request.h"
 #include "control-plane/api/config_change.h"
@@ -19,6 +21,7 @@ namespace meridian::control {
 class ConfigRoutes final : public RouteHandler {
  public:
   using OldestNode = std::function<std::optional<OutdatedControlNodeReport>()>;
+  using HostList = std::function<std::vector<std::string>()>;
   struct Dependencies {
     ClusterLog& log;
     RolloutController& rollout;
@@ -29,6 +32,8 @@ class ConfigRoutes final : public RouteHandler {
     // Callback that returns the control node with the oldest release, as reported by edges. The callback
     // itself is nullptr if this node receives no edge reports.
     OldestNode oldest_node = nullptr;
+    // Returns the hosts with recent traffic; nullptr if this node receives no edge reports.
+    HostList requested_hosts = nullptr;
   };
   // `max_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)

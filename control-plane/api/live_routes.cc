@@ -135,6 +135,9 @@ Result<void> LiveQueryRoutes::validate_query_scope(const LiveQueryScope& scope) 
 void LiveQueryRoutes::add_viewer(const ApiRequest& request, bool is_top) {
   auto options = parse_viewer_options(request, is_top);
   if (!options) return request.respond(problem_response(400, "query", options.error().context));
+  if (!request.token.allows_site(parse_query_param(request.query, "site").value.value_or("")))
+    return request.respond(problem_response(
+        403, "site", "The token is limited to some sites, so the query must name one of them (`--site`)."));
   if (request.call->request().method == http::Method::kHead) return request.respond({});
   if (viewers_.size() >= kMaxViewers) {
     ++rejected_viewer_count_;

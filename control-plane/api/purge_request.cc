@@ -117,7 +117,7 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
 }
 
 std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge) {
-  if (token.role != TokenRole::kPurger || token.sites.empty()) return {};
+  if (!token.is_site_scoped()) return {};
   for (const PurgeTarget& target : purge.targets) {
     const std::string& site = target.scope == PurgeScope::kSite ? target.value : target.site;
     if (std::find(token.sites.begin(), token.sites.end(), site) != token.sites.end()) continue;

@@ -6,9 +6,10 @@ RouteHandlers::RouteHandlers(const Dependencies& parts)
     : node_(parts.loop, parts.log, parts.store, parts.registry),
       log_({parts.loop, parts.store, parts.log, parts.streams, parts.thread, parts.logger}, parts.log_limits),
       purges_(parts.loop, parts.log, parts.rates, parts.purge_thread),
-      tokens_(parts.log),
-      config_({parts.log, parts.rollout, parts.thread, parts.origins, parts.oldest_node},
-              parts.config_checks),
+      tokens_(parts.loop, parts.log, parts.oldest_node),
+      config_(
+          {parts.log, parts.rollout, parts.thread, parts.origins, parts.oldest_node, parts.requested_hosts},
+          parts.config_checks),
       backup_(parts.copier, parts.thread, parts.logger),
       edges_(parts.edges),
       receipts_(parts.receipts),

@@ -51,6 +51,7 @@ class RouteHandlers {
     RouteHandler* certificates = nullptr;
     RouteHandler* secrets = nullptr;
     ConfigRoutes::OldestNode oldest_node = nullptr;
+    ConfigRoutes::HostList requested_hosts = nullptr;
     RouteHandler* observers = nullptr;
   };
   explicit RouteHandlers(const Dependencies& parts);

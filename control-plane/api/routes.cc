@@ -16,6 +16,7 @@ constexpr RouteAccess kOpen = {};
 constexpr RouteAccess kViewer = {TokenRole::kViewer};
 constexpr RouteAccess kSiteViewer = {TokenRole::kViewer, false, true};
 constexpr RouteAccess kOperator = {TokenRole::kOperator};
+constexpr RouteAccess kSiteOperator = {TokenRole::kOperator, false, true};
 constexpr RouteAccess kAdmin = {TokenRole::kAdmin};
 constexpr RouteAccess kEdge = {std::nullopt, true};
 constexpr RouteAccess kViewerOrEdge = {TokenRole::kViewer, true};

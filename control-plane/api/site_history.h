@@ -14,7 +14,7 @@
 
 namespace meridian::control {
 
-// Per-site traffic of the last hour, from the edges' reports. Held in memory only (about 16 KiB per active
+// Per-site traffic of the last hour, from the edges' reports. Held in memory only (about 60 KiB per active
 // site), so it starts empty when the node starts. Runs on the cluster log's event loop.
 class SiteTrafficHistory final : private EdgeReportObserver {
  public:

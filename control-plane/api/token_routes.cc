@@ -12,6 +12,7 @@ struct TokenRequest {
   std::string name;
   TokenRole role = TokenRole::kViewer;
   std::vector<std::string> sites;
+  std::int64_t life_ms = 0;  // 0 if the token does not expire
 };
 Result<TokenRequest> parse_token_request(std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body);
@@ -28,7 +29,12 @@ Result<TokenRequest> parse_token_request(std::string_view body) {
   }
   if (fields.has_member("sites")) {
     request.sites = parse_token_sites(fields);
-    if (request.role != TokenRole::kPurger) fields.report_invalid("sites", "apply to the role purger only");
+    if (request.role == TokenRole::kAdmin) fields.report_invalid("sites", "cannot limit the role admin");
+  }
+  if (fields.has_member("life_ms")) {
+    constexpr std::uint64_t kMaxLifeMs = std::uint64_t{10} * 366 * 24 * 3600 * 1000;
+    request.life_ms = static_cast<std::int64_t>(fields.read_number("life_ms", kMaxLifeMs));
+    if (request.life_ms == 0) fields.report_invalid("life_ms", "must be above 0");
   }
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return request;
@@ -49,8 +55,9 @@ std::optional<ApiResponse> refusal_to_revoke(const std::string& id, const Cluste
   if (state.find_api_token(id) == nullptr)
     return problem_response(404, "no-such-token", "No token has this id.");
   if (!state.is_last_admin_token(id)) return std::nullopt;
-  return problem_response(409, "last-admin",
-                          "This is the last admin token. Make another one before you revoke it.");
+  return problem_response(
+      409, "last-admin",
+      "This is the last admin token that does not expire. Make another one before you revoke it.");
 }
 
 }  // namespace
@@ -86,8 +93,14 @@ void TokenRoutes::list_tokens(const ApiRequest& request) {
 void TokenRoutes::create_token(const ApiRequest& request) {
   Result<TokenRequest> wanted = parse_token_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-token", wanted.error().context));
-  const ApiTokenWithSecret made =
-      make_api_token(std::move(wanted->name), wanted->role, std::move(wanted->sites));
+  ApiTokenWithSecret made = make_api_token(std::move(wanted->name), wanted->role, std::move(wanted->sites));
+  if (wanted->life_ms != 0) made.token.expires_ms = loop_.wall_ms() + wanted->life_ms;
+  // An older node stops at a token that expires, and does not limit an operator to the token's sites.
+  const bool needs_format_3 =
+      made.token.expires_ms != 0 || (made.token.is_site_scoped() && made.token.role != TokenRole::kPurger);
+  if (const auto oldest = needs_format_3 && oldest_node_ ? oldest_node_() : std::nullopt) {
+    if (const auto refusal = require_log_format(3, "Such a token", *oldest)) return request.respond(*refusal);
+  }
   if (const auto refusal = refusal_to_make(made.token, *log_.state())) return request.respond(*refusal);
   log_.append(make_log_command_for_caller(request, "token", serialize(made.token)),
               [this, request, made](const Result<AppendReceipt>& receipt) {

@@ -1,6 +1,11 @@
 #pragma once
 
+#include <functional>
+#include <optional>
+#include <utility>
+
 #include "control-plane/api/api_request.h"
+#include "control-plane/api/older_nodes.h"
 #include "control-plane/cluster/cluster_log.h"
 
 namespace meridian::control {
@@ -8,7 +13,10 @@ namespace meridian::control {
 // Handles the API routes that list, create and revoke access tokens.
 class TokenRoutes final : public RouteHandler {
  public:
-  explicit TokenRoutes(ClusterLog& log) : log_(log) {}
+  using OldestNode = std::function<std::optional<OutdatedControlNodeReport>()>;
+  // `oldest_node` may be nullptr.
+  TokenRoutes(EventLoop& loop, ClusterLog& log, OldestNode oldest_node)
+      : loop_(loop), log_(log), oldest_node_(std::move(oldest_node)) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
 
@@ -17,7 +25,9 @@ class TokenRoutes final : public RouteHandler {
   void create_token(const ApiRequest& request);
   void revoke_token(const ApiRequest& request);
 
+  EventLoop& loop_;
   ClusterLog& log_;
+  const OldestNode oldest_node_;
 };
 
 }  // namespace meridian::control

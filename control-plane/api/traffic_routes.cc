@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdio>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,7 @@ constexpr std::pair<std::string_view, std::uint64_t SiteRequestCounters::*> kRat
     {"client_errors_per_s", &SiteRequestCounters::client_errors},
     {"edge_errors_per_s", &SiteRequestCounters::edge_errors},
     {"origin_errors_per_s", &SiteRequestCounters::origin_errors},
+    {"sent_bytes_per_s", &SiteRequestCounters::sent_bytes},
 };
 constexpr std::pair<std::string_view, FirstByteHistogram SiteRequestCounters::*> kFirstBytes[] = {
     {"from_cache", &SiteRequestCounters::from_cache}, {"from_origin", &SiteRequestCounters::from_origin}};
@@ -32,6 +34,35 @@ void write_number(double value, wire::JsonWriter& to) {
 
 void write_rate(std::uint64_t count, std::int64_t span_ms, wire::JsonWriter& to) {
   write_number(static_cast<double>(count) * 1000 / static_cast<double>(span_ms), to);
+}
+
+// Writes an array with the rate of `count_of` in each interval.
+template <class CountOf>
+void write_rate_series(const std::vector<SiteRequestCounters>& steps, const CountOf& count_of,
+                       wire::JsonWriter& to) {
+  to.begin_array();
+  for (const SiteRequestCounters& step : steps) write_rate(count_of(step), SiteTrafficHistory::kStepMs, to);
+  to.end_array();
+}
+
+void write_statuses_and_misses(const std::vector<SiteRequestCounters>& steps, wire::JsonWriter& to) {
+  constexpr std::array<std::string_view, 4> kStatusClasses = {"2xx", "3xx", "4xx", "5xx"};
+  to.key("statuses").begin_object();
+  for (std::size_t i = 0; i < kStatusClasses.size(); ++i) {
+    const auto count_of = [i](const SiteRequestCounters& step) { return step.statuses[i]; };
+    write_rate_series(steps, count_of, to.key(kStatusClasses[i]));
+  }
+  to.end_object().key("misses").begin_object();
+  SiteRequestCounters all;
+  for (const SiteRequestCounters& step : steps) all += step;
+  for (const auto& miss : all.misses) {
+    const auto count_of = [&miss](const SiteRequestCounters& step) {
+      const auto found = step.misses.find(miss.first);
+      return found == step.misses.end() ? 0 : found->second;
+    };
+    write_rate_series(steps, count_of, to.key(miss.first));
+  }
+  to.end_object();
 }
 
 }  // namespace
@@ -87,12 +118,8 @@ void TrafficRoutes::get_site_traffic(const ApiRequest& request) const {
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("site").string(request.id).key("step_ms").integer(SiteTrafficHistory::kStepMs);
   writer.key("until_ms").integer(history_.last_interval_end_ms());
-  for (const auto& [name, number] : kRates) {
-    writer.key(name).begin_array();
-    for (const SiteRequestCounters& step : steps)
-      write_rate(step.*number, SiteTrafficHistory::kStepMs, writer);
-    writer.end_array();
-  }
+  for (const auto& [name, number] : kRates) write_rate_series(steps, std::mem_fn(number), writer.key(name));
+  write_statuses_and_misses(steps, writer);
   for (const auto& [name, counts] : kFirstBytes) {
     writer.key(name).begin_object();
     for (const auto& [percentile, share] : kShares) {

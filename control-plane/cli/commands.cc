@@ -27,23 +27,13 @@
 #include "control-plane/cli/secret_commands.h"
 #include "control-plane/cli/sign_command.h"
 #include "control-plane/cli/table.h"
+#include "control-plane/cli/token_commands.h"
 #include "lib/net/certificates.h"
 
 namespace meridian::cli {
 namespace {
 
 void print_json(const wire::Json& json) { print(json.to_text() + "\n"); }
-
-// Prints `items` as a JSON object with one array member called `name`.
-Result<void> print_list(std::string_view name, const std::vector<wire::Json>& items) {
-  std::string text;
-  wire::JsonWriter writer(text);
-  writer.begin_object().key(name).begin_array();
-  for (const wire::Json& item : items) writer.raw_json(item.to_text());
-  writer.end_array().end_object();
-  print(text + "\n");
-  return {};
-}
 
 // Login timeout per node, used if there are other nodes to try.
 constexpr std::int64_t kLoginTimeoutMs = 5000;
@@ -97,69 +87,6 @@ Result<void> show_state(ApiSession& session, const CliOptions& options) {
     print_json(*state);
   } else {
     print(format_cluster_state(*state));
-  }
-  return {};
-}
-
-Result<void> list_tokens(ApiSession& session, const CliOptions& options) {
-  const auto tokens = session.fetch_all_pages("/v1/tokens", "tokens");
-  if (!tokens) return Failure(tokens.error());
-  if (options.json) return print_list("tokens", *tokens);
-  std::vector<std::vector<std::string>> rows = {{"ID", "NAME", "ROLE", "SITES", "SINCE"}};
-  for (const wire::Json& token : *tokens) {
-    std::vector<std::string>& row = rows.emplace_back();
-    for (const std::string_view name : {"id", "name", "role", "sites", "seq"}) {
-      const wire::Json* const value = token.find(name);
-      const bool is_list = value != nullptr && value->is_kind(wire::Json::Kind::kArray);
-      row.push_back(value == nullptr ? "" : is_list ? value->to_text() : value->text());
-    }
-  }
-  print(format_table(rows));
-  return {};
-}
-
-Result<void> make_token(ApiSession& session, const CliOptions& options) {
-  std::string body;
-  wire::JsonWriter writer(body);
-  writer.begin_object().key("name").string(options.name).key("role").string(options.role);
-  if (!options.sites.empty()) {
-    writer.key("sites").begin_array();
-    for (const std::string& site : options.sites) writer.string(site);
-    writer.end_array();
-  }
-  writer.end_object();
-  const auto made = session.request_json("POST", "/v1/tokens", body);
-  if (!made) return Failure(made.error());
-  const wire::Json* const text = made->find("token");
-  if (options.json || text == nullptr) {
-    print_json(*made);
-  } else {
-    print(text->text() + "\n");
-  }
-  return {};
-}
-
-// Resolves a token's ID or name to its ID.
-Result<std::string> resolve_token_id(ApiSession& session, const std::string& text) {
-  const auto tokens = session.fetch_all_pages("/v1/tokens", "tokens");
-  if (!tokens) return Failure(tokens.error());
-  for (const std::string_view member : {"id", "name"}) {
-    for (const wire::Json& token : *tokens) {
-      if (json_member_text(token, member) == text) return json_member_text(token, "id");
-    }
-  }
-  return make_user_error("no token has the id or name '" + text + "'; see `meridian token list`");
-}
-
-Result<void> revoke_token(ApiSession& session, const CliOptions& options) {
-  const auto id = resolve_token_id(session, options.id);
-  if (!id) return Failure(id.error());
-  const auto revoked = session.request_json("DELETE", "/v1/tokens/" + url_encode(*id));
-  if (!revoked) return Failure(revoked.error());
-  if (options.json) {
-    print_json(*revoked);
-  } else {
-    print("the token is revoked\n");
   }
   return {};
 }

@@ -124,6 +124,10 @@ struct CliOptions {
   std::optional<double> error_budget;  // tolerated error rate, as a fraction
   std::optional<std::uint64_t> version;
   bool yes = false;
+  bool applies_unchanged = false;  // `config apply --force`
+  bool reports_drift = false;      // `config diff --exit-code`
+  bool token_may_exist = false;    // `token make --exist-ok`
+  std::optional<std::int64_t> token_life_ms;
   bool wait = false;
   std::int64_t rollout_timeout_ms = 3'600'000;
   // Options of `meridian store migrate`.

@@ -18,6 +18,7 @@ namespace meridian::cli {
 namespace {
 
 constexpr std::int64_t kRolloutPollMs = 300;
+constexpr std::string_view kDriftMessage = "the document differs from the newest version";
 
 // Reads the configuration file, validates it and returns its text. Validation is done locally, so that error
 // messages can include the file name.
@@ -64,6 +65,10 @@ Result<PlannedChange> fetch_plan(ApiSession& session, const CliOptions& options)
   if (!body) return Failure(body.error());
   Result<wire::Json> plan = session.request_json("POST", "/v1/config/plan", *body);
   if (!plan) return Failure(plan.error());
+  if (const wire::Json* const warnings = plan->find("warnings")) {
+    for (const wire::Json& warning : warnings->items())
+      std::cerr << "meridian: warning: " << replace_control_chars(warning.text(), ' ') << '\n';
+  }
   return PlannedChange{*std::move(body), *std::move(plan)};
 }
 
@@ -71,6 +76,9 @@ Result<void> diff(ApiSession& session, const CliOptions& options) {
   const Result<PlannedChange> planned = fetch_plan(session, options);
   if (!planned) return Failure(planned.error());
   print(options.json ? planned->plan.to_text() + "\n" : format_config_plan(planned->plan));
+  const wire::Json* const changes = planned->plan.find("changes");
+  if (options.reports_drift && changes != nullptr && !changes->items().empty())
+    return make_user_error(std::string(kDriftMessage));
   return {};
 }
 
@@ -177,11 +185,24 @@ Result<wire::Json> post_config_change(ApiSession& session, const CliOptions& opt
                                  fields);
 }
 
+// Ends `config apply` for a document that equals the newest version.
+Result<void> finish_unchanged(ApiSession& session, const CliOptions& options, std::uint64_t version) {
+  const std::string number = std::to_string(version);
+  if (!options.json) print("nothing changes: version " + number + " has this document\n");
+  if (options.wait) return wait_for_rollout(session, options, version);
+  if (options.json) print(R"({"version":)" + number + R"(,"unchanged":true})" + "\n");
+  return {};
+}
+
 Result<void> apply(ApiSession& session, const CliOptions& options) {
   const Result<PlannedChange> planned = fetch_plan(session, options);
   if (!planned) return Failure(planned.error());
   const wire::Json* const next = planned->plan.find("version");
   const std::uint64_t version = next == nullptr ? 1 : next->number().value_or(1);
+  // With an idempotency key, the control plane decides whether this is a repetition.
+  const wire::Json* const unchanged = planned->plan.find("unchanged");
+  if (unchanged != nullptr && unchanged->as_bool() && !options.applies_unchanged && options.key.empty())
+    return finish_unchanged(session, options, version - 1);
   if (!options.json) print(format_config_plan(planned->plan) + "\n");
   if (!options.yes) {
     if (auto said = prompt_for_confirmation("Apply these changes?"); !said) return said;
@@ -288,6 +309,8 @@ Result<void> step(ApiSession& session, const CliOptions& options, const std::str
 }
 
 }  // namespace
+
+bool is_config_drift(const Error& error) { return error.context == kDriftMessage; }
 
 Result<void> run_config_check(const CliOptions& options) {
   const Result<std::string> document = checked_document(options);

@@ -17,4 +17,7 @@ std::string format_config_plan(const wire::Json& plan);
 // Formats the progress of a rollout.
 std::string format_rollout_status(const wire::Json& status);
 
+// Returns true if `error` is the result of `config diff --exit-code` for a document that differs.
+bool is_config_drift(const Error& error);
+
 }  // namespace meridian::cli

@@ -34,6 +34,9 @@ void add_config_changes(CLI::App& config, CliOptions& options) {
         ->check(CLI::Range(0.0, 1.0));
   }
   apply->add_option("--message", options.message, "reason for the change, shown by `config history`");
+  apply->add_flag("--force", options.applies_unchanged, "make a version even if the document is unchanged");
+  diff->add_flag("--exit-code", options.reports_drift,
+                 "exit with 1 if the document differs from the newest version, and above 1 after an error");
   diff->callback([&] { options.command = Command::kConfigDiff; });
   apply->callback([&] { options.command = Command::kConfigApply; });
   CLI::App* const rollback =

@@ -1,5 +1,6 @@
 #include <cstdio>
 
+#include "control-plane/cli/config_commands.h"
 #include "control-plane/cli/options.h"
 #include "control-plane/cli/output.h"
 #include "lib/base/crash_report.h"
@@ -16,5 +17,8 @@ int main(int argc, char** argv) {
   if (done) done = meridian::cli::check_stdout_errors();
   if (done) return 0;
   std::fprintf(stderr, "meridian: %s\n", done.error().context.c_str());
-  return meridian::cli::exit_status_for_error(done.error());
+  const int status = meridian::cli::exit_status_for_error(done.error());
+  // With --exit-code, status 1 means only that there are differences.
+  return line.options.reports_drift && status == 1 && !meridian::cli::is_config_drift(done.error()) ? 2
+                                                                                                    : status;
 }

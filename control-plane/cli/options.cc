@@ -7,6 +7,7 @@
 #include "config/command_line.h"
 #include "config/values.h"
 #include "control-plane/cli/doctor_command.h"
+#include "control-plane/cli/durations.h"
 #include "control-plane/cli/fleet_options.h"
 #include "control-plane/cli/region_drill.h"
 #include "lib/base/clock.h"
@@ -150,8 +151,13 @@ void add_tokens(CLI::App& app, CliOptions& options) {
       ->required();
   make->add_option("--role", options.role, "role of the token: viewer, purger, operator or admin")
       ->required();
-  make->add_option("--site", options.sites, "for a purger: site that the token may purge; repeatable")
+  make->add_option("--site", options.sites, "limit a viewer, purger or operator to this site; repeatable")
       ->type_name("SITE");
+  make->add_option("--expires", options.token_life_ms, "time after which the token is revoked, such as 90d")
+      ->transform(CLI::Validator(convert_duration_to_ms, ""))
+      ->type_name("DURATION");
+  make->add_flag("--exist-ok", options.token_may_exist,
+                 "succeed, and print no token, if one with this name, role and sites exists");
   make->callback([&] { options.command = Command::kTokenMake; });
   CLI::App* const revoke = token->add_subcommand("revoke", "revoke a token");
   revoke->add_option("token", options.id, "name or id of the token, as `token list` shows them")

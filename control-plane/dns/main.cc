@@ -14,13 +14,15 @@ using meridian::SignalWatch;
 using meridian::name_server::DnsServerProgram;
 
 int run(const meridian::config::DnsConfig& config) {
-  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
+  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1});
+  meridian::start_process_log_thread();
   auto program = DnsServerProgram::create(config);
   if (!program) {
     meridian::process_logger().error(program.error().context);
     return 1;
   }
-  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
+  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP, SIGUSR1}, [&](int signal) {
+    if (signal == SIGUSR1) return;  // log rotation; this program has no log file
     if (signal == SIGHUP) return (*program)->reload();
     meridian::notify_systemd("STOPPING=1");
     (*program)->loop().stop();
@@ -41,7 +43,7 @@ int run(const meridian::config::DnsConfig& config) {
 int main(int argc, char** argv) {
   meridian::install_crash_report("meridian-dns");
   // Block SIGHUP early, so that a reload signal during startup does not terminate the process.
-  SignalWatch::block_signals({SIGHUP});
+  SignalWatch::block_signals({SIGHUP, SIGUSR1});
   const auto line = meridian::name_server::parse_command_line(argc, argv);
   meridian::configure_process_logger("meridian-dns", line.log);
   if (line.config) return run(*line.config);

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 
 #include "config/geo_warnings.h"
+#include "config/machine_warnings.h"
 #include "lib/base/clock.h"
 #include "lib/base/version.h"
 
@@ -35,6 +36,15 @@ void add_options(CLI::App& app, Flags& flags) {
   app.set_version_flag("--version", format_version_line("meridian-dns"));
 }
 
+std::string dns_machine_warnings(const config::DnsConfig& config) {
+  config::MachineWarnings warnings;
+  for (std::size_t i = 0; i < config.listen.size(); ++i)
+    warnings.check_listen_address("listen[" + std::to_string(i) + "].address", config.listen[i].address);
+  warnings.check_listen_address("admin", config.admin);
+  if (config.control) warnings.check_data_folder("control.data", config.control->data_folder);
+  return warnings.text();
+}
+
 // Implements --check. Unusable GeoIP files produce only warnings, because the node can start without them.
 config::CommandLineResult<config::DnsConfig> check_config_files(const config::DnsConfig& config) {
   const config::GeoFileInspection files = config::inspect_geo_files(config.geo, system_clock().wall_ms());
@@ -46,7 +56,7 @@ config::CommandLineResult<config::DnsConfig> check_config_files(const config::Dn
     for (std::string& warning : config::steering_geo_warnings(zone_config->fleet, config.geo, files.coverage))
       warnings.push_back(std::move(warning));
   }
-  std::string text;
+  std::string text = dns_machine_warnings(config);
   for (const std::string& warning : warnings) text += warning + "\n";
   return {std::nullopt, text + "the configuration is valid\n", 0};
 }

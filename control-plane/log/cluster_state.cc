@@ -84,14 +84,13 @@ const ApiToken* ClusterState::find_api_token(std::string_view id) const {
 }
 
 std::size_t ClusterState::admin_token_count() const {
-  return static_cast<std::size_t>(std::count_if(tokens_->begin(), tokens_->end(), [](const auto& token) {
-    return token.second.role == TokenRole::kAdmin;
-  }));
+  return static_cast<std::size_t>(std::count_if(
+      tokens_->begin(), tokens_->end(), [](const auto& token) { return token.second.is_permanent_admin(); }));
 }
 
 bool ClusterState::is_last_admin_token(std::string_view id) const {
   const ApiToken* const found = find_api_token(id);
-  return found != nullptr && found->role == TokenRole::kAdmin && admin_token_count() == 1;
+  return found != nullptr && found->is_permanent_admin() && admin_token_count() == 1;
 }
 
 bool ClusterState::has_token_named(std::string_view name) const {

@@ -72,6 +72,7 @@ void write_public_json_fields(const ApiToken& token, wire::JsonWriter& to) {
   to.key("sites").begin_array();
   for (const std::string& site : token.sites) to.string(site);
   to.end_array();
+  if (token.expires_ms != 0) to.key("expires_ms").integer(token.expires_ms);
 }
 
 std::vector<std::string> parse_token_sites(wire::JsonObjectReader& fields) {
@@ -112,6 +113,7 @@ Result<ApiToken> parse_api_token(const wire::Json& json) {
     fields.report_invalid("id", "and digest must be hex digits");
   if (!is_valid_token_name(token.name)) fields.report_invalid("name", "must be printable");
   token.sites = parse_token_sites(fields);
+  if (fields.has_member("expires_ms")) token.expires_ms = fields.read_time_ms("expires_ms");
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return token;
 }

@@ -14,7 +14,7 @@ namespace meridian::control {
 // The permissions of an API token. Each role includes those of the roles before it.
 enum class TokenRole : std::uint8_t {
   kViewer,    // may read everything
-  kPurger,    // may also purge, optionally limited to some sites
+  kPurger,    // may also purge
   kOperator,  // may also change edges and the configuration
   kAdmin,     // may also create and revoke tokens
 };
@@ -25,11 +25,14 @@ struct ApiToken {
   std::string id;    // 16 hex digits; the public part of the token text
   std::string name;  // identifies the holder as the author of log entries
   TokenRole role = TokenRole::kViewer;
-  std::vector<std::string> sites;  // sites that a kPurger token may view and purge; empty means all
+  std::vector<std::string> sites;  // the sites to which the role is limited; empty means all
   std::string digest;              // hex SHA-256 of the whole token text
   std::uint64_t seq = 0;           // sequence number of the log entry that created the token
+  std::int64_t expires_ms = 0;     // Unix time; 0 if the token does not expire
   bool operator==(const ApiToken&) const = default;
 
+  bool has_expired(std::int64_t wall_ms) const { return expires_ms != 0 && wall_ms >= expires_ms; }
+  bool is_permanent_admin() const { return role == TokenRole::kAdmin && expires_ms == 0; }
   bool is_site_scoped() const { return !sites.empty(); }
   bool allows_site(std::string_view site) const;
   // Returns true if the token may purge all these sites (wire::purge_target_sites). An empty list means every
@@ -55,7 +58,7 @@ std::string_view extract_token_id(std::string_view text);
 // Returns true if `text` is this token's secret text. Compares in constant time.
 bool verify_token_secret(const ApiToken& token, std::string_view text);
 
-// Writes a token's public fields (id, name, role, sites) into an open JSON object.
+// Writes a token's public fields (id, name, role, sites, expires_ms) into an open JSON object.
 void write_public_json_fields(const ApiToken& token, wire::JsonWriter& to);
 // Reads the JSON member "sites". Errors are recorded in `fields`.
 std::vector<std::string> parse_token_sites(wire::JsonObjectReader& fields);

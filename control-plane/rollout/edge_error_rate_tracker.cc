@@ -13,13 +13,21 @@ void EdgeErrorRateTracker::record_reports(std::int64_t now_ms, std::span<const R
       continue;
     }
     const RolloutEdgeReport& report = *edge.report;
-    const ErrorCounts counts{report.requests, report.errors};
+    const ErrorCounts counts{report.requests,
+                             report.errors,
+                             report.client_errors ? report.requests : 0,
+                             report.client_errors.value_or(0),
+                             report.unknown_host_requests,
+                             report.redirects};
     EdgeHistory known;
     if (old == edges_.end()) {
       // The first report is only a baseline: earlier counts do not reflect the current error rate.
       known.version = report.config_version;
     } else {
       known = std::move(old->second);
+      // This report's counts are left out, because they may include responses of the new version.
+      if (known.version != report.config_version)
+        known.before_version = counts_between(known.marks.front().total, known.total);
       const bool is_same_process = known.started_ms == report.started_ms &&
                                    counts.requests >= known.seen.requests &&
                                    counts.errors >= known.seen.errors;
@@ -52,6 +60,11 @@ ErrorCounts EdgeErrorRateTracker::current_version_counts(const std::string& edge
   const auto found = edges_.find(edge);
   return found == edges_.end() ? ErrorCounts()
                                : counts_between(found->second.at_version, found->second.total);
+}
+
+ErrorCounts EdgeErrorRateTracker::previous_version_counts(const std::string& edge) const {
+  const auto found = edges_.find(edge);
+  return found == edges_.end() ? ErrorCounts() : found->second.before_version;
 }
 
 std::uint64_t EdgeErrorRateTracker::current_version_crashes(const std::string& edge) const {

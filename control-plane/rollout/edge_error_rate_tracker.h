@@ -14,10 +14,16 @@ namespace meridian::control {
 // Request and error counts, computed as differences between the edges' reported counters.
 struct ErrorCounts {
   std::uint64_t requests = 0;
-  std::uint64_t errors = 0;
+  std::uint64_t errors = 0;  // 5xx responses
+  // The requests of edges that report the next three counts. Older releases do not.
+  std::uint64_t classified = 0;
+  std::uint64_t client_errors = 0;
+  std::uint64_t unknown_hosts = 0;
+  std::uint64_t redirects = 0;
 
   ErrorCounts& operator+=(const ErrorCounts& other) {
-    requests += other.requests, errors += other.errors;
+    requests += other.requests, errors += other.errors, classified += other.classified;
+    client_errors += other.client_errors, unknown_hosts += other.unknown_hosts, redirects += other.redirects;
     return *this;
   }
   // Returns the error rate in parts per million. Capped at 1,000,000, because a log entry with a higher rate
@@ -42,6 +48,8 @@ class EdgeErrorRateTracker {
   ErrorCounts recent_counts(const std::string& edge) const;
   // Returns an edge's counts since it first reported its current configuration version.
   ErrorCounts current_version_counts(const std::string& edge) const;
+  // Returns an edge's counts for the minute before it first reported its current configuration version.
+  ErrorCounts previous_version_counts(const std::string& edge) const;
   std::uint64_t current_version_crashes(const std::string& edge) const;
 
  private:
@@ -55,11 +63,17 @@ class EdgeErrorRateTracker {
     ErrorCounts total;  // requests and errors accumulated across restarts of the edge
     std::uint64_t version = 0;
     ErrorCounts at_version;  // value of `total` when the edge first reported `version`
+    ErrorCounts before_version;
     std::uint64_t crashes = 0;
     std::deque<Checkpoint> marks;
   };
   static ErrorCounts counts_between(const ErrorCounts& then, const ErrorCounts& now) {
-    return {now.requests - then.requests, now.errors - then.errors};
+    const auto rise = [&](std::uint64_t ErrorCounts::*count) {
+      return now.*count - std::min(then.*count, now.*count);
+    };
+    return {rise(&ErrorCounts::requests),      rise(&ErrorCounts::errors),
+            rise(&ErrorCounts::classified),    rise(&ErrorCounts::client_errors),
+            rise(&ErrorCounts::unknown_hosts), rise(&ErrorCounts::redirects)};
   }
 
   std::map<std::string, EdgeHistory> edges_;

@@ -1,16 +1,12 @@
 #include "control-plane/rollout/rollout_evaluator.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace meridian::control {
 namespace {
 
 using DecisionKind = RolloutDecision::Kind;
-
-std::string percent(std::uint64_t ppm) {
-  const std::string digits = std::to_string(ppm % 10'000 / 100);
-  return std::to_string(ppm / 10'000) + "." + std::string(2 - digits.size(), '0') + digits + " %";
-}
 
 std::string join_waiting_edges(const StageProgress& progress) {
   std::string text;
@@ -55,6 +51,8 @@ StageProgress RolloutEvaluator::current_stage_progress(std::int64_t now_ms, cons
     const bool has_it = edge.report && edge.report->config_version == version;
     if (has_it) {
       progress.errors += rates_.current_version_counts(edge.name);
+      progress.responses.before_version += rates_.previous_version_counts(edge.name);
+      if (!edge.report->lost_host.empty()) progress.responses.lost_host = edge.report->lost_host;
       const std::uint64_t crashes = rates_.current_version_crashes(edge.name);
       progress.crashes += crashes;
       if (crashes > progress.max_crashes)
@@ -70,6 +68,8 @@ StageProgress RolloutEvaluator::current_stage_progress(std::int64_t now_ms, cons
     if (must_wait_for_edge(now_ms, edge, version) && progress.waiting_for.size() < StageProgress::kMaxNamed)
       progress.waiting_for.push_back(edge.name);
   }
+  progress.responses.with_version = progress.errors;
+  progress.responses.other_edges = others;
   progress.compared_ppm = rollout.baseline_ppm;
   if (others.requests >= std::max<std::uint64_t>(rollout.plan.min_requests, 1))
     progress.compared_ppm = std::max(others.error_rate_ppm(), progress.compared_ppm.value_or(0));
@@ -139,10 +139,16 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wi
       progress.compared_ppm && progress.errors.requests >= rollout->plan.min_requests;
   if (has_enough_data && rate > *progress.compared_ppm + rollout->plan.error_budget_ppm) {
     return {on_failure,
-            percent(rate) + " of " + std::to_string(progress.errors.requests) +
-                " requests are errors, compared with " + percent(*progress.compared_ppm) +
+            format_ppm_as_percent(rate) + " of " + std::to_string(progress.errors.requests) +
+                " requests are errors, compared with " + format_ppm_as_percent(*progress.compared_ppm) +
                 " before or on other edges",
             {}};
+  }
+  // Only a stage with a wait is a trial. Without one, a new rule that refuses or redirects requests would be
+  // rolled back or not depending on how fast the edges report.
+  if (rollout->plan.stages[rollout->stage].wait_ms > 0) {
+    std::string why = find_response_regression(progress.responses, rollout->plan);
+    if (!why.empty()) return {on_failure, std::move(why), {}};
   }
   if (!has_finished_startup_wait(now_ms, edges)) return {};
   const bool is_complete = progress.waiting_for.empty() && (progress.edges == 0 || progress.running > 0);

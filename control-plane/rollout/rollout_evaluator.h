@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "control-plane/rollout/edge_error_rate_tracker.h"
+#include "control-plane/rollout/response_comparison.h"
 #include "control-plane/rollout/rollout_edge_status.h"
 #include "lib/wire/fleet_config.h"
 
@@ -43,6 +44,7 @@ struct StageProgress {
   std::uint64_t max_crashes = 0;
   ErrorCounts errors;  // request and error totals of the edges that run the new version
   std::optional<std::uint64_t> compared_ppm;  // baseline error rate to compare with; nullopt if unknown
+  CanaryResponses responses;
 };
 
 // Decides the next step of a configuration rollout. Its only inputs are the replicated log, the edges'

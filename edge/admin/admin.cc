@@ -45,19 +45,18 @@ Result<std::unique_ptr<AdminApi>> AdminApi::create(EventLoop& loop, Server& serv
   return admin;
 }
 
+Result<std::string> read_admin_token(const config::AdminConfig& admin) {
+  if (admin.token_file.empty()) return std::string();
+  Result<std::string> line = read_first_line(admin.token_file);
+  if (line ? !line->empty() : line.error().code == ErrorCode::kTooLarge) return line;
+  return fail(ErrorCode::kIo, ErrorSource::kOperator,
+              "cannot read a token from the first line of " + admin.token_file);
+}
+
 Result<void> AdminApi::reload_token() {
-  const std::string& path = server_.config().admin.token_file;
-  std::string token;
-  if (!path.empty()) {
-    Result<std::string> line = read_first_line(path);
-    if (!line && line.error().code == ErrorCode::kTooLarge) return Failure(line.error());
-    if (line) token = *std::move(line);
-    if (token.empty()) {
-      return fail(ErrorCode::kIo, ErrorSource::kOperator,
-                  "cannot read a token from the first line of " + path);
-    }
-  }
-  token_ = std::move(token);
+  Result<std::string> token = read_admin_token(server_.config().admin);
+  if (!token) return Failure(token.error());
+  token_ = *std::move(token);
   return {};
 }
 

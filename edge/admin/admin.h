@@ -36,4 +36,7 @@ class AdminApi {
   http::PageServer pages_;
 };
 
+// Returns the token in `admin.token_file`, or "" if that key is not set.
+[[nodiscard]] Result<std::string> read_admin_token(const config::AdminConfig& admin);
+
 }  // namespace meridian::edge

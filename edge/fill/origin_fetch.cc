@@ -133,7 +133,7 @@ void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std:
   if (scope_.peer != nullptr && !scope_.site().limits.empty() && peers &&
       peers->peer_table().was_cached_by_peer(head.fields))
     scope_.fill->mark_as_peer_cache_hit();
-  if (scope_.peer == nullptr) counters.observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
+  if (scope_.peer == nullptr) counters.observe(stats::kOriginFirstByte, request_.elapsed_us());
   if (revalidation_.is_conditional() && head.status == 304) return handle_not_modified(head);
   if (scope_.plan.stale &&
       http::may_serve_stale_for_status(head.status, stored_freshness(scope_.plan.stale->meta())))

@@ -166,7 +166,7 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
 upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead& head,
                                                               std::string_view conditions) {
   const FetchPlan& plan = scope_.plan;
-  sent_ms_ = scope_.context.loop().now_ms();
+  sent_us_ = scope_.context.loop().now_us();
   std::string& lines = scope_.context.scratch_buffer();
   lines.clear();
   append_request_headers(Receiver::kOrigin, lines);

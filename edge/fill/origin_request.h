@@ -63,7 +63,8 @@ class OriginRequest {
   std::unique_ptr<upstream::UpstreamFetch> send_to_origin(std::string_view conditions,
                                                           upstream::FetchHandler& handler);
   // Returns the time since the last send().
-  std::int64_t elapsed_ms() const { return scope_.context.loop().now_ms() - sent_ms_; }
+  std::int64_t elapsed_us() const { return scope_.context.loop().now_us() - sent_us_; }
+  std::int64_t elapsed_ms() const { return scope_.context.loop().now_ms() - sent_us_ / 1000; }
   // Returns the metadata of another edge's response, or nullptr if the origin responded. Valid once the
   // response head has arrived.
   const PeerFetch::PeerResponseInfo* peer_response() const {
@@ -104,7 +105,7 @@ class OriginRequest {
   std::string request_id_copy_;
   PeerFetch* peer_fetch_ = nullptr;      // the running peer request, if the fetch goes to other edges
   ReroutingFetch* rerouting_ = nullptr;  // the running request to the origin, if it can use relays
-  std::int64_t sent_ms_ = 0;
+  std::int64_t sent_us_ = 0;
   http::RangeUnit sent_range_unit_ = http::RangeUnit::kNone;
 };
 

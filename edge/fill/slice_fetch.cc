@@ -45,7 +45,7 @@ void SliceFetch::append_range_headers(std::string& lines) const {
 void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool) {
   scope_.peer = request_.peer_response();
   if (scope_.peer == nullptr)
-    scope_.context.counters().observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
+    scope_.context.counters().observe(stats::kOriginFirstByte, request_.elapsed_us());
   Revalidation::SliceSharing sharing = Revalidation::SliceSharing::kAllRequests;
   http::RangeResponseValidator check;
   const bool is_consistent = check.check_head(head, http::RangeUnit::kBytes, length) ==

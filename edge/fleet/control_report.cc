@@ -40,6 +40,14 @@ wire::SiteRequestCounters to_site_counts(const SiteCounterTotals& sums) {
     counts.requests += sums.requests[i];
     constexpr std::size_t kStatuses = stats::LabelTraits<stats::StatusClass>::kCount;
     if (is_hit(static_cast<stats::CacheResult>(i / kStatuses))) counts.hits += sums.requests[i];
+    const auto status = static_cast<stats::StatusClass>(i % kStatuses);
+    if (status >= stats::StatusClass::k2xx && status <= stats::StatusClass::k5xx)
+      counts.statuses[i % kStatuses - static_cast<std::size_t>(stats::StatusClass::k2xx)] += sums.requests[i];
+  }
+  counts.sent_bytes = sums.sent_bytes;
+  for (std::size_t i = 0; i < sums.misses.size(); ++i) {
+    if (sums.misses[i] > 0)
+      counts.misses.emplace(http::reason_token(static_cast<http::MissReason>(i)), sums.misses[i]);
   }
   const auto errors = [&sums](stats::Side side) { return sums.errors[static_cast<std::size_t>(side)]; };
   counts.client_errors = errors(stats::Side::kClient);
@@ -67,7 +75,9 @@ std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port) {
 void add_request_totals(std::span<const stats::ThreadCounters* const> thread_counters,
                         wire::EdgeStatusReport& to) {
   using Index = stats::Labels<stats::CacheResult, stats::StatusClass>;
+  std::uint64_t client_errors = 0;
   for (const stats::ThreadCounters* const counters : thread_counters) {
+    to.unknown_host_requests += counter_value(*counters, stats::kUnknownHost);
     for (std::size_t i = 0; i < stats::LabelTraits<stats::CacheResult>::kCount; ++i) {
       const auto result = static_cast<stats::CacheResult>(i);
       for (std::size_t j = 0; j < stats::LabelTraits<stats::StatusClass>::kCount; ++j) {
@@ -77,9 +87,12 @@ void add_request_totals(std::span<const stats::ThreadCounters* const> thread_cou
         to.requests += count;
         if (is_hit(result)) to.hits += count;
         if (status == stats::StatusClass::k5xx) to.errors += count;
+        if (status == stats::StatusClass::k4xx) client_errors += count;
+        if (status == stats::StatusClass::k3xx) to.redirects += count;
       }
     }
   }
+  to.client_errors = client_errors;
 }
 
 std::vector<wire::AreaTraffic> traffic_by_area(const std::deque<ClientTrafficSampler>& traffic) {

@@ -34,6 +34,8 @@ void StatusReportBuilder::populate_report(wire::EdgeStatusReport& report) {
   report.config_hash = fleet.digest;
   report.refused = fleet.refused;
   add_request_totals(sources_.counters.all_counters(), report);
+  requested_hosts_.add(sources_.counters.take_requested_hosts(), system_clock().mono_ms());
+  report.requested_hosts = requested_hosts_.current_batch(system_clock().mono_ms());
   add_probe_observations(report);
   add_area_traffic(report);
   report.metrics = metrics_url(admin_, admin_port_.load(std::memory_order_relaxed));

@@ -61,7 +61,7 @@ class BodyDigestSender final : public http::Exchange, private http::ExchangeHand
   std::uint64_t bytes_sent() const override { return inner_->bytes_sent(); }
   std::uint64_t body_bytes_sent() const override { return inner_->body_bytes_sent(); }
   std::uint64_t collect_received_byte_count() override { return inner_->collect_received_byte_count(); }
-  std::int64_t started_ms() const override { return inner_->started_ms(); }
+  std::int64_t started_us() const override { return inner_->started_us(); }
 
  private:
   void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override;

@@ -374,7 +374,7 @@ Step Request::open_tunnel() {
   start.blocks = blocks;
   outcome_.status = 101;
   outcome_.cache.record_tunnel();
-  outcome_.first_byte_ms = context_.loop().now_ms() - request_state_.exchange->started_ms();
+  outcome_.head_sent_us = context_.loop().now_us();
   // The request is counted and logged first, because the exchange ends with the upgrade.
   http::Exchange& exchange = *request_state_.exchange;
   pool_.release(*this, true);

@@ -12,6 +12,22 @@ namespace {
 // workers can be out of order.
 constexpr std::int64_t kLogFlushMs = 10;
 
+struct RequestLatency {
+  std::int64_t first_byte_us;
+  std::int64_t total_us;
+};
+
+// Measures a request that ends now. It reads the clock, because a hit begins and ends in one iteration of the
+// event loop, during which the cached time stands still. One reading also serves for a head that was sent in
+// this iteration, and for a request without a response.
+RequestLatency measure_latency(const EventLoop& loop, const http::Exchange& exchange,
+                               const RequestOutcome& outcome) {
+  const std::int64_t started_us = exchange.started_us();
+  const std::int64_t total_us = loop.clock().mono_ns() / 1000 - started_us;
+  const bool has_earlier_head = outcome.head_sent_us != loop.now_us() && outcome.has_response();
+  return {has_earlier_head ? outcome.head_sent_us - started_us : total_us, total_us};
+}
+
 // Returns true if the edge generated the response itself.
 bool is_locally_generated(const RequestOutcome& outcome) {
   return outcome.cache.result() == stats::CacheResult::kLocal && !outcome.cache.is_forwarded();
@@ -25,7 +41,7 @@ stats::Side side_at_fault(const RequestOutcome& outcome, stats::StatusClass stat
 }
 
 void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, std::uint64_t sent_bytes,
-                    SiteCounters& to) {
+                    std::int64_t first_byte_us, SiteCounters& to) {
   to.requests[SiteCounters::Requests::index(outcome.cache.result(), status)].add(1);
   to.sent_bytes.add(sent_bytes);
   if (status == stats::StatusClass::k4xx || status == stats::StatusClass::k5xx)
@@ -33,7 +49,7 @@ void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, st
   // Exclude responses that the edge generated itself from the site's latency histogram.
   if (outcome.status == 0 || is_locally_generated(outcome)) return;
   const auto from = outcome.cache.is_forwarded() ? stats::AnsweredFrom::kOrigin : stats::AnsweredFrom::kCache;
-  to.first_byte[static_cast<std::size_t>(from)].observe(outcome.first_byte_ms * 1000);
+  to.first_byte[static_cast<std::size_t>(from)].observe(first_byte_us);
 }
 
 // Records a failure for the request's site if the status is 5xx, or if the client gave up after a long wait.
@@ -50,10 +66,11 @@ void record_site_failure(const RequestState& request_state, int status, std::int
 }
 
 // Attaches the request's trace to the latency histograms as an exemplar.
-void add_trace_exemplars(const RequestRecord& record, stats::ThreadCounters& to) {
-  to.add_exemplar(stats::kRequestDuration, record.duration_ms * 1000, record.trace_id, record.wall_ms,
+void add_trace_exemplars(const EventLoop& loop, const RequestRecord& record, stats::ThreadCounters& to) {
+  const RequestLatency latency = measure_latency(loop, record.exchange, record.outcome);
+  to.add_exemplar(stats::kRequestDuration, latency.total_us, record.trace_id, record.wall_ms,
                   record.outcome.cache.result());
-  to.add_exemplar(stats::kFirstByte, record.outcome.first_byte_ms * 1000, record.trace_id, record.wall_ms,
+  to.add_exemplar(stats::kFirstByte, latency.first_byte_us, record.trace_id, record.wall_ms,
                   record.outcome.cache.result());
 }
 
@@ -87,7 +104,7 @@ void RequestPool::release(Request& request, bool completed) {
   free_.push_back(&request);
 }
 
-void RequestPool::record_metrics(const Request& request, bool completed) {
+void RequestPool::record_metrics(Request& request, bool completed) {
   const RequestState& request_state = request.request_state();
   const RequestOutcome& outcome = request.outcome();
   http::Exchange& exchange = *request_state.exchange;
@@ -100,21 +117,29 @@ void RequestPool::record_metrics(const Request& request, bool completed) {
   const stats::StatusClass status =
       completed ? stats::status_class(std::min(outcome.status, 599)) : stats::StatusClass::kAborted;
   counters.add(stats::kRequests, outcome.cache.result(), status);
-  if (request_state.site != nullptr)
-    count_for_site(outcome, status, exchange.bytes_sent(), *request_state.worker_site_state().counters);
+  const RequestLatency latency = measure_latency(context_.loop(), exchange, outcome);
+  const std::uint64_t sent = exchange.bytes_sent();
+  SiteCounters* const site =
+      request_state.site == nullptr ? nullptr : request_state.worker_site_state().counters;
+  if (site != nullptr) {
+    count_for_site(outcome, status, sent, latency.first_byte_us, *site);
+    if (hosts_ != nullptr && hosts_->is_sample_due(context_.loop().now_ms())) [[unlikely]]
+      hosts_->record_sample(request.request_sender().authority(), context_.loop().now_ms());
+  }
   counters.add(stats::kServedBy, outcome.cache.serving_tier());
   if (traffic_ != nullptr && traffic_->should_sample_request())
     traffic_->record_request_sample(request.request_sender().client_location());
   counters.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(exchange.request().version),
                exchange.tls() != nullptr ? stats::Transport::kTls : stats::Transport::kPlain);
-  if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    counters.add(stats::kMisses, stats::to_label_value<stats::MissReason>(outcome.cache.miss_reason()));
-  counters.add_n(stats::kBytesOut, exchange.bytes_sent());
-  const std::int64_t duration_ms = context_.loop().now_ms() - exchange.started_ms();
+  if (const http::MissReason reason = outcome.cache.miss_reason(); reason != http::MissReason::kNone) {
+    counters.add(stats::kMisses, stats::to_label_value<stats::MissReason>(reason));
+    if (site != nullptr) site->misses[static_cast<std::size_t>(reason)].add(1);
+  }
+  counters.add_n(stats::kBytesOut, sent);
   if (status >= stats::StatusClass::k5xx) [[unlikely]]
-    record_site_failure(request_state, outcome.status, duration_ms);
-  counters.observe(stats::kRequestDuration, duration_ms * 1000, outcome.cache.result());
-  counters.observe(stats::kFirstByte, outcome.first_byte_ms * 1000, outcome.cache.result());
+    record_site_failure(request_state, outcome.status, latency.total_us / 1000);
+  counters.observe(stats::kRequestDuration, latency.total_us, outcome.cache.result());
+  counters.observe(stats::kFirstByte, latency.first_byte_us, outcome.cache.result());
 }
 
 void RequestPool::finish_trace(Request& request, bool completed) {
@@ -133,7 +158,8 @@ void RequestPool::finish_trace(Request& request, bool completed) {
   if (!trace.is_sampled() && !(is_notable && tracer.try_consume_trace_budget())) return trace.discard_spans();
   const RequestRecord record = make_log_record(request, completed);
   tracer.export_trace(trace, record);
-  if (caller.peer_request_header() == nullptr) add_trace_exemplars(record, context_.counters());
+  if (caller.peer_request_header() == nullptr)
+    add_trace_exemplars(context_.loop(), record, context_.counters());
 }
 
 RequestRecord RequestPool::make_log_record(const Request& request, bool completed) const {

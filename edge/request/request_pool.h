@@ -11,6 +11,7 @@
 #include "edge/request/request.h"
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/sites/client_traffic_sampler.h"
+#include "edge/sites/requested_host_sampler.h"
 #include "edge/telemetry/access_log.h"
 #include "edge/telemetry/live_request_collector.h"
 #include "lib/http/server.h"
@@ -29,6 +30,7 @@ class RequestPool {
 
   // Sets the counter of traffic by client location. Call this before the first request.
   void set_traffic_counter(ClientTrafficSampler& traffic) { traffic_ = &traffic; }
+  void set_host_sampler(RequestedHostSampler& hosts) { hosts_ = &hosts; }
   void begin_request(http::Exchange& exchange);
   // Counts and logs a request whose exchange has ended, and returns it to the pool.
   void release(Request& request, bool completed);
@@ -47,7 +49,7 @@ class RequestPool {
   CredentialCache& credential_cache() { return credential_cache_; }
 
  private:
-  void record_metrics(const Request& request, bool completed);
+  void record_metrics(Request& request, bool completed);
   void finish_trace(Request& request, bool completed);
   RequestRecord make_log_record(const Request& request, bool completed) const;
   void add_request_to_live_queries(const Request& request, bool completed);
@@ -58,6 +60,7 @@ class RequestPool {
   LoopContext& context_;
   OpenTunnels& tunnels_;
   ClientTrafficSampler* traffic_ = nullptr;
+  RequestedHostSampler* hosts_ = nullptr;
   PurgeWaitQueue purge_wait_queue_;
   CredentialCache credential_cache_;
   // Owns every request object that this event loop has created.

@@ -229,6 +229,8 @@ Server::~Server() {
   // 5. The members are destroyed in reverse order of declaration.
 }
 
+void Server::reopen_access_log() { telemetry_->access_log().reopen(); }
+
 Result<std::string> Server::reload() {
   Result<std::string> reloaded = reload_and_record_result();
   if (reloaded && secrets_) secrets_->apply_pending_changes();
@@ -239,7 +241,7 @@ Result<std::string> Server::reload() {
 
 Result<std::string> Server::reload_and_record_result() {
   // The log may have been rotated, so it is reopened even if the reload fails.
-  telemetry_->access_log().reopen();
+  reopen_access_log();
   if (is_draining()) return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, "the edge is draining");
   Result<std::string> reloaded = try_reload();
   main_counters_.add(stats::kReloads, reloaded ? stats::ReloadResult::kOk : stats::ReloadResult::kFailed);

@@ -55,6 +55,7 @@ class Server {
   // Loads the configuration again and reopens the access log. On failure the old configuration stays in
   // force. Returns a summary, which names the changed keys that need a restart.
   [[nodiscard]] Result<std::string> reload();
+  void reopen_access_log();
   // Announces the service addresses, if any are configured. Call it again if another process may have changed
   // the network devices.
   [[nodiscard]] Result<void> announce_addresses();

@@ -39,6 +39,7 @@ SiteCounterTotals SiteMetricSeries::sum_counters() const {
     for (std::size_t i = 0; i < sums.errors.size(); ++i) sums.errors[i] += cells.errors[i].read();
     for (std::size_t i = 0; i < sums.first_byte.size(); ++i) cells.first_byte[i].add_to(sums.first_byte[i]);
     for (std::size_t i = 0; i < sums.phases.size(); ++i) cells.phases[i].add_to(sums.phases[i]);
+    for (std::size_t i = 0; i < sums.misses.size(); ++i) sums.misses[i] += cells.misses[i].read();
   }
   return sums;
 }
@@ -76,6 +77,16 @@ void SiteMetricSeries::report(stats::MetricSink& to) const {
   }
   if (sums.sent_bytes != 0)
     to.report_value(stats::SourcedMetric::kSiteBytesOut, static_cast<double>(sums.sent_bytes), {name_});
+  // A site with requests reports every side, so that rate() sees the first error.
+  for (std::size_t i = 0; sums.sent_bytes != 0 && i < sums.errors.size(); ++i) {
+    to.report_value(stats::SourcedMetric::kSiteErrors, static_cast<double>(sums.errors[i]),
+                    {name_, text_of<stats::Side>(i)});
+  }
+  for (std::size_t i = 0; i < sums.misses.size(); ++i) {
+    if (sums.misses[i] == 0) continue;
+    to.report_value(stats::SourcedMetric::kSiteMisses, static_cast<double>(sums.misses[i]),
+                    {name_, http::reason_token(static_cast<http::MissReason>(i))});
+  }
   edge::report<stats::AnsweredFrom>(stats::SourcedMetric::kSiteFirstByte, name_, sums.first_byte, to);
   edge::report<stats::OriginPhase>(stats::SourcedMetric::kOriginPhases, name_, sums.phases, to);
 }

@@ -14,12 +14,21 @@
 
 #include "config/edge_config.h"
 #include "lib/base/mutex.h"
+#include "lib/http/reuse.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/cells.h"
 #include "lib/stats/registry.h"
 #include "origin/upstream/upstream.h"
 
 namespace meridian::edge {
+
+inline constexpr std::size_t kMissReasonCount =
+    std::initializer_list<http::MissReason>{
+#define MISS(id, ...) http::MissReason::id,
+#include "lib/http/miss_reason.def"
+#undef MISS
+    }
+        .size();
 
 // One event loop's counters for a site's metric series. Only that loop writes them; any thread may read.
 struct alignas(64) SiteCounters {
@@ -32,6 +41,7 @@ struct alignas(64) SiteCounters {
              stats::LabelTraits<stats::AnsweredFrom>::kCount>
       first_byte;
   upstream::PhaseHistograms phases;
+  std::array<stats::CounterCell, kMissReasonCount> misses;
   stats::CounterCell abandoned;  // requests whose client gave up after a long wait for the response
   std::atomic<std::uint64_t> last_failed{
       0};  // config::site_host_hash() of the site that failed most recently
@@ -61,6 +71,7 @@ struct SiteCounterTotals {
   std::array<stats::HistogramTotals<stats::buckets::kPhaseDuration>,
              stats::LabelTraits<stats::OriginPhase>::kCount>
       phases;
+  std::array<std::uint64_t, kMissReasonCount> misses{};
 };
 
 // One origin's counters, accumulated across configuration reloads.

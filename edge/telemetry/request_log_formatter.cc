@@ -103,7 +103,7 @@ void RequestLogFormatter::append_json(const RequestRecord& record, std::string& 
   append_json_member(to, "status", outcome.status);
   append_json_member(to, "bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
   append_json_member(to, "duration_ms", record.duration_ms);
-  append_json_member(to, "first_byte_ms", outcome.first_byte_ms);
+  append_json_member(to, "first_byte_ms", outcome.first_byte_ms(record.exchange));
   append_json_member(to, "cache", metric_label_text(outcome.cache.result()));
   append_json_member(to, "tier", metric_label_text(outcome.cache.serving_tier()));
   if (outcome.cache.miss_reason() != http::MissReason::kNone)

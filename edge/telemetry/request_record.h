@@ -16,10 +16,10 @@ namespace meridian::edge {
 // The outcome of a request, filled in as it is processed, for the access log and metrics.
 struct RequestOutcome {
   CacheOutcome cache;
-  int status = 0;          // 0 until the response head is sent
-  std::string_view limit;  // name of the rate limit that the request exceeded
-  std::int64_t first_byte_ms = 0;
-  std::string error;  // human-readable error message
+  int status = 0;                 // 0 until the response head is sent
+  std::string_view limit;         // name of the rate limit that the request exceeded
+  std::int64_t head_sent_us = 0;  // the event loop's cached time when the response head was sent
+  std::string error;              // human-readable error message
 
   // The party that caused the error, if this edge generated an error page.
   std::optional<stats::Side> fault = {};
@@ -31,6 +31,9 @@ struct RequestOutcome {
   upstream::PhaseDurations phases = {};  // timings of the last attempt to the origin or a peer
 
   bool has_response() const { return status != 0; }
+  std::int64_t first_byte_ms(const http::Exchange& exchange) const {
+    return has_response() ? head_sent_us / 1000 - exchange.started_ms() : 0;
+  }
 };
 
 // A finished request, for the access log and other consumers; see RequestLogFormatter.

@@ -41,7 +41,7 @@ std::shared_ptr<Trace> Tracer::begin_trace(const http::Exchange& exchange, bool 
   if (is_trusted) origin.parent = http::parse_traceparent(request.fields);
   if (origin.parent) origin.state = http::validated_tracestate(request.fields);
   origin.is_sampled = origin.parent ? origin.parent->is_sampled : is_sampled_locally;
-  origin.began_us = exchange.started_ms() == loop_.now_ms() ? loop_.now_us() : exchange.started_ms() * 1000;
+  origin.began_us = exchange.started_us();
   origin.unix_epoch_us = unix_clock_offset_us();
   return std::make_shared<Trace>(tracing_, ids_, request, std::move(origin));
 }

@@ -47,7 +47,7 @@ class Tracer {
   // counts.
   bool is_slow(const http::Exchange& exchange, const RequestOutcome& outcome) const {
     const std::int64_t waited_ms =
-        outcome.status == 0 ? loop_.now_ms() - exchange.started_ms() : outcome.first_byte_ms;
+        outcome.status == 0 ? loop_.now_ms() - exchange.started_ms() : outcome.first_byte_ms(exchange);
     return slow_ms_ > 0 && waited_ms >= slow_ms_;
   }
 

@@ -67,6 +67,7 @@ class Worker final : public http::ServerConnectionOwner,
   void attach_dependency(RejectionLogger& rejections) { rejections_ = &rejections; }
   // Sets the counters of traffic by client location. Call before the worker runs.
   void attach_dependency(ClientTrafficSampler& traffic);
+  void attach_dependency(RequestedHostSampler& hosts) { requests_.set_host_sampler(hosts); }
   // Sets the status reported to health probes. Call before the worker runs.
   void attach_dependency(HealthProbeStatus& status) { probe_status_ = &status; }
   // Enables tracing. Call before the worker runs.

@@ -30,6 +30,8 @@ Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, con
     thread.worker->attach_dependency(parts.rates, parts.overload);
     if (parts.tracing != nullptr) thread.worker->attach_dependency(*parts.tracing);
     thread.worker->attach_dependency(parts.counters.traffic_sampler_for_worker(i));
+    if (parts.shared.control != nullptr)
+      thread.worker->attach_dependency(parts.counters.host_sampler_for_worker(i));
     thread.worker->set_site_table(sites);
     parts.live_queries.add_worker(*thread.loop, *thread.worker);
   }

@@ -4,9 +4,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
+#include <optional>
 #include <utility>
+
+#include "lib/base/mutex.h"
 
 namespace meridian {
 namespace {
@@ -17,33 +22,48 @@ int open_for_lines(const std::string& path) {
 
 }  // namespace
 
-Result<std::unique_ptr<LineWriter>> LineWriter::open(const std::string& path, int standard_stream,
-                                                     std::size_t buffer_bytes) {
-  const int file = path == "-" ? ::fcntl(standard_stream, F_DUPFD_CLOEXEC, 0) : open_for_lines(path);
-  if (file < 0) {
-    return fail(ErrorCode::kIo, ErrorSource::kOperator,
-                "cannot open the log file " + path + ": " + std::strerror(errno));
-  }
-  return std::unique_ptr<LineWriter>(new LineWriter(path, file, buffer_bytes));
-}
+class LineWriter::Queue {
+ public:
+  Queue(std::string path, int file, std::size_t buffer_bytes)
+      : path_(std::move(path)), buffer_bytes_(buffer_bytes), file_(file) {}
+  ~Queue() { ::close(file_); }
+  Queue(const Queue&) = delete;
+  Queue& operator=(const Queue&) = delete;
 
-LineWriter::LineWriter(std::string path, int file, std::size_t buffer_bytes)
-    : path_(std::move(path)),
-      buffer_bytes_(buffer_bytes),
-      file_(file),
-      thread_([this] { run_writer_thread(); }) {}
+  bool push(std::string_view lines) EXCLUDES(mutex_);
+  bool wait_until_written(std::int64_t timeout_ms) EXCLUDES(mutex_);
+  void request_reopen() EXCLUDES(mutex_);
+  void request_stop() EXCLUDES(mutex_);
+  std::uint64_t dropped_writes() const { return dropped_.load(std::memory_order_relaxed); }
+  std::uint64_t take_lost_line_count() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
+  // The body of the writer thread. Returns after request_stop(), once the buffer is empty.
+  void write_until_stopped() EXCLUDES(mutex_);
 
-LineWriter::~LineWriter() {
-  {
-    MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_one();
-  thread_.join();
-  ::close(file_);
-}
+ private:
+  void write_to_file(std::string_view lines);
+  void reopen_file();
 
-bool LineWriter::write(std::string_view lines) {
+  const std::string path_;
+  const std::size_t buffer_bytes_;
+  // Only the writer thread uses these two.
+  int file_;
+  bool has_partial_line_ = false;  // true if the file's last line is incomplete
+
+  // Guards the buffer of pending lines. Held to append a line or swap the buffer, never during disk writes.
+  Mutex mutex_;
+  CondVar wake_;
+  CondVar written_;
+  std::string pending_lines_ GUARDED_BY(mutex_);
+  // If a reopen is pending, the offset in `pending_lines_` of the first line that goes to the new file.
+  std::optional<std::size_t> reopen_at_ GUARDED_BY(mutex_);
+  bool stopping_ GUARDED_BY(mutex_) = false;
+  std::uint64_t queued_bytes_ GUARDED_BY(mutex_) = 0;
+  std::uint64_t finished_bytes_ GUARDED_BY(mutex_) = 0;  // written, or lost to an error
+  std::atomic<std::uint64_t> dropped_{0};
+  std::atomic<std::uint64_t> lost_lines_{0};
+};
+
+bool LineWriter::Queue::push(std::string_view lines) {
   bool was_empty = false;
   {
     MutexLock lock(mutex_);
@@ -53,12 +73,22 @@ bool LineWriter::write(std::string_view lines) {
     }
     was_empty = pending_lines_.empty();
     pending_lines_.append(lines);
+    queued_bytes_ += lines.size();
   }
   if (was_empty) wake_.notify_one();
   return true;
 }
 
-void LineWriter::reopen() {
+bool LineWriter::Queue::wait_until_written(std::int64_t timeout_ms) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
+  MutexLock lock(mutex_);
+  const std::uint64_t wanted = queued_bytes_;
+  while (finished_bytes_ < wanted && written_.wait_until(mutex_, deadline) != std::cv_status::timeout) {
+  }
+  return finished_bytes_ >= wanted;
+}
+
+void LineWriter::Queue::request_reopen() {
   {
     MutexLock lock(mutex_);
     if (!reopen_at_) reopen_at_ = pending_lines_.size();
@@ -66,14 +96,24 @@ void LineWriter::reopen() {
   wake_.notify_one();
 }
 
-void LineWriter::run_writer_thread() {
+void LineWriter::Queue::request_stop() {
+  {
+    MutexLock lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_one();
+}
+
+void LineWriter::Queue::write_until_stopped() {
   // Swapping two buffers reuses their capacity.
   std::string lines;
   while (true) {
-    lines.clear();
     std::optional<std::size_t> reopen_at;
     {
       MutexLock lock(mutex_);
+      finished_bytes_ += lines.size();
+      written_.notify_all();
+      lines.clear();
       while (pending_lines_.empty() && !reopen_at_ && !stopping_) wake_.wait(mutex_);
       if (pending_lines_.empty() && stopping_) return;
       lines.swap(pending_lines_);
@@ -87,7 +127,7 @@ void LineWriter::run_writer_thread() {
   }
 }
 
-void LineWriter::reopen_file() {
+void LineWriter::Queue::reopen_file() {
   if (path_ == "-") return;
   const int file = open_for_lines(path_);
   if (file < 0) return;
@@ -97,7 +137,7 @@ void LineWriter::reopen_file() {
 
 // Drops lines that cannot be written, so that requests are not blocked. A partially written line is
 // terminated before the next write.
-void LineWriter::write_to_file(std::string_view lines) {
+void LineWriter::Queue::write_to_file(std::string_view lines) {
   if (has_partial_line_ && !lines.empty()) has_partial_line_ = ::write(file_, "\n", 1) != 1;
   while (!lines.empty()) {
     const ssize_t written = ::write(file_, lines.data(), lines.size());
@@ -112,5 +152,39 @@ void LineWriter::write_to_file(std::string_view lines) {
     lines.remove_prefix(static_cast<std::size_t>(written));
   }
 }
+
+Result<std::unique_ptr<LineWriter>> LineWriter::open(const std::string& path, int standard_stream,
+                                                     std::size_t buffer_bytes) {
+  const int file = path == "-" ? ::fcntl(standard_stream, F_DUPFD_CLOEXEC, 0) : open_for_lines(path);
+  if (file < 0) {
+    return fail(ErrorCode::kIo, ErrorSource::kOperator,
+                "cannot open the log file " + path + ": " + std::strerror(errno));
+  }
+  return std::unique_ptr<LineWriter>(new LineWriter(std::make_shared<Queue>(path, file, buffer_bytes)));
+}
+
+LineWriter::LineWriter(std::shared_ptr<Queue> queue)
+    : queue_(std::move(queue)), thread_([queue = queue_] { queue->write_until_stopped(); }) {}
+
+LineWriter::~LineWriter() {
+  queue_->request_stop();
+  if (queue_->wait_until_written(kCloseTimeoutMs)) {
+    thread_.join();
+  } else {
+    thread_.detach();
+  }
+}
+
+bool LineWriter::write(std::string_view lines) { return queue_->push(lines); }
+
+bool LineWriter::wait_until_written(std::int64_t timeout_ms) {
+  return queue_->wait_until_written(timeout_ms);
+}
+
+void LineWriter::reopen() { queue_->request_reopen(); }
+
+std::uint64_t LineWriter::dropped_writes() const { return queue_->dropped_writes(); }
+
+std::uint64_t LineWriter::get_and_reset_lost_line_count() { return queue_->take_lost_line_count(); }
 
 }  // namespace meridian

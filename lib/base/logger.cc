@@ -4,12 +4,15 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
 
 #include "lib/base/clock.h"
 #include "lib/base/json_string.h"
+#include "lib/base/line_writer.h"
 #include "lib/base/version.h"
 
 namespace meridian {
@@ -22,6 +25,9 @@ constexpr std::array<std::string_view, 3> kSyslogPriorities = {"<6>", "<4>", "<3
 // Written only before threads start.
 constinit LogFormatter process_log_formatter;
 constinit LogLevel process_log_min_level = LogLevel::kInfo;
+// Never destroyed, because threads may log until the process ends. nullptr: callers write the messages.
+constinit LineWriter* process_log_writer = nullptr;
+constinit std::atomic<bool> is_log_reader_stalled = false;
 
 // Appends an RFC 3339 time in UTC with milliseconds.
 void append_log_time(std::int64_t wall_ms, std::string& to) {
@@ -33,9 +39,19 @@ void append_log_time(std::int64_t wall_ms, std::string& to) {
   to.append(std::to_string(1000 + wall_ms % 1000), 1).append("Z");
 }
 
+// Waits until the message is written, so that it precedes the caller's next action, even a crash. After a
+// wait has timed out, no caller waits until the reader has caught up.
+void write_through_log_thread(const std::string& bytes) {
+  constexpr std::int64_t kMaxWaitMs = 200;
+  const bool is_stalled = is_log_reader_stalled && !process_log_writer->wait_until_written(0);
+  process_log_writer->write(bytes);
+  is_log_reader_stalled = is_stalled || !process_log_writer->wait_until_written(kMaxWaitMs);
+}
+
 void write_log_message(const LogFormatter& formatter, LogLevel level, const std::string& message) {
   if (level < process_log_min_level) return;
   const std::string bytes = formatter.format(level, message, system_clock().wall_ms());
+  if (process_log_writer != nullptr) return write_through_log_thread(bytes);
   // stderr is unbuffered, so this is one write. fwrite() locks the stream, so messages from different threads
   // do not interleave, even if they exceed PIPE_BUF.
   std::fwrite(bytes.data(), 1, bytes.size(), stderr);
@@ -91,6 +107,24 @@ bool is_stderr_systemd_journal() {
 void configure_process_logger(std::string_view program, const LogOptions& options) {
   process_log_formatter = {program, options.encoding, is_stderr_systemd_journal()};
   process_log_min_level = options.min_level;
+}
+
+void start_process_log_thread() {
+  constexpr std::size_t kBufferBytes = std::size_t{16} * 1024 * 1024;
+  // The thread inherits this mask, so signals go to the threads that expect them.
+  sigset_t all;
+  sigset_t before;
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_BLOCK, &all, &before);
+  auto writer = LineWriter::open("-", STDERR_FILENO, kBufferBytes);
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  if (!writer) return;
+  process_log_writer = writer->release();
+  std::atexit([] { process_log_writer->wait_until_written(LineWriter::kCloseTimeoutMs); });
+}
+
+std::uint64_t dropped_log_message_count() {
+  return process_log_writer == nullptr ? 0 : process_log_writer->dropped_writes();
 }
 
 Logger process_logger() {

@@ -62,8 +62,13 @@ bool is_stderr_systemd_journal();
 // Configures process_logger(). Call before any thread starts. `program` must be a string literal.
 void configure_process_logger(std::string_view program, const LogOptions& options);
 
-// Returns the thread-safe logger that writes to standard error, with one blocking write for each message.
-// Callers must rate-limit messages that requests can trigger.
+// Makes process_logger() independent of the reader of standard error: if that stalls, messages are buffered
+// and then dropped. A server calls this once, before any other thread starts.
+void start_process_log_thread();
+std::uint64_t dropped_log_message_count();
+
+// Returns the thread-safe logger that writes to standard error. A call returns when the message is written,
+// so callers must rate-limit messages that requests can trigger.
 Logger process_logger();
 
 // Logs the program's version. A server calls this once it has started.

@@ -81,7 +81,7 @@ class H1Connection final : public ServerConnection,
   std::uint64_t collect_received_byte_count() override {
     return std::exchange(received_bytes_, in_.size()) - in_.size();
   }
-  std::int64_t started_ms() const override { return started_ms_; }
+  std::int64_t started_us() const override { return started_us_; }
 
  private:
   // A stack object that detects whether a callback destroyed the connection.
@@ -233,7 +233,7 @@ class H1Connection final : public ServerConnection,
   bool is_drain_callback_pending_ = false;  // true while an on_drained() callback is pending
   std::size_t low_water_ = 0;               // on_drained() fires when at most this many bytes are queued
   bool is_event_stream_ = false;
-  std::int64_t started_ms_ = 0;
+  std::int64_t started_us_ = 0;
 };
 
 }  // namespace meridian::http

@@ -36,7 +36,7 @@ H1Connection::StepResult H1Connection::parse_next_request() {
     parsed_bytes_ = in_.size();
     if (!head_begun_) {
       head_begun_ = true;
-      started_ms_ = loop_.now_ms();
+      started_us_ = loop_.now_us();
       set_deadline(read_deadline_ms_, limits_.header_timeout_ms);
     }
   }
@@ -50,7 +50,7 @@ H1Connection::StepResult H1Connection::parse_next_request() {
 }
 
 H1Connection::StepResult H1Connection::begin_exchange(std::size_t head_bytes) {
-  if (!head_begun_) started_ms_ = loop_.now_ms();
+  if (!head_begun_) started_us_ = loop_.now_us();
   head_begun_ = false;
   parsed_bytes_ = 0;
   read_deadline_ms_ = 0;

@@ -168,7 +168,8 @@ class Exchange {
   // Returns the bytes received and consumed on the connection since the last call, for metrics.
   virtual std::uint64_t collect_received_byte_count() { return 0; }
   // Returns the arrival time of the request's first byte, on the loop's monotonic clock.
-  virtual std::int64_t started_ms() const = 0;
+  virtual std::int64_t started_us() const = 0;
+  std::int64_t started_ms() const { return started_us() / 1000; }
 
  protected:
   ~Exchange() = default;

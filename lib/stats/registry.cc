@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "lib/base/check.h"
+#include "lib/base/logger.h"
 #include "lib/base/mutex.h"
 #include "lib/stats/process.h"
 #include "lib/stats/table.h"
@@ -81,6 +82,8 @@ class RegistryImpl final : public MetricsRegistry {
     report_process_metrics(to.sourced);
     to.sourced.report_value(SourcedMetric::kBuildInfo, 1, {name_of(program_), version_});
     to.sourced.report_value(SourcedMetric::kBugs, static_cast<double>(bug_count()), {});
+    to.sourced.report_value(SourcedMetric::kMessagesDropped, static_cast<double>(dropped_log_message_count()),
+                            {});
     to.sourced.sort_and_merge();
   }
 

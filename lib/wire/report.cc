@@ -62,6 +62,7 @@ void write_monitoring_members(const EdgeStatusReport& report, JsonWriter& writer
   if (report.client_errors) writer.key("client_errors").number(*report.client_errors);
   if (report.unknown_host_requests > 0)
     writer.key("unknown_host_requests").number(report.unknown_host_requests);
+  if (report.redirects > 0) writer.key("redirects").number(report.redirects);
   std::string hosts;
   for (std::size_t i = 0; i < std::min(report.requested_hosts.size(), kMaxRequestedHosts); ++i)
     hosts.append(i == 0 ? "" : " ").append(truncate_utf8(report.requested_hosts[i], kMaxProblemNameBytes));
@@ -155,6 +156,7 @@ void read_monitoring_members(JsonObjectReader& fields, EdgeStatusReport& to) {
     read_check_totals(*checks, to, fields);
   if (fields.has_member("client_errors")) to.client_errors = fields.read_number("client_errors");
   to.unknown_host_requests = fields.read_number_or("unknown_host_requests", 0);
+  to.redirects = fields.read_number_or("redirects", 0);
   const std::string hosts = fields.read_string_or("requested_hosts", "", kMaxReportBytes);
   for (std::string_view rest = hosts; !rest.empty() && to.requested_hosts.size() < kMaxRequestedHosts;)
     to.requested_hosts.emplace_back(consume_until(" ", rest));

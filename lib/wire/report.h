@@ -124,10 +124,11 @@ struct EdgeStatusReport {
   std::vector<ObservedProblem> problems;
   // nullopt if the edge runs no outside checks.
   std::optional<OutsideCheckTotals> checks;
-  // Requests with a status from 400 to 499, and those of them that asked for a host that no site serves.
-  // nullopt if the edge's release does not send them.
+  // Responses with a status from 400 to 499; nullopt if the edge's release sends neither this nor the next
+  // two.
   std::optional<std::uint64_t> client_errors;
-  std::uint64_t unknown_host_requests = 0;
+  std::uint64_t unknown_host_requests = 0;  // requests for a host that no site serves
+  std::uint64_t redirects = 0;              // responses with a status from 300 to 399
   // Hosts of sites that had requests in the last minutes. Included only in some reports.
   std::vector<std::string> requested_hosts;
   bool operator==(const EdgeStatusReport&) const = default;

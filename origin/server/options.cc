@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "config/machine_warnings.h"
 #include "lib/base/version.h"
 
 namespace meridian::origin {
@@ -17,7 +18,8 @@ constexpr std::string_view kDescription =
 
 constexpr std::string_view kFooter =
     "\nGenerated resources: /_bytes/N  /_echo  /_status/N  /_sse  /_chunked/N (docs/serve/file-server.md).\n"
-    "Signals: SIGTERM and SIGINT finish running requests and end the program; SIGHUP opens the access log "
+    "Signals: SIGTERM and SIGINT finish running requests and end the program; SIGHUP and SIGUSR1 open the "
+    "access log "
     "again.\n"
     "The program prints its addresses as 'listening on ADDRESS:PORT' and 'admin on ADDRESS:PORT'.";
 
@@ -34,6 +36,16 @@ using CommandLine = config::CommandLineResult<config::OriginServerConfig>;
 
 CommandLine refused(std::string_view message) { return config::usage_error("meridian-origin", message); }
 
+// Implements --check.
+CommandLine check_origin_server_files(const config::OriginServerConfig& config) {
+  config::MachineWarnings warnings;
+  warnings.check_listen_address("listen", config.listen);
+  warnings.check_listen_address("admin", config.admin);
+  warnings.check_readable("root", config.root);
+  warnings.check_log_file("access_log", config.access_log);
+  return {std::nullopt, warnings.text() + "the configuration is valid\n", 0};
+}
+
 CommandLine with_flags(config::OriginServerConfig config, const Flags& flags) {
   for (const std::string& problem : {config::parse_address_option("--listen", flags.listen, config.listen),
                                      config::parse_address_option("--admin", flags.admin, config.admin)}) {
@@ -46,7 +58,7 @@ CommandLine with_flags(config::OriginServerConfig config, const Flags& flags) {
   if (flags.listing) config.listing = true;
   if (!config.listen.is_valid())
     return refused("set --listen, or `listen` in the configuration file; see --help");
-  if (flags.check) return {std::nullopt, "the configuration is valid\n", 0};
+  if (flags.check) return check_origin_server_files(config);
   return {std::move(config), "", 0, flags.log};
 }
 

@@ -13,14 +13,15 @@ namespace meridian::origin {
 namespace {
 
 int serve(const config::OriginServerConfig& config) {
-  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
+  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1});
+  start_process_log_thread();
   auto program = OriginServer::create(config);
   if (!program) {
     process_logger().error(program.error().context);
     return 1;
   }
-  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
-    if (signal == SIGHUP) return (*program)->reopen_access_log();
+  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP, SIGUSR1}, [&](int signal) {
+    if (signal == SIGHUP || signal == SIGUSR1) return (*program)->reopen_access_log();
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
@@ -38,7 +39,7 @@ int serve(const config::OriginServerConfig& config) {
 
 int run(int argc, char** argv) {
   // Block SIGHUP first, so that a reload signal during configuration loading does not kill the process.
-  SignalWatch::block_signals({SIGHUP});
+  SignalWatch::block_signals({SIGHUP, SIGUSR1});
   const auto line = parse_command_line(argc, argv);
   configure_process_logger("meridian-origin", line.log);
   if (line.config) return serve(*line.config);

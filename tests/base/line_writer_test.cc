@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <fstream>
 #include <iterator>
 
@@ -52,6 +53,23 @@ TEST(LineWriter, WhatComesAfterARotationGoesToTheNewFile) {
   EXPECT_EQ(got, before);
   std::ifstream file(path);
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), "after\n");
+}
+
+TEST(LineWriter, WaitsUntilAStalledReaderHasTakenTheLines) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::pipe2(ends.data(), O_CLOEXEC), 0);
+  auto log = LineWriter::open("-", ends[1], 1 << 20);
+  ASSERT_TRUE(log.has_value());
+  std::string line = std::string(200'000, 'x') + "\n";
+  EXPECT_TRUE((*log)->write(line));
+  EXPECT_FALSE((*log)->wait_until_written(10));
+  for (std::size_t left = line.size(); left > 0;) {
+    const ssize_t count = ::read(ends[0], line.data(), left);
+    ASSERT_GT(count, 0);
+    left -= static_cast<std::size_t>(count);
+  }
+  EXPECT_TRUE((*log)->wait_until_written(600'000));
+  for (const int end : ends) ::close(end);
 }
 
 TEST(LineWriter, CountsTheLinesThatAFullDiskRefuses) {

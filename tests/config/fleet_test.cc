@@ -266,6 +266,22 @@ TEST(Difference, NamesWhatComesAndGoes) {
   EXPECT_EQ(diff_fleet_configs(load(more), load(document)).at(0).kind, ChangeKind::kRemoved);
 }
 
+TEST(Difference, ShowsOnlyWhatTheUserWrote) {
+  const auto site = [](const std::string& more) {
+    return load("sites: [ { name: s, hosts: [s.test], origins: [ { url: \"http://10.0.0.1\" } ]" + more +
+                " } ]");
+  };
+  const std::string last = "{ path: [/z], cache: { enabled: false } } ]";
+  const FleetConfig before = site(", rules: [ " + last);
+  const FleetConfig after =
+      site(", rules: [ { path: [/a], require: { network: [10.0.0.0/8] } }, " + last + ", health_check: {}");
+  EXPECT_EQ(diff_fleet_configs(before, after).at(0).keys,
+            (std::vector<ConfigKeyChange>{{"health_check", "", "{}"},
+                                          {"rules[0].path", "", "[/a]"},
+                                          {"rules[0].require.network", "", "[10.0.0.0/8]"}}));
+  EXPECT_EQ(diff_fleet_configs(after, before).at(0).keys.size(), 3U);
+}
+
 TEST(Difference, SeesThatRegionsAreToBeObserved) {
   const std::string document(kDocument);
   const auto on = diff_fleet_configs(load(document), load(document + "health: {}\n"));

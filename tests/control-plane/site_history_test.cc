@@ -85,9 +85,9 @@ TEST_F(SiteHistoryTest, IsBounded) {
 
 TEST(FirstByte, LiesBetweenTheBoundsOfItsBucket) {
   EXPECT_EQ(ttfb_quantile_ms({}, 0.5), std::nullopt);
-  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({10, 0, 0, 0, 0, 0}, 0.5), 2.5);
-  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({50, 50, 0, 0, 0, 0}, 0.99), 5 + 20 * 0.98);
-  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({0, 0, 0, 0, 0, 7}, 0.5), 2500);
+  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({10}, 0.5), 0.05);
+  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({0, 0, 50, 50}, 0.99), 5 + 20 * 0.98);
+  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({0, 0, 0, 0, 0, 0, 0, 7}, 0.5), 2500);
 }
 
 }  // namespace

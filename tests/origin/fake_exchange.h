@@ -88,7 +88,7 @@ class FakeExchange : public http::Exchange {
   Tunnel upgrade(const http::OutgoingResponseHead&) override { return {}; }
   std::uint64_t bytes_sent() const override { return head.size() + body.size(); }
   std::uint64_t body_bytes_sent() const override { return body.size(); }
-  std::int64_t started_ms() const override { return 0; }
+  std::int64_t started_us() const override { return 0; }
 
  private:
   void over(End how, bool completed) {

@@ -68,7 +68,8 @@ def test_every_configuration_in_the_docs_is_taken(page, text, tmp_path, certific
     # Files that it names are there.
     for path in set(re.findall(r"[\w./-]+\.(?:pem|key|token)\b", text)):
         name = path.replace("/", "_")
-        (tmp_path / name).write_text(certificate)
+        (tmp_path / name).write_text("ab" * 32 if name.endswith("cluster.key") else certificate)
+        (tmp_path / name).chmod(0o600)
         text = re.sub(rf"(?<![\w./-]){re.escape(path)}\b", str(tmp_path / name), text)
     if "require:" in text:
         (tmp_path / "admins").write_text("ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=\n")

@@ -1,15 +1,18 @@
-"""The servers' messages on standard error: --log-level, --log-format and the journal's priorities."""
+"""The servers' messages on standard error: --log-level, --log-format, the journal's priorities, rotation and stalled readers."""
 
 import datetime
 import json
 import os
+import signal
 import socket
 import subprocess
 
 import pytest
 
-from conftest import PATIENCE_S, binary
+from conftest import PATIENCE_S, binary, until
+from edge_client import Client
 from edge_fixtures import Edge, app, scripted, upgraded, write_config  # noqa: F401  (fixtures)
+from scripted_origin import Say
 
 SERVERS = ["meridian-edge", "meridian-control", "meridian-dns", "meridian-origin"]
 
@@ -69,3 +72,49 @@ def test_level_and_format_survive_an_upgrade(start, app, tmp_path, level, expect
     entries = [json.loads(line) for line in served.process.stderr]
     # The old and the new process each drain once.
     assert [entry["level"] for entry in entries if entry["message"].startswith("draining")] == expected
+
+
+def test_sigusr1_reopens_the_access_log(start, app, tmp_path):  # noqa: F811
+    app.say("/after", Say(200))
+    log = tmp_path / "access.log"
+    file = write_config(tmp_path / "edge.yaml", app, top=f"access_log: {{ path: {log} }}")
+    edge = Edge(start("meridian-edge", "--config", file), file)
+    log.rename(tmp_path / "access.log.1")
+    edge.process.signal(signal.SIGUSR1)
+    until(log.exists)
+    assert edge.get("/after").status == 200
+    until(lambda: "/after" in log.read_text())
+
+
+def test_sigusr1_ends_no_server(start, tmp_path):
+    (tmp_path / "token").write_text("mer_" + "0" * 64)
+    (tmp_path / "token").chmod(0o600)
+    (tmp_path / "dns.yaml").write_text('listen: [ { address: 127.0.0.1:0 } ]\ncontrol: { servers: ["http://127.0.0.1:9"], data: ., token: token }\n')
+    for server in (start("meridian-control", "--listen", "127.0.0.1:0", "--data", tmp_path / "data"),
+                   start("meridian-origin", "--listen", "127.0.0.1:0"), start("meridian-dns", "--config", tmp_path / "dns.yaml")):
+        server.address()
+        server.signal(signal.SIGUSR1)
+        assert server.stop() == 0
+
+
+def test_a_stalled_log_reader_blocks_neither_requests_nor_reloads_nor_the_exit(app, tmp_path):  # noqa: F811
+    """Standard output and standard error are one pipe, as in a container."""
+    app.say("/", Say(200, {"Cache-Control": "max-age=600"}))
+    file = write_config(tmp_path / "edge.yaml", app, top='access_log: { path: "-" }')
+    with subprocess.Popen([binary("meridian-edge"), "--config", file], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as edge:
+        try:
+            ports = (int(line.rsplit(":", 1)[1]) for line in edge.stdout if line.startswith(("listening on", "admin on")))
+            address, admin = ("127.0.0.1", next(ports)), ("127.0.0.1", next(ports))
+            with Client(address) as client:
+                for _ in range(100):
+                    assert client.ask("/", fields=[("User-Agent", "a" * 3000)]).status == 200
+                for release in ("one", "two"):
+                    write_config(file, app, f"response_headers: {{ X-Release: {release} }}", top='access_log: { path: "-" }')
+                    edge.send_signal(signal.SIGHUP)
+                    until(lambda release=release: client.ask("/")["X-Release"] == release)
+            with Client(admin) as client:
+                assert client.ask("/healthz").status == 200
+            edge.terminate()
+            assert edge.wait(PATIENCE_S) == 0
+        finally:
+            edge.kill()

@@ -116,3 +116,22 @@ def test_a_fleets_document_takes_nothing_back(deployment, app):  # noqa: F811  (
     until(lambda: edge.metric(REQUESTS, site="shop") + edge.metric(REQUESTS, site="other") >= 6)
     assert edge.metric(REQUESTS, site="shop") == 2
     assert edge.metric(REQUESTS, site="other") == 4
+
+
+def test_latency_is_measured_in_microseconds(app, start, tmp_path):
+    """A sum of whole milliseconds, or of zeros for hits, would put requests into buckets that they cannot be in."""
+    app.say("/kept", Say(fields={"Cache-Control": "max-age=600"}))
+    app.say("/broken", Say(500))
+    file = write(tmp_path / "edge.yaml", ["shop"], [app])
+    served = Edge(start("meridian-edge", "--config", file), file, admin=True)
+    sums = []
+    with served.client(host="shop.test") as client:
+        client.ask("/broken")
+        for count in range(1, 7):
+            client.ask("/kept")
+            until(lambda count=count: served.metric(REQUESTS) > count)
+            sums.append(served.metric("meridian_edge_site_first_byte_seconds_sum", **{"from": "cache"}))
+    assert sums == sorted(set(sums)) and any(round(each * 1e6) % 1000 for each in sums), sums
+    assert 'meridian_edge_site_first_byte_seconds_bucket{site="shop",from="cache",le="0.0001"}' in samples(served)
+    assert served.metric("meridian_edge_site_errors_total", site="shop", side="origin") == 1
+    assert served.metric("meridian_edge_site_misses_total", site="shop", reason="uri-miss") == 2

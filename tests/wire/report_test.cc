@@ -76,13 +76,28 @@ TEST(Report, SaysWhereClientsAre) {
         << broken;
 }
 
+TEST(Report, CarriesProblemsAndClassesOfResponses) {
+  EdgeStatusReport report = full();
+  report.sent_ms = 1'700'000'000'000;
+  report.problems = {{"a-later-kind", "shop", "eu", "www.test", "It has a \"cause\".", 1500}};
+  report.checks = OutsideCheckTotals{3, 1, 2};
+  report.client_errors = 0, report.unknown_host_requests = 4, report.redirects = 5;
+  report.requested_hosts = {"www.test", "[::1]"};
+  EXPECT_EQ(*parse_edge_status_report(serialize(report)), report);
+  report.problems.assign(kMaxReportedProblems + 1, {"k", "", "", "", std::string(5000, 'x'), 0});
+  EXPECT_EQ(parse_edge_status_report(serialize(report))->problems.size(), kMaxReportedProblems);
+}
+
 TEST(Report, SaysWhatSitesServe) {
   EdgeStatusReport report = full();
   SiteRequestCounters counts;
   counts.requests = 120, counts.hits = 90, counts.origin_errors = 1;
-  counts.from_cache = {80, 10}, counts.from_origin = {0, 20, 9, 1};
+  counts.from_cache = {70, 6, 4, 10}, counts.from_origin = {0, 0, 0, 20, 9, 1};
+  counts.sent_bytes = 5000, counts.statuses = {119, 0, 0, 1},
+  counts.misses = {{"stale", 3}, {"uri-miss", 27}};
   report.sites = {{"shop, \"new\"", 10'000, counts}, {"other", 1, {}}};
-  EXPECT_NE(serialize(report).find(R"("span_ms":10000,"counts":"120 90 0 0 1 80 10 0 0 0 0 0 20 9 1 0 0")"),
+  EXPECT_NE(serialize(report).find(R"("span_ms":10000,"counts":"120 90 0 0 1 80 10 0 0 0 0 0 20 9 1 0 0 )"
+                                   R"(70 6 0 0 5000 119 0 0 1","misses":"stale 3 uri-miss 27")"),
             std::string::npos)
       << serialize(report);
   EXPECT_EQ(*parse_edge_status_report(serialize(report)), report);
@@ -91,8 +106,10 @@ TEST(Report, SaysWhatSitesServe) {
     return with(R"("edge":"a","sites":[{"site":"s","span_ms":1,"counts":")" + text + "\"}]");
   };
   // A later version may count more.
-  EXPECT_EQ(parse_edge_status_report(site(numbers + " 18 19"))->sites,
+  EXPECT_EQ(parse_edge_status_report(site(numbers + " 0 0 0 0 0 0 0 0 0 27 28"))->sites,
             parse_edge_status_report(site(numbers))->sites);
+  EXPECT_EQ(parse_site_counts(numbers).value().from_cache, (FirstByteHistogram{0, 0, 6, 7, 8, 9, 10, 11}));
+  EXPECT_FALSE(parse_miss_counts("stale"));
   for (const std::string& broken :
        {numbers.substr(0, numbers.size() - 3), numbers + " x", numbers + " -1", std::string("x")})
     EXPECT_FALSE(parse_edge_status_report(site(broken))) << broken;

@@ -361,7 +361,7 @@ std::string ResponseSender::edit_upgrade_headers(std::string block) const {
 void ResponseSender::begin_response_head(int status) {
   CHECK(!outcome_.has_response());
   outcome_.status = status;
-  outcome_.first_byte_ms = context_.loop().now_ms() - request_state_.exchange->started_ms();
+  outcome_.head_sent_us = context_.loop().now_us();
   lines_.clear();
   if (!limits_.rate_limit_header_lines().empty()) lines_ = limits_.rate_limit_header_lines();
 }

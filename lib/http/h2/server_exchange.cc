@@ -11,7 +11,7 @@ namespace meridian::http::h2 {
 ServerExchange::ServerExchange(ConnectionContext& context, std::int32_t stream_id)
     : context_(context),
       stream_id_(stream_id),
-      started_ms_(context.loop.now_ms()),
+      started_us_(context.loop.now_us()),
       fields_(context.header_memory),
       request_body_(context, stream_id),
       response_sender_(context, stream_id) {}

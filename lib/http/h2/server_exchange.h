@@ -46,7 +46,7 @@ class ServerExchange final : public Exchange {
   std::uint64_t bytes_sent() const override { return response_sender_.sent_frame_bytes(); }
   std::uint64_t body_bytes_sent() const override { return response_sender_.body_bytes(); }
   std::uint64_t collect_received_byte_count() override { return std::exchange(context_.received_bytes, 0); }
-  std::int64_t started_ms() const override { return started_ms_; }
+  std::int64_t started_us() const override { return started_us_; }
 
   // Session event handlers. on_field() returns false if it reset the stream.
   bool on_field(std::string_view name, std::string_view value);
@@ -92,7 +92,7 @@ class ServerExchange final : public Exchange {
 
   ConnectionContext& context_;
   const std::int32_t stream_id_;
-  const std::int64_t started_ms_;
+  const std::int64_t started_us_;
   RequestHeadBuilder fields_;
   RequestBodyBuffer request_body_;
   ResponseSender response_sender_;

@@ -169,7 +169,7 @@ void ServerExchange::check_request_body_timeouts() {
 bool ServerExchange::check_deadlines() {
   if (!is_open()) return true;
   if (phase_ == Phase::kFields) {
-    const std::int64_t deadline_ms = started_ms_ + context_.limits.header_timeout_ms;
+    const std::int64_t deadline_ms = started_us_ / 1000 + context_.limits.header_timeout_ms;
     if (context_.loop.now_ms() >= deadline_ms) return false;
     context_.owner.schedule_deadline_check(deadline_ms);
     return true;

@@ -1,0 +1,25 @@
+#include "control-plane/rollout/rollout_edge_status.h"
+
+#include "lib/wire/problem_catalogue.h"
+
+namespace meridian::control {
+
+RolloutEdgeReport to_rollout_report(const wire::EdgeStatusReport& report) {
+  RolloutEdgeReport part{.started_ms = report.started_ms,
+                         .after_crash = report.after_crash,
+                         .draining = report.draining,
+                         .config_version = report.config_version,
+                         .refused = report.refused,
+                         .requests = report.requests,
+                         .errors = report.errors,
+                         .client_errors = report.client_errors,
+                         .unknown_host_requests = report.unknown_host_requests,
+                         .redirects = report.redirects};
+  for (const wire::ObservedProblem& problem : report.problems) {
+    if (problem.kind == wire::describe_problem(wire::ProblemKind::kHostNotServed).name)
+      part.lost_host = problem.subject;
+  }
+  return part;
+}
+
+}  // namespace meridian::control
