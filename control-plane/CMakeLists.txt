@@ -11,8 +11,9 @@ meridian_module(meridian_steering_fleet UNIT steering DIR steering/fleet
 meridian_module(meridian_cluster UNIT control DIR cluster LINK meridian_control_log meridian_net)
 meridian_module(meridian_leader UNIT control DIR leader
   LINK meridian_cluster meridian_acme meridian_rollout meridian_verdicts meridian_health meridian_steering)
+meridian_module(meridian_problems UNIT control DIR problems LINK meridian_cluster)
 meridian_module(meridian_control_api UNIT control DIR api
-  LINK meridian_leader meridian_live meridian_config meridian_stats meridian_http)
+  LINK meridian_leader meridian_problems meridian_live meridian_config meridian_stats meridian_http)
 meridian_module(meridian_control UNIT control DIR .
   LINK meridian_control_api meridian_control_store meridian_steering_fleet meridian_observer)
 # The console's page becomes a part of the program.

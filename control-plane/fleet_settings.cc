@@ -11,6 +11,21 @@
 namespace meridian::control {
 namespace {
 
+void add_settings_for_problems(const config::FleetConfig& fleet, FleetSettings& to) {
+  for (std::size_t i = 0; fleet.steering && i < fleet.steering->name_servers.size(); ++i) {
+    const config::NameServerConfig& server = fleet.steering->name_servers[i];
+    to.declared_name_servers.push_back({server.name});
+    for (const SocketAddress& address : server.addresses)
+      to.declared_name_servers.back().addresses.push_back(address.ip());
+  }
+  OriginsBySite origins;
+  for (const config::SiteConfig& site : fleet.sites) {
+    std::vector<std::string>& urls = origins[site.name];
+    for (const config::OriginConfig& origin : site.origins) urls.push_back(origin.url);
+  }
+  to.origins = std::make_shared<const OriginsBySite>(std::move(origins));
+}
+
 Result<FleetSettings> parse_fleet_settings(const std::string& document) {
   config::Warnings warnings;
   const Result<config::FleetConfig> fleet = config::parse_fleet_config(document, "document", warnings);
@@ -26,6 +41,7 @@ Result<FleetSettings> parse_fleet_settings(const std::string& document) {
       settings.name_servers.insert(settings.name_servers.end(), server.addresses.begin(),
                                    server.addresses.end());
   }
+  add_settings_for_problems(*fleet, settings);
   if (fleet->acme) {
     std::vector<std::string> regions;
     regions.reserve(fleet->regions.size());

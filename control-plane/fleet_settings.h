@@ -8,6 +8,8 @@
 
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/observer/health_probe_settings.h"
+#include "control-plane/problems/name_server_roster.h"
+#include "control-plane/problems/symptom_folder.h"
 #include "control-plane/steering/snapshot.h"
 #include "lib/acme/settings.h"
 #include "lib/net/blocking_thread.h"
@@ -23,6 +25,8 @@ struct FleetSettings {
   std::shared_ptr<const steering::SteeringSnapshot> steering;
   std::shared_ptr<const acme::AcmeSettings> acme;  // nullptr if the fleet configuration has no `acme` block
   std::vector<SocketAddress> name_servers;         // the addresses in `steering.name_servers`
+  std::vector<DeclaredNameServer> declared_name_servers;
+  std::shared_ptr<const OriginsBySite> origins;
 };
 
 // Parses the fleet configuration whenever a new version has been rolled out to all edges. A version that

@@ -1,6 +1,7 @@
 #include "control-plane/observer_routes.h"
 
 #include "lib/base/digest.h"
+#include "lib/wire/name_server_report.h"
 
 namespace meridian::control {
 namespace {
@@ -17,14 +18,26 @@ std::string observers_secret(const std::optional<Aes256Gcm::Key>& cluster_key) {
 ObserverRoutes::ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::Key>& cluster_key)
     : loop_(loop), registry_(observers_secret(cluster_key), loop.clock().mono_ms()) {}
 
-void ObserverRoutes::handle(RouteId, const ApiRequest& request) {
+void ObserverRoutes::handle(RouteId route, const ApiRequest& request) {
   if (!request.call->is_client_connected()) return;
   if (request.call->session())
-    return request.respond(problem_response(403, "role", "A browser cannot register as an observer."));
+    return request.respond(problem_response(403, "role", "A browser cannot act as a name server."));
+  const std::string peer_ip = extract_embedded_ipv4(request.call->peer()).ip();
+  if (route == RouteId::kNameServerReport) return record_heartbeat(request, peer_ip);
   const Result<std::uint16_t> port = probe::parse_observer_registration(request.call->body());
   if (!port) return request.respond(problem_response(400, "invalid-request", port.error().context));
+  roster_->record_registration(peer_ip, loop_.now_ms(), loop_.wall_ms());
   ApiResponse answer;
   answer.body = serialize(registry_.register_observer(request.call->peer(), *port, loop_.clock().mono_ms()));
+  request.respond(answer);
+}
+
+void ObserverRoutes::record_heartbeat(const ApiRequest& request, const std::string& peer_ip) {
+  Result<wire::NameServerReport> report = wire::parse_name_server_report(request.call->body());
+  if (!report) return request.respond(problem_response(400, "invalid-request", report.error().context));
+  roster_->record_heartbeat(peer_ip, *std::move(report), loop_.now_ms(), loop_.wall_ms());
+  ApiResponse answer;
+  answer.status = 204;
   request.respond(answer);
 }
 

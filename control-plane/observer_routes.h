@@ -1,16 +1,19 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "control-plane/api/api_request.h"
 #include "control-plane/observer/observer_registry.h"
+#include "control-plane/problems/name_server_roster.h"
 #include "lib/base/aead.h"
 
 namespace meridian::control {
 
-// Handles `POST /v1/observers`. Runs on the log's event loop.
+// Handles the routes of name servers: their registrations as observers, and their heartbeats. Runs on the
+// log's event loop.
 class ObserverRoutes final : public RouteHandler {
  public:
   // Name servers that register as health observers receive a shared secret. It is derived from `cluster_key`,
@@ -20,11 +23,16 @@ class ObserverRoutes final : public RouteHandler {
   void set_allowed_name_servers(std::vector<SocketAddress> name_servers) {
     registry_.set_allowed_addresses(std::move(name_servers));
   }
+  // Call before the first request. `roster` must outlive the listener.
+  void set_roster(NameServerRoster& roster) { roster_ = &roster; }
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
+  void record_heartbeat(const ApiRequest& request, const std::string& peer_ip);
+
   EventLoop& loop_;
   ObserverRegistry registry_;
+  NameServerRoster* roster_ = nullptr;
 };
 
 }  // namespace meridian::control

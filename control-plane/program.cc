@@ -207,6 +207,8 @@ void ControlNodeProcess::create_components() {
     health_->set_rules(settings.health ? std::optional(settings.health->rules) : std::nullopt);
     if (node_votes_ != nullptr) node_votes_->set_health_settings(settings.health);
     observers_->set_allowed_name_servers(settings.name_servers);
+    problems_->name_servers().set_declared(settings.declared_name_servers, loop_->now_ms());
+    problems_->set_origins(settings.origins);
     maps_->set_fleet_inputs({settings.version, settings.steering, settings.health.has_value()});
     certificates_->set_acme_settings(settings.acme);
     if (acme_secrets_ != nullptr) acme_secrets_->set_settings(settings.acme);
@@ -227,8 +229,10 @@ void ControlNodeProcess::create_components() {
   console_ = std::make_unique<ConsoleRoutes>(*loop_, *log_, *sessions_, config_.nodes);
   site_history_ = std::make_unique<SiteTrafficHistory>(*loop_, *reports_);
   traffic_ = std::make_unique<TrafficRoutes>(*site_history_);
-  overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *site_history_, *health_,
-                                               thread_.get(), config_.edge_silence_ms);
+  problems_ = std::make_unique<ProblemMonitor>(*loop_, *log_, *reports_, *site_history_, *health_,
+                                               config_.edge_silence_ms);
+  observers_->set_roster(problems_->name_servers());
+  overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *problems_, *health_, thread_.get());
   RouteHandlers::Dependencies parts{*loop_,
                                     *store_,
                                     *log_,

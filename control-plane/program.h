@@ -11,6 +11,7 @@
 #include "control-plane/api/edge_routes.h"
 #include "control-plane/api/live_routes.h"
 #include "control-plane/api/overview_routes.h"
+#include "control-plane/api/problem_monitor.h"
 #include "control-plane/api/prometheus_target_routes.h"
 #include "control-plane/api/purge_latency_tracker.h"
 #include "control-plane/api/purge_receipt_routes.h"
@@ -126,6 +127,7 @@ class ControlNodeProcess {
   std::unique_ptr<ConsoleRoutes> console_;
   std::unique_ptr<SiteTrafficHistory> site_history_;
   std::unique_ptr<TrafficRoutes> traffic_;
+  std::unique_ptr<ProblemMonitor> problems_;
   std::unique_ptr<OverviewRoutes> overview_;
   std::unique_ptr<RouteHandlers> handlers_;
   std::unique_ptr<ApiDispatcher> api_;

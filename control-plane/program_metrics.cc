@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <map>
 #include <utility>
 
 #include "control-plane/cluster/region_totals.h"
@@ -129,6 +130,33 @@ void report_health(const HealthController& health, const ClusterState& state, st
   }
 }
 
+void report_diagnosis(const FleetDiagnosis& diagnosis, stats::MetricSink& scrape) {
+  using stats::SourcedMetric;
+  for (const FleetCondition each : {FleetCondition::kOk, FleetCondition::kProblems, FleetCondition::kUnknown})
+    scrape.report_value(SourcedMetric::kControlFleetStatus, diagnosis.condition() == each ? 1 : 0,
+                        {name_of(each)});
+  const wire::OutsideCheckTotals& checks = diagnosis.checks;
+  report_each(SourcedMetric::kControlChecks,
+              {{"passed", checks.passed}, {"failed", checks.failed}, {"pending", checks.pending}}, scrape);
+  // The sink would add up samples that have the same labels.
+  std::map<std::string_view, bool> is_up;
+  for (const NameServerStatus& server : diagnosis.name_servers) {
+    if (server.state != NameServerStatus::State::kUnknown)
+      is_up[server.name] = is_up[server.name] || server.state == NameServerStatus::State::kUp;
+  }
+  for (const auto& [name, up] : is_up)
+    scrape.report_value(SourcedMetric::kControlNameServers, up ? 1 : 0, {name});
+  for (std::size_t i = 0; i < std::min(diagnosis.problems.size(), ProblemMonitor::kMaxListed); ++i) {
+    const FleetProblem& problem = diagnosis.problems[i];
+    std::string regions;
+    for (const std::string& region : problem.regions)
+      regions.append(regions.empty() ? "" : ",").append(region);
+    scrape.report_value(SourcedMetric::kControlProblem, static_cast<double>(problem.since_ms) / 1000,
+                        {problem.kind, name_of(problem.severity), problem.only_site(), regions,
+                         problem.subject, problem.cause});
+  }
+}
+
 }  // namespace
 
 void ControlNodeProcess::report_metrics(stats::MetricSink& scrape) const {
@@ -202,6 +230,7 @@ void ControlNodeProcess::report_metrics(stats::MetricSink& scrape) const {
                 {{"issued", orders.issued.load()}, {"failed", orders.failed.load()}}, scrape);
   }
   report_health(*health_, state, scrape);
+  report_diagnosis(problems_->diagnosis(), scrape);
   if (node_votes_ != nullptr) node_votes_->report_metrics(scrape);
   report_rollout(state.config_history().current_fleet_config(), scrape);
   report_certificates(state.membership(), tls_ == nullptr ? 0 : tls_->certificate_validity().not_after_ms,

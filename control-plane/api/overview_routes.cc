@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <map>
 
 #include "config/fleet_config.h"
 #include "config/values.h"
 #include "control-plane/api/computation.h"
+#include "control-plane/problems/node_problems.h"
 
 namespace meridian::control {
 
@@ -20,8 +22,6 @@ struct SiteListing {
 namespace {
 
 using Presence = EdgeReports::Liveness;
-
-constexpr std::int64_t kOverviewMs = 1000;
 
 std::string rounded(double value) {
   std::array<char, 32> text{};
@@ -82,42 +82,19 @@ std::string sites_text(const SiteListing& listing, const ApiToken& caller) {
 }  // namespace
 
 OverviewRoutes::OverviewRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports,
-                               const SiteTrafficHistory& sites, const HealthController& health,
-                               BlockingThread* thread, std::int64_t silence_ms)
+                               ProblemMonitor& problems, const HealthController& health,
+                               BlockingThread* thread)
     : loop_(loop),
       log_(log),
       reports_(reports),
-      site_history_(sites),
+      problems_(problems),
       health_(health),
       thread_(thread),
-      settled_ms_(loop.now_ms() + silence_ms),
-      history_(loop, log, reports),
-      check_timer_(loop, [this] {
-        check_for_problems(
-            edge_totals_by_region(log_.state()->membership().edges(), reports_, loop_.now_ms()));
-        check_timer_.arm(kCheckIntervalMs);
-      }) {
-  check_timer_.arm(kCheckIntervalMs);
-}
-
-std::vector<FleetProblem> OverviewRoutes::check_for_problems(const Regions& regions) {
-  if (loop_.now_ms() < settled_ms_ || !log_.has_loaded_state()) return {};
-  std::vector<FleetProblem> found =
-      detect_fleet_problems({*log_.state(), log_.is_up_to_date(), health_.is_enabled(), regions, reports_,
-                             site_history_, loop_.now_ms()});
-  finding_times_.assign_start_times(found, loop_.wall_ms());
-  return found;
-}
-
-void OverviewRoutes::write_problems_json(const std::vector<FleetProblem>& found, wire::JsonWriter& to) const {
-  to.key("settled").boolean(loop_.now_ms() >= settled_ms_);
-  to.key("found").number(found.size()).key("findings").begin_array();
-  for (std::size_t i = 0; i < std::min(found.size(), kMaxFindings); ++i) write_problem_json(found[i], to);
-  to.end_array();
-}
+      history_(loop, log, reports) {}
 
 void OverviewRoutes::handle(RouteId route, const ApiRequest& request) {
   if (route == RouteId::kOverview) return get_overview(request);
+  if (route == RouteId::kProblems) return get_problems(request);
   if (route == RouteId::kSites) return list_sites(request);
   get_traffic_history(request);
 }
@@ -194,18 +171,35 @@ void OverviewRoutes::write_unhealthy_edges_json(wire::JsonWriter& to) const {
   to.end_array();
 }
 
+void OverviewRoutes::get_problems(const ApiRequest& request) {
+  const QueryParam site = parse_query_param(request.query, "site");
+  if (site.is_malformed || site.value == "")
+    return request.respond(problem_response(400, "query", "The query may have site=NAME, at most once."));
+  if (site.value && !request.token.allows_site(*site.value))
+    return request.respond(problem_response(403, "site", "The token is limited to other sites."));
+  ApiResponse answer;
+  wire::JsonWriter writer(answer.body);
+  writer.begin_object().key("now_ms").integer(loop_.wall_ms());
+  write_diagnosis_members(problems_.diagnosis_for(request.token, site.value), "problems",
+                          ProblemMonitor::kMaxListed, writer);
+  writer.end_object();
+  answer.body += '\n';
+  request.respond(answer);
+}
+
 void OverviewRoutes::get_overview(const ApiRequest& request) {
-  if (request.token.is_site_scoped()) return request.respond(build_overview(false));
-  const std::uint64_t seq = log_.state()->last_applied_seq();
-  if (cached_.body.empty() || cached_seq_ != seq || loop_.now_ms() - cached_ms_ >= kOverviewMs) {
-    cached_ = build_overview(true);
-    cached_seq_ = seq;
-    cached_ms_ = loop_.now_ms();
+  if (request.token.is_site_scoped()) return request.respond(build_overview(request.token));
+  problems_.diagnosis();
+  if (cached_generation_ != problems_.generation()) {
+    cached_ = build_overview(request.token);
+    cached_generation_ = problems_.generation();
   }
   request.respond(cached_);
 }
 
-ApiResponse OverviewRoutes::build_overview(bool is_fleet_wide) {
+ApiResponse OverviewRoutes::build_overview(const ApiToken& caller) {
+  using Regions = std::map<std::string, RegionTotals>;
+  const bool is_fleet_wide = !caller.is_site_scoped();
   const ClusterState& state = *log_.state();
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
@@ -215,7 +209,8 @@ ApiResponse OverviewRoutes::build_overview(bool is_fleet_wide) {
   write_config(state, is_fleet_wide, writer);
   const Regions regions =
       is_fleet_wide ? edge_totals_by_region(state.membership().edges(), reports_, loop_.now_ms()) : Regions();
-  write_problems_json(is_fleet_wide ? check_for_problems(regions) : std::vector<FleetProblem>(), writer);
+  write_diagnosis_members(problems_.diagnosis_for(caller, std::nullopt), "findings", kMaxFindings, writer);
+  writer.key("settled").boolean(problems_.is_settled());
   writer.key("regions").begin_array();
   for (const auto& [name, sum] : regions) write_region_json(name, sum, writer);
   writer.end_array();

@@ -76,6 +76,7 @@ struct CliOptions {
     kRequests,
     kTop,
     kDoctor,
+    kStatus,
     kSign,
     kCertificates,
     kDnsExport,
@@ -163,8 +164,8 @@ struct CliOptions {
   std::string shell;
 };
 
-// Runs the command and prints its result to standard output. The caller prints errors and sets the exit
-// status.
+// Runs any command except kStatus, and prints its result to standard output. The caller prints errors and
+// sets the exit status.
 [[nodiscard]] Result<void> run_cli_command(const CliOptions& options);
 
 // Returns the exit status for an error, as listed in `meridian --help`.

@@ -50,9 +50,8 @@ Result<void> examine(const CliOptions& options, doctor::DoctorReport& to) {
   }
   if (!to.examined.empty()) return {};
   return make_user_error(
-      "there is nothing to look at: no program of Meridian runs on this machine, and you are not logged in "
-      "to a fleet. "
-      "Name a configuration: meridian doctor --file edge.yaml");
+      "there is nothing to look at: no program of Meridian runs in this network namespace, and you are not "
+      "logged in to a fleet. Name a configuration: meridian doctor --file edge.yaml");
 }
 
 // Replaces control characters except newlines, because names and responses from other hosts are untrusted.
@@ -72,6 +71,7 @@ std::string sanitize_for_terminal(const std::string& text) {
 Result<void> run_doctor(const CliOptions& options) {
   doctor::DoctorReport found;
   if (auto examined = examine(options, found); !examined) return examined;
+  found.findings.remove_duplicate_causes();
   const std::string end =
       sanitize_for_terminal(doctor::format_findings_summary(found.findings, found.examined, options.verbose));
   print(options.json ? doctor::to_json(found.findings, found.examined)

@@ -10,6 +10,7 @@
 #include "control-plane/cli/durations.h"
 #include "control-plane/cli/fleet_options.h"
 #include "control-plane/cli/region_drill.h"
+#include "control-plane/cli/status_command.h"
 #include "lib/base/clock.h"
 #include "lib/base/version.h"
 
@@ -19,6 +20,7 @@ namespace {
 constexpr std::string_view kDescription =
     "meridian: manages a Meridian fleet through its control plane.\n\n"
     "  meridian login --server http://127.0.0.1:7400 --token-file admin.token\n"
+    "  meridian status\n"
     "  meridian purge --tag product-42\n"
     "  meridian log --follow\n";
 
@@ -33,7 +35,9 @@ constexpr std::string_view kFooter =
     "  4  the change is in the log, but not every edge has applied it in time\n"
     "  5  the purge is in the log, but not every edge has proven that it serves nothing older\n"
     "  6  the drill has finished, and the impact on users exceeded its budget\n"
-    "  7  the drill is possible, but did not run: add --i-mean-it\n";
+    "  7  the drill is possible, but did not run: add --i-mean-it\n"
+    "  8  `status`: a problem is open\n"
+    "  9  `status`: there is no evidence that all is well\n";
 
 using Command = CliOptions::Command;
 
@@ -211,6 +215,7 @@ void add_all(CLI::App& app, std::string& output, CliOptions& options) {
   app.add_option("--login", options.login_file, "file with the login, in place of the default one");
   app.set_version_flag("--version", format_version_line("meridian"));
   add_login(app, options);
+  add_status_command(app, options);
   add_state_and_log(app, options);
   add_live_request_commands(app, options);
   add_purge(app, options);
@@ -240,7 +245,7 @@ ParsedCommandLine parse_command_line(int argc, const char* const* argv) {
   add_all(app, output, line.options);
   if (const auto end = config::parse_cli_arguments(app, argc, argv))
     return {{}, end->output_text, end->exit_status};
-  line.options.json = output == "json";
+  line.options.json = line.options.json || output == "json";
   return line;
 }
 

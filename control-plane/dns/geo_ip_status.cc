@@ -1,6 +1,8 @@
 #include "control-plane/dns/geo_ip_status.h"
 
 #include <algorithm>
+#include <array>
+#include <ctime>
 
 #include "config/geo_warnings.h"
 
@@ -31,6 +33,19 @@ std::string GeoIpStatus::not_ready_reason(bool is_indexed) {
     return "a GeoIP database is missing: " + file->load_error;
   if (is_indexed) has_incomplete_zone_ = false;
   return has_incomplete_zone_ ? "the GeoIP data are being indexed" : "";
+}
+
+std::vector<wire::NameServerReport::OldGeoFile> GeoIpStatus::old_files(std::int64_t wall_ms) const {
+  std::vector<wire::NameServerReport::OldGeoFile> old;
+  for (const geo::DatabaseReloader::WatchedFile& file : reloader_.watched_files()) {
+    if (!geo::outdated_database_warning(file.database, file.path, wall_ms)) continue;
+    const auto built_s = static_cast<std::time_t>(file.database.built_s);
+    std::tm parts{};
+    std::array<char, 32> day{};
+    if (::gmtime_r(&built_s, &parts) != nullptr) std::strftime(day.data(), day.size(), "%Y-%m-%d", &parts);
+    old.push_back({file.path, "The data in " + file.path + " were built on " + day.data() + "."});
+  }
+  return old;
 }
 
 void GeoIpStatus::report_metrics(stats::MetricSink& to) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "lib/base/logger.h"
 #include "lib/geo/database_reloader.h"
 #include "lib/stats/registry.h"
+#include "lib/wire/name_server_report.h"
 
 namespace meridian::name_server {
 
@@ -23,6 +25,7 @@ class GeoIpStatus {
   // Returns why the node is not ready, or "" if it is. `is_indexed` is true if the current zone was built
   // from the current GeoIP data.
   std::string not_ready_reason(bool is_indexed);
+  std::vector<wire::NameServerReport::OldGeoFile> old_files(std::int64_t wall_ms) const;
   void report_metrics(stats::MetricSink& to) const;
 
  private:

@@ -45,6 +45,7 @@ Result<std::unique_ptr<DnsServerProgram>> DnsServerProgram::create(const config:
   program->tcp_loop_ = *std::move(tcp_loop);
   if (Result<void> opened = program->init_zone(); !opened) return Failure(opened.error());
   if (Result<void> opened = program->open_listeners(); !opened) return Failure(opened.error());
+  if (Result<void> started = program->start_heartbeat(); !started) return Failure(started.error());
   return program;
 }
 
@@ -246,6 +247,19 @@ Result<void> DnsServerProgram::load_cookie_secret() {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 config_.cookie_secret_file + ": " + cookies.error().context);
   cookies_ = std::make_shared<dns::ServerCookies>(*std::move(cookies));
+  return {};
+}
+
+Result<void> DnsServerProgram::start_heartbeat() {
+  if (!config_.control) return {};
+  auto heartbeat = ControlHeartbeat::create(*loop_, *config_.control, [this] {
+    wire::NameServerReport report;
+    for (const SocketAddress& address : listen_addresses_) report.listen.push_back(address.ip());
+    report.old_geo_files = geo_status_->old_files(loop_->wall_ms());
+    return report;
+  });
+  if (!heartbeat) return Failure(heartbeat.error());
+  heartbeat_ = *std::move(heartbeat);
   return {};
 }
 

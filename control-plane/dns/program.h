@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "config/dns_config.h"
+#include "control-plane/dns/control_heartbeat.h"
 #include "control-plane/dns/fleet_event_stream.h"
 #include "control-plane/dns/geo_ip_status.h"
 #include "control-plane/dns/published_zone.h"
@@ -61,6 +62,7 @@ class DnsServerProgram {
   // Parses and applies the leader's steering map; empty `text` means that there is none. Returns false if the
   // map cannot be parsed.
   bool apply_steering_map(std::string_view text);
+  [[nodiscard]] Result<void> start_heartbeat();
   void publish_zone();
   // Returns why the node is not ready, or "" if it is.
   std::string not_ready_reason();
@@ -90,6 +92,7 @@ class DnsServerProgram {
   std::unique_ptr<TcpServer> tcp_;
   std::unique_ptr<stats::MetricsRegistry::SourceHandle> source_;
   std::unique_ptr<http::PageServer> admin_server_;
+  std::unique_ptr<ControlHeartbeat> heartbeat_;  // nullptr without a control plane
 };
 
 }  // namespace meridian::name_server

@@ -32,4 +32,16 @@ const ProblemDescription* find_problem_description(std::string_view name) {
   return found == kProblemDescriptions.end() ? nullptr : found;
 }
 
+std::string fill_in_next_step(const ProblemDescription& description, std::string_view site,
+                              std::string_view region) {
+  std::string text(description.next_step);
+  const auto fill_in = [&text](std::string_view word, std::string_view name) {
+    if (const std::size_t at = text.find(word); at != std::string::npos && !name.empty())
+      text.replace(at, word.size(), name);
+  };
+  fill_in("REGION", region);
+  fill_in("SITE", site);
+  return text;
+}
+
 }  // namespace meridian::wire

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace meridian::wire {
@@ -30,5 +31,9 @@ std::span<const ProblemDescription> problem_catalogue();
 const ProblemDescription& describe_problem(ProblemKind kind);
 // Returns nullptr for a name that this release does not know.
 const ProblemDescription* find_problem_description(std::string_view name);
+// Returns the next step with `site` in place of the word SITE, and `region` in place of REGION. An empty name
+// leaves its word as it is.
+std::string fill_in_next_step(const ProblemDescription& description, std::string_view site,
+                              std::string_view region);
 
 }  // namespace meridian::wire

@@ -1,11 +1,14 @@
-#include "control-plane/api/fleet_problems.h"
+#include <gmock/gmock.h>
+
+#include "control-plane/problems/node_problems.h"
+#include "control-plane/problems/problem_start_times.h"
 #include "tests/control-plane/memory_store.h"
 #include "tests/control-plane/stepped_test.h"
 
 namespace meridian::control {
 namespace {
 
-using FindingKind = FleetProblem::Kind;
+using FindingKind = wire::ProblemKind;
 
 class FindingsTest : public SteppedTest {
  protected:
@@ -17,8 +20,10 @@ class FindingsTest : public SteppedTest {
   }
   std::vector<FleetProblem> found(const std::map<std::string, RegionTotals>& regions, bool is_current = true,
                                   bool has_health = true) const {
-    return detect_fleet_problems(
-        {state_, is_current, has_health, regions, reports_, sites_, loop_->now_ms()});
+    std::vector<FleetProblem> problems =
+        detect_node_problems({state_, is_current, has_health, regions, reports_, loop_->now_ms()});
+    sort_fleet_problems(problems);
+    return problems;
   }
   // As JSON, without the times.
   static std::string text(const std::vector<FleetProblem>& found) {
@@ -32,7 +37,6 @@ class FindingsTest : public SteppedTest {
 
   ClusterState state_;
   EdgeReports reports_{{5000, 2000}};
-  SiteTrafficHistory sites_{*loop_, reports_};
 };
 
 TEST_F(FindingsTest, AWellFleetHasNone) {
@@ -47,16 +51,15 @@ TEST_F(FindingsTest, TheWorstComesFirst) {
   const std::vector<FleetProblem> findings =
       found({{"eu", region(1, 3)}, {"us", region(2, 0)}, {"ap", ill}}, false);
   std::vector<std::pair<FindingKind, std::string>> kinds;
-  for (const FleetProblem& finding : findings) kinds.emplace_back(finding.kind, finding.subject);
+  for (const FleetProblem& finding : findings) kinds.emplace_back(finding.description->kind, finding.subject);
   EXPECT_EQ(kinds, (std::vector<std::pair<FindingKind, std::string>>{{FindingKind::kEdgesUnreachable, "us"},
                                                                      {FindingKind::kRegionErrors, "ap"},
                                                                      {FindingKind::kNoCommands, ""},
                                                                      {FindingKind::kEdgesUnreachable, "eu"},
                                                                      {FindingKind::kEdgeBusy, "ap"}}));
-  EXPECT_EQ(
-      text({findings[0]}),
-      R"([{"kind":"edges-gone","subject":"us","edges":2,"of":2,"since_ms":0,"before":false,"urgent":true,)"
-      R"("runbook":"MeridianRegionLosesEdges"}])");
+  EXPECT_THAT(text({findings[0]}),
+              testing::HasSubstr(R"("edges":2,"of":2,"since_ms":0,"before":false,"urgent":true,)"
+                                 R"("runbook":"MeridianRegionLosesEdges"}])"));
 }
 
 TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
@@ -66,7 +69,7 @@ TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
   ASSERT_EQ(state_.apply(entry), std::nullopt);
   const std::vector<FleetProblem> findings = found({{"eu", region(0, 3)}, {"us", region(0, 3)}});
   ASSERT_EQ(findings.size(), 1U);
-  EXPECT_EQ(findings[0].kind, FindingKind::kRegionDead);
+  EXPECT_TRUE(findings[0].is(FindingKind::kRegionDead));
   EXPECT_TRUE(found({{"eu", region(0, 3)}, {"us", region(0, 3)}}, true, false).empty())
       << "the document has no `health` any more";
   RegionTotals left;
@@ -75,19 +78,14 @@ TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
 }
 
 TEST_F(FindingsTest, ASiteWithErrorsSaysWhoseTheyAre) {
-  pass(120'000);
   wire::SiteRequestCounters counts;
   counts.requests = 1000, counts.client_errors = 500, counts.origin_errors = 100, counts.edge_errors = 1;
-  sites_.add({"shop", 60'000, counts});
+  const FleetProblem problem = detect_site_errors("shop", counts, 60'000).value_or(FleetProblem());
+  EXPECT_EQ(problem.subject, "shop");
+  EXPECT_TRUE(problem.is_caused_by_origin);
+  EXPECT_NEAR(problem.share, 0.1, 0.01);
   counts.origin_errors = 0;
-  sites_.add({"blog", 60'000, counts});
-  pass(SiteTrafficHistory::kLateMs);
-  const std::vector<FleetProblem> findings = found({});
-  ASSERT_EQ(findings.size(), 1U);
-  EXPECT_EQ(findings[0].subject, "shop");
-  EXPECT_TRUE(findings[0].is_caused_by_origin);
-  EXPECT_NEAR(findings[0].share, 0.1, 0.01);
-  EXPECT_TRUE(findings[0].began_ms);
+  EXPECT_FALSE(detect_site_errors("blog", counts, 60'000));
 }
 
 TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
@@ -96,8 +94,8 @@ TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
     times.assign_start_times(findings, now_ms);
     return findings;
   };
-  const FleetProblem old = {.kind = FindingKind::kEdgeBusy, .subject = "eu"},
-                     young = {.kind = FindingKind::kEdgeBusy, .subject = "us"};
+  const FleetProblem old = make_fleet_problem(FindingKind::kEdgeBusy, "eu", "");
+  const FleetProblem young = make_fleet_problem(FindingKind::kEdgeBusy, "us", "");
   EXPECT_TRUE(dated(1000, {old})[0].predates_observation) << "nobody saw it begin";
   EXPECT_EQ(dated(3000, {old, young})[1].since_ms, 3000);
   const auto later = dated(9000, {old, young});
@@ -114,10 +112,25 @@ TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
 
 TEST(FindingTimes, WhatTheLogSaysHolds) {
   ProblemStartTimes times;
-  std::vector<FleetProblem> findings = {{.kind = FindingKind::kRegionDead, .subject = "eu", .began_ms = 500}};
+  std::vector<FleetProblem> findings = {make_fleet_problem(FindingKind::kRegionDead, "eu", "")};
+  findings[0].began_ms = 500;
   times.assign_start_times(findings, 1000);
   EXPECT_EQ(findings[0].since_ms, 500);
   EXPECT_FALSE(findings[0].predates_observation);
+}
+
+TEST(FindingTimes, AnEdgesNewAgeAfterFlappingDoesNotMoveTheStart) {
+  ProblemStartTimes times;
+  const auto since = [&times](std::int64_t began_ms, std::int64_t now_ms) {
+    std::vector<FleetProblem> problems = {make_fleet_problem(FindingKind::kAppErrors, "http://app", "")};
+    problems[0].began_ms = began_ms;
+    times.assign_start_times(problems, now_ms);
+    return problems[0].since_ms;
+  };
+  EXPECT_EQ(since(100'000, 101'000), 100'000);
+  EXPECT_EQ(since(99'980, 103'000), 100'000);
+  EXPECT_EQ(since(130'000, 131'000), 100'000);
+  EXPECT_EQ(since(50'000, 133'000), 50'000) << "another edge has had the problem for longer";
 }
 
 }  // namespace

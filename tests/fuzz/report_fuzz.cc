@@ -1,8 +1,10 @@
 #include "lib/base/check.h"
 #include "lib/wire/edge_condition.h"
+#include "lib/wire/name_server_report.h"
 #include "lib/wire/report.h"
 
-// Reports of edges and their answers to probes: whatever is read can be written, and means the same then.
+// Reports of edges and name servers, and answers to probes: whatever is read can be written, and means the
+// same then.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian::wire;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
@@ -10,6 +12,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::string line = serialize(*report);
     CHECK(line.size() <= kMaxReportBytes);
     const auto again = parse_edge_status_report(line);
+    CHECK(again && *again == *report);
+  }
+  if (const auto report = parse_name_server_report(text)) {
+    const auto again = parse_name_server_report(serialize(*report));
     CHECK(again && *again == *report);
   }
   const EdgeHealthHeader condition = parse_edge_condition(text);

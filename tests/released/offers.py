@@ -132,7 +132,7 @@ class _Schemas:
         said = facts.setdefault(path, set())
         kinds = schema.get("type", [])
         said.update(f"type {kind}" for kind in (kinds if isinstance(kinds, list) else [kinds]))
-        said.update(f"value {json.dumps(value)}" for value in schema.get("enum", []))
+        said.update(f"value {json.dumps(value)}" for each in (schema, *schema.get("anyOf", [])) for value in each.get("enum", []))
         if "const" in schema:
             said.add(f"value {json.dumps(schema['const'])}")
         if is_request:

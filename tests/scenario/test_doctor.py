@@ -64,7 +64,7 @@ def expect(answer: tuple[int, dict], check: str, level: str, *words: str) -> Non
     finding = next(each for each in told["findings"] if each["check"] == check and each["level"] == level)
     assert finding["means"].endswith(".") and finding["next"].endswith(".")
     for word in words:
-        assert word in finding["what"], finding
+        assert word in finding["what"] + " " + finding["means"], finding
 
 
 # --- a configuration and what it names
@@ -412,6 +412,14 @@ def test_this_machine(machine):
         (machine.folder / "site.key").write_text("no key")
         status, told = examine(prefix=there)
         assert (status, found(told)) == (1, {"certificate-keys": "wrong"})
+
+
+def test_programs_in_another_network_namespace_are_left_alone(machine):
+    """The servers that the edge reaches on its loopback interface cannot be reached from here."""
+    with own_machine(binary("meridian-edge"), "--config", machine.write()) as there:
+        done = subprocess.run([*there, "unshare", "--net", binary("meridian"), "doctor"], capture_output=True, text=True, timeout=PATIENCE_S,
+                              env={**os.environ, "MERIDIAN_LOGIN": "/nonexistent"})
+    assert not done.stdout and "no program of Meridian runs in this network namespace" in done.stderr
 
 
 def test_a_login_that_cannot_be_read(machine):

@@ -54,14 +54,16 @@ def test_silence_about_a_sound_fleet(joining, tmp_path, tls):  # noqa: F811
     fleet = SignedIn(it, tmp_path)
     done = subprocess.run([*ALONE, binary("meridian"), "doctor", "--verbose"], capture_output=True, text=True, timeout=PATIENCE_S,
                           env={**os.environ, "MERIDIAN_LOGIN": str(fleet.login)})
-    assert (done.returncode, done.stdout, done.stderr) == (0, "nothing is wrong with the fleet\n", "")
+    unchecked = "Whether users are served is unknown. The fleet has no configuration yet, so no site is checked.\n"
+    assert (done.returncode, done.stdout, done.stderr) == (0, "found no fault in the fleet\n" + unchecked, "")
 
 
 def test_an_edge_that_is_gone(signed_in):
     fleet = signed_in(base=OWN)
     fleet.edge.process.signal(signal.SIGKILL)
     until(lambda: fleet.it.at.edge("fra-1")["state"] == "unreachable")
-    expect(fleet.examine(), "edges", "wrong", "no node gets reports from fra-1")
+    until(lambda: fleet.it.at.ask("GET", "/v1/problems")[1]["problems"])
+    expect(fleet.examine(), "edges", "wrong", "Edges have stopped reporting", "edge fra-1")
 
 
 def test_a_node_that_is_gone(signed_in):
@@ -140,4 +142,6 @@ def test_a_clock_in_the_fleet(joining, tmp_path, monkeypatch):  # noqa: F811
             wrong.setenv(name, value)
         it = joining(base=OWN_AND_PATIENT)
     # Nobody knows which one of two is right.
-    expect(SignedIn(it, tmp_path).examine(), "clocks", "wrong", "the clock of fra-1 is ", " behind that of https://")
+    answer = SignedIn(it, tmp_path).examine()
+    expect(answer, "clocks", "wrong", "clock of fra-1 is ", " behind that of ")
+    assert len([each for each in answer[1]["findings"] if each["check"] == "clocks"]) == 1

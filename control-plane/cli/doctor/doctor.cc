@@ -40,7 +40,8 @@ Result<void> diagnose_config_file(const std::string& file, DoctorReport& to) {
 }
 
 Result<void> diagnose_local_machine(DoctorReport& to) {
-  const std::vector<RunningProgram> programs = running_programs();
+  std::vector<RunningProgram> programs = running_programs();
+  std::erase_if(programs, [](const RunningProgram& program) { return program.has_other_network; });
   for (const RunningProgram& program : programs) {
     if (std::find(to.examined.begin(), to.examined.end(), program.file) != to.examined.end()) continue;
     if (program.file.empty()) {

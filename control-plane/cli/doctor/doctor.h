@@ -17,7 +17,7 @@ struct DoctorReport {
 
 // Checks a configuration file, the local machine and the servers that the file names.
 [[nodiscard]] Result<void> diagnose_config_file(const std::string& file, DoctorReport& to);
-// Checks all Meridian programs running on this machine, with their configuration files.
+// Checks the Meridian programs that run in this network namespace, with their configuration files.
 [[nodiscard]] Result<void> diagnose_local_machine(DoctorReport& to);
 // Checks a fleet through its control plane. For the parameters, see collect_fleet_status().
 [[nodiscard]] Result<void> diagnose_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,

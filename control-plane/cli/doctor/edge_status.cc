@@ -37,9 +37,11 @@ constexpr StatusProblemRule kEdgeProblemRules[] = {
 constexpr StatusProblemRule kMachineProblemRules[] = {
     {"certificates", "warning", "", "", "Once the certificate has expired, connections that rely on it fail.",
      "Renew it, then run `systemctl reload meridian-edge` there."},
-    {"names", "trouble", "name", "the name", "The edge keeps using the last known addresses for a while.",
+    {"names", "trouble", "name", "the name",
+     "The edge uses the last known addresses for a while. Without any, its requests to this server fail.",
      "Look at the name server: `dig NAME` on the edge's machine."},
-    {"origins_down", "trouble", "url", "the origin", "The edge skips this origin.",
+    {"origins_down", "trouble", "url", "the origin",
+     "The site's other origins take the requests. Without any, clients get errors.",
      "Start the server, or make it reachable."},
 };
 

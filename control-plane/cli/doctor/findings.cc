@@ -1,5 +1,6 @@
 #include "control-plane/cli/doctor/findings.h"
 
+#include "control-plane/cli/doctor/duplicate_findings.h"
 #include "lib/wire/json.h"
 
 namespace meridian::doctor {
@@ -46,11 +47,36 @@ void append(const DiagnosticFinding& finding, std::string& to) {
   to.append(name_of(finding.level)).append(": ").append(finding.where).append(": ");
   append_lines(finding.what, kIndent, to);
   if (finding.level == Severity::kUnknown) return;
-  append_lines(finding.consequence, kIndent, to.append(kIndent, ' '));
+  if (!finding.consequence.empty()) append_lines(finding.consequence, kIndent, to.append(kIndent, ' '));
+  if (finding.problem) to.append("  Since: ").append(finding.problem->since_text()).append("\n");
   append_lines(finding.remedy, kNext.size(), to.append(kNext));
 }
 
+// Returns the name that scripts know for a problem's check, or "" if the kind has no check of its own.
+std::string_view check_name_of(const ListedProblem& problem) {
+  using enum wire::ProblemKind;
+  if (problem.is(kEdgesUnreachable) || problem.is(kEdgesLate)) return "edges";
+  if (problem.is(kRegionDead) || problem.is(kRegionIll)) return "regions";
+  if (problem.is(kClockWrong)) return "clocks";
+  if (problem.is(kNoCommands)) return "nodes";
+  if (problem.is(kMemcachedDead)) return "memcached";
+  if (problem.is(kGeoFileOld)) return "geo";
+  return problem.is(kRolloutHalted) ? "configuration" : "";
+}
+
 }  // namespace
+
+void DiagnosticFindings::add_problem(ListedProblem problem) {
+  const std::string_view check = check_name_of(problem);
+  const bool is_error =
+      problem.severity == wire::ProblemSeverity::kCritical || check == "edges" || check == "clocks";
+  add(is_error ? Severity::kError : Severity::kWarning,
+      problem.title + (problem.where.empty() ? "" : ": ") + problem.where, problem.cause, problem.next_step);
+  all_.back().check = check.empty() ? "problems" : check;
+  all_.back().problem = std::move(problem);
+}
+
+void DiagnosticFindings::remove_duplicate_causes() { all_ = without_duplicate_causes(std::move(all_)); }
 
 std::string join_first_few_names(const std::vector<std::string>& names) {
   constexpr std::size_t kMax = 8;
@@ -74,11 +100,16 @@ std::string format_findings_summary(const DiagnosticFindings& findings,
   const std::size_t wrong = findings.count(Severity::kError);
   const std::size_t warnings = findings.count(Severity::kWarning);
   const std::size_t unknown = findings.count(Severity::kUnknown);
-  std::string text = wrong + warnings == 0 ? "nothing is wrong with " + joined(examined) : std::string();
+  const bool has_evidence = unknown == 0 && findings.missing_evidence().empty();
+  std::string text;
+  if (wrong + warnings == 0)
+    text = (has_evidence ? "nothing is wrong with " : "found no fault in ") + joined(examined);
   if (wrong > 0) text += counted(wrong, "thing is wrong", "things are wrong");
   if (warnings > 0) text += (wrong > 0 ? ", " : "") + counted(warnings, "warning", "warnings");
   if (unknown > 0 && !is_verbose)
     text += "; " + counted(unknown, "thing", "things") + " could not be checked: see --verbose";
+  if (!findings.missing_evidence().empty())
+    text += "\nWhether users are served is unknown. " + findings.missing_evidence();
   return text;
 }
 
@@ -90,12 +121,15 @@ std::string to_json(const DiagnosticFindings& findings, const std::vector<std::s
   writer.end_array();
   writer.key("wrong").number(findings.count(Severity::kError));
   writer.key("warnings").number(findings.count(Severity::kWarning));
+  if (!findings.missing_evidence().empty()) writer.key("why_unknown").string(findings.missing_evidence());
   writer.key("findings").begin_array();
   for (const DiagnosticFinding& finding : findings.all()) {
     writer.begin_object().key("level").string(name_of(finding.level)).key("check").string(finding.check);
     writer.key("where").string(finding.where).key("what").string(finding.what);
     if (finding.level != Severity::kUnknown)
       writer.key("means").string(finding.consequence).key("next").string(finding.remedy);
+    if (finding.problem)
+      writer.key("kind").string(finding.problem->kind).key("since_ms").integer(finding.problem->since_ms);
     writer.end_object();
   }
   writer.end_array().end_object();

@@ -1,9 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
+
+#include "control-plane/cli/doctor/listed_problem.h"
 
 namespace meridian::doctor {
 
@@ -20,6 +24,7 @@ struct DiagnosticFinding {
   std::string what = {};
   std::string consequence = {};
   std::string remedy = {};
+  std::optional<ListedProblem> problem = {};  // set if the finding is a problem of the catalogue
 };
 
 // Collects the findings of the doctor's checks.
@@ -37,6 +42,14 @@ class DiagnosticFindings {
   // Records that the check could not run, with the reason.
   void add_inconclusive(std::string why) { add(Severity::kUnknown, std::move(why), {}, {}); }
 
+  // Adds a problem of the catalogue. Problems that a check of the fleet used to find keep that check's name.
+  void add_problem(ListedProblem problem);
+  // Records why the absence of findings does not prove that the fleet serves its users.
+  void set_missing_evidence(std::string sentence) { missing_evidence_ = std::move(sentence); }
+  const std::string& missing_evidence() const { return missing_evidence_; }
+  // Call after the last check.
+  void remove_duplicate_causes();
+
   const std::vector<DiagnosticFinding>& all() const { return all_; }
   std::size_t count(Severity level) const {
     std::size_t count = 0;
@@ -50,6 +63,7 @@ class DiagnosticFindings {
   }
 
   std::string check_, where_;
+  std::string missing_evidence_;
   std::vector<DiagnosticFinding> all_;
 };
 

@@ -106,6 +106,14 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
     fleet.api_error = overview ? edges.error().context : overview.error().context;
     return fleet;
   }
+  if (overview->find("status") != nullptr) {
+    auto problems = calls.get("/v1/problems");
+    if (!problems) {
+      fleet.api_error = problems.error().context;
+      return fleet;
+    }
+    fleet.problems = *std::move(problems);
+  }
   fleet.overview = *std::move(overview);
   for (wire::Json& record : *edges) {
     FleetEdgeStatus& edge = fleet.edges.emplace_back();
@@ -114,7 +122,6 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
   }
   // This request fails on a node that has just started and has not heard from all edges yet.
   const auto targets = calls.get("/v1/targets");
-  fleet.has_all_reports = targets.has_value();
   const auto cluster_cas = calls.get("/v1/authority");
   if (auto asked = probe_edges(targets ? admin_urls(*targets) : std::map<std::string, std::string>(),
                                cluster_cas ? extract_ca_pem(*cluster_cas) : std::string(), fleet.edges);

@@ -40,11 +40,8 @@ struct FleetStatus {
   std::vector<ControlNodeStatus> nodes = {};
   std::string api_error = {};  // error from the control plane API; if set, `edges` and `overview` are empty
   std::vector<FleetEdgeStatus> edges = {};
-  bool has_all_reports =
-      // False if the control node has just started and may list edges as unreachable that have not reported
-      // yet.
-      false;
   wire::Json overview = {};
+  std::optional<wire::Json> problems = {};  // GET /v1/problems; nullopt if the node's release lacks the route
 };
 
 // Collects the status of the control nodes at `urls` and of all edges. `trust` configures the verification of

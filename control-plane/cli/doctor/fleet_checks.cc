@@ -63,23 +63,41 @@ void check_login(const FleetStatus& fleet, DiagnosticFindings& to) {
                "The edges cannot be checked.", "Log in again with `meridian login`.");
 }
 
-// Reports edges that are unreachable or lagging.
-void check_edges(const FleetStatus& fleet, DiagnosticFindings& to) {
-  if (!fleet.edges.empty() && !fleet.has_all_reports)
-    return to.add_inconclusive("the node has just started, and not every edge has reported to it yet");
-  std::map<std::string, std::vector<std::string>> by_state;
-  for (const FleetEdgeStatus& edge : fleet.edges)
-    by_state[json_member_text(edge.record, "state")].push_back(edge.name);
-  const auto names = [&](const std::string& state) { return join_first_few_names(by_state[state]); };
-  if (by_state.contains("unreachable"))
-    to.add_error(
-        "no node gets reports from " + names("unreachable"),
-        "If such an edge is running, it keeps serving, and gets purges only through other edges, if at all.",
-        "Check whether meridian-edge runs there, and run `meridian doctor` on that machine.");
-  if (by_state.contains("late"))
-    to.add_error("the newest purges or configuration have not reached " + names("late"),
-                 "Clients of these edges may get content that was purged.",
-                 "Run `meridian doctor` on that machine.");
+// Returns the names of the edges in `region` that an older control node lists as silent or late.
+std::string troubled_edge_names(const wire::Json& overview, const std::string& region,
+                                std::string_view state) {
+  std::vector<std::string> names;
+  const wire::Json* const troubled = overview.find("troubled");
+  for (std::size_t i = 0; troubled != nullptr && i < troubled->items().size(); ++i) {
+    const wire::Json& edge = troubled->items()[i];
+    if (json_member_text(edge, "region") == region && json_member_text(edge, "state") == state)
+      names.push_back(json_member_text(edge, "edge"));
+  }
+  return join_first_few_names(names);
+}
+
+bool has_refused_version(const FleetStatus& fleet) {
+  return std::any_of(fleet.edges.begin(), fleet.edges.end(), [](const FleetEdgeStatus& edge) {
+    const wire::Json* const report = edge.record.find("report");
+    const wire::Json* const config = report == nullptr ? nullptr : report->find("config");
+    return config != nullptr && config->find("refused") != nullptr;
+  });
+}
+
+// Reports the control node's list of problems.
+void check_problems(const FleetStatus& fleet, DiagnosticFindings& to) {
+  if (fleet.overview.find("findings") == nullptr) return;
+  to.set_missing_evidence(fleet.problems ? json_member_text(*fleet.problems, "why")
+                                         : "The control node runs a release that has no outside checks.");
+  for (ListedProblem& problem : fleet.problems ? read_listed_problems(*fleet.problems, "problems")
+                                               : read_listed_problems(fleet.overview, "findings")) {
+    // check_configuration() names the cause.
+    if (problem.is(wire::ProblemKind::kRolloutHalted) && has_refused_version(fleet)) continue;
+    const bool is_late = problem.is(wire::ProblemKind::kEdgesLate);
+    if (!fleet.problems && (is_late || problem.is(wire::ProblemKind::kEdgesUnreachable)))
+      problem.where = troubled_edge_names(fleet.overview, problem.subject, is_late ? "late" : "unreachable");
+    to.add_problem(std::move(problem));
+  }
 }
 
 void check_configuration(const FleetStatus& fleet, DiagnosticFindings& to) {
@@ -96,28 +114,6 @@ void check_configuration(const FleetStatus& fleet, DiagnosticFindings& to) {
     to.add_error(join_first_few_names(edges) + (edges.size() == 1 ? " refuses " : " refuse ") + reason,
                  "The previous version stays in force there.",
                  "Correct the document or the edge's machine, then run `meridian config apply`.");
-  const wire::Json* const config = fleet.overview.find("config");
-  const wire::Json* const halted = config == nullptr ? nullptr : config->find("halted");
-  if (halted != nullptr && halted->as_bool() && by_reason.empty())
-    to.add_warning("the roll-out of version " + json_member_text(*config, "rolling_out") +
-                       " is halted: " + json_member_text(*config, "why"),
-                   "Some edges have the new version, and some the old one.",
-                   "Run `meridian config resume`, or `meridian config rollback`.");
-}
-
-void check_regions(const FleetStatus& fleet, DiagnosticFindings& to) {
-  const wire::Json* const regions = fleet.overview.find("regions");
-  for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
-    const wire::Json& region = regions->items()[i];
-    const std::string health = json_member_text(region, "health"), name = json_member_text(region, "region");
-    if (health != "dead" && health != "ill") continue;
-    to.add_error(
-        std::string("the region ").append(name).append(" is ").append(health),
-        health == "dead"
-            ? "Other regions get no answer from this region. The region's clients are sent elsewhere."
-            : "Other regions find this region slow, or get errors from it.",
-        "Run `meridian why " + name + "`.");
-  }
 }
 
 void check_versions(const FleetStatus& fleet, DiagnosticFindings& to) {
@@ -138,6 +134,7 @@ void check_versions(const FleetStatus& fleet, DiagnosticFindings& to) {
                  "Upgrade the others.");
 }
 
+// The catalogue does not know the clocks of the other control nodes and of older edges.
 void check_clocks(const FleetStatus& fleet, DiagnosticFindings& to) {
   std::vector<ClockReading> clocks;
   for (const ControlNodeStatus& node : fleet.nodes) {
@@ -200,9 +197,8 @@ void check_edge_statuses(const FleetStatus& fleet, DiagnosticFindings& to) {
 constexpr FleetDiagnosticCheck kFleetChecks[] = {
     {"nodes", check_nodes},
     {"login", check_login},
-    {"edges", check_edges},
+    {"problems", check_problems},
     {"configuration", check_configuration},
-    {"regions", check_regions},
     {"versions", check_versions},
     {"clocks", check_clocks},
     {"certificates", check_certificates},

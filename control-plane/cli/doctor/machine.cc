@@ -101,6 +101,11 @@ std::optional<bool> is_replaced(std::string_view process) {
   return failed ? std::nullopt : std::optional(path.ends_with(" (deleted)"));
 }
 
+bool is_in_other_network(std::string_view process) {
+  const std::string theirs = proc_folder(process) + "ns/net", ours = "/proc/self/ns/net";
+  return is_same_file(theirs, theirs) && is_same_file(ours, ours) && !is_same_file(theirs, ours);
+}
+
 }  // namespace
 
 bool is_same_file(const std::string& a, const std::string& b) {
@@ -140,6 +145,7 @@ std::vector<RunningProgram> running_programs() {
     find_config(program);
     program.mappings = count_mappings(process);
     program.is_replaced = is_replaced(process);
+    program.has_other_network = is_in_other_network(process);
   }
   std::sort(found.begin(), found.end(), [](const RunningProgram& a, const RunningProgram& b) {
     return number_in(a.process) < number_in(b.process);

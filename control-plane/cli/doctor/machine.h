@@ -34,6 +34,8 @@ struct RunningProgram {
 
   // True if the executable was replaced on disk after the process started.
   std::optional<bool> is_replaced = {};
+  // True if the process is known to be in another network namespace, where addresses mean other servers.
+  bool has_other_network = false;
 };
 // Returns the Meridian programs running on this machine, sorted by PID.
 std::vector<RunningProgram> running_programs();

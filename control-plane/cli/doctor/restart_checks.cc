@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "control-plane/cli/doctor/edge_status.h"
 #include "control-plane/cli/doctor/file_checks.h"
 
@@ -28,7 +30,10 @@ void check_pending_restart(const DiagnosticContext& subject, DiagnosticFindings&
 }
 
 void check_edge_status(const DiagnosticContext& subject, DiagnosticFindings& to) {
-  if (subject.status) report_edge_internal_problems(*subject.status, to);
+  if (!subject.status) return;
+  for (ListedProblem& problem : read_listed_problems(*subject.status, "problems"))
+    to.add_problem(std::move(problem));
+  report_edge_internal_problems(*subject.status, to);
 }
 
 }  // namespace meridian::doctor

@@ -26,6 +26,35 @@ TEST(Findings, AreToldWorstFirst) {
   EXPECT_EQ(format_findings_summary(findings, {"a.yaml"}, true), "1 thing is wrong, 1 warning");
 }
 
+TEST(Findings, SummaryClaimsNothingWithoutEvidence) {
+  DiagnosticFindings findings;
+  findings.set_missing_evidence("No edge reports.");
+  EXPECT_EQ(format_findings_summary(findings, {"the fleet"}, false),
+            "found no fault in the fleet\nWhether users are served is unknown. No edge reports.");
+}
+
+TEST(Findings, CauseSeenByDoctorEdgeAndFleetIsListedOnce) {
+  const auto list = wire::Json::parse(
+      R"({"problems":[{"kind":"origin-unreachable","site":"shop","subject":"http://app:80","cause":"Refused.",)"
+      R"("since_ms":86400000}]})");
+  ASSERT_TRUE(list);
+  DiagnosticFindings findings;
+  findings.set_current_check("origins", "edge.yaml");
+  findings.add_error("the origin http://app:80 of shop cannot be used", "It fails.", "Start it.");
+  findings.add_error("the origin http://app:8080 of blog cannot be used", "It fails.", "Start it.");
+  for (const std::string_view where : {"edge.yaml", "the fleet"}) {
+    findings.set_current_check("problems", where);
+    findings.add_problem(read_listed_problems(*list, "problems").at(0));
+  }
+  findings.remove_duplicate_causes();
+  ASSERT_EQ(findings.all().size(), 2U);
+  EXPECT_EQ(findings.all()[0].what, "the origin http://app:8080 of blog cannot be used");
+  EXPECT_EQ(findings.all()[1].where, "the fleet");
+  EXPECT_NE(to_text(findings, false)
+                .find("http://app:80; site shop\n  Refused.\n  Since: 1970-01-02 00:00:00 UTC\n"),
+            std::string::npos);
+}
+
 std::string told(const std::vector<ClockReading>& clocks) {
   DiagnosticFindings findings;
   report_clock_skew(clocks, findings);

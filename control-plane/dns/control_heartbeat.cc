@@ -1,0 +1,73 @@
+#include "control-plane/dns/control_heartbeat.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <utility>
+
+#include "lib/base/bounded_file.h"
+#include "lib/base/version.h"
+
+namespace meridian::name_server {
+namespace {
+
+std::string host_name_for_heartbeat() {
+  std::array<char, 256> name{};
+  return gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ControlHeartbeat>> ControlHeartbeat::create(
+    EventLoop& loop, const config::DnsControlConfig& config,
+    std::function<wire::NameServerReport()> make_report) {
+  std::unique_ptr<ControlHeartbeat> self(new ControlHeartbeat(loop, config, std::move(make_report)));
+  TlsClientOptions options;
+  options.ca_file = config.ca_file;
+  auto tls = TlsClientContext::create(options);
+  if (!tls) return Failure(tls.error());
+  for (const std::string& url : config.servers) {
+    auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
+    if (!server) return Failure(server.error());
+    self->nodes_.push_back({std::make_unique<http::HttpClient>(loop, *self->resolver_, *std::move(server))});
+  }
+  self->timer_.arm(1);
+  return self;
+}
+
+ControlHeartbeat::ControlHeartbeat(EventLoop& loop, const config::DnsControlConfig& config,
+                                   std::function<wire::NameServerReport()> make_report)
+    : loop_(loop),
+      config_(config),
+      make_report_(std::move(make_report)),
+      resolver_(Resolver::create(loop, {})),
+      timer_(loop, [this] { send_heartbeats(); }) {}
+
+void ControlHeartbeat::send_heartbeats() {
+  timer_.arm(kIntervalMs);
+  // The token file may have changed. While it cannot be read, the last token stays in use.
+  if (const Result<std::string> token = read_first_line(config_.token_file); token && !token->empty()) {
+    fields_.clear();
+    http::append_field(fields_, "Authorization", "Bearer " + *token);
+    http::append_field(fields_, "User-Agent", make_user_agent("meridian-dns"));
+    http::append_field(fields_, "Content-Type", "application/json");
+  }
+  wire::NameServerReport report = make_report_();
+  report.host = host_name_for_heartbeat();
+  for (ControlNode& node : nodes_) {
+    if (loop_.now_ms() < node.next_ms) continue;
+    node.next_ms = INT64_MAX;
+    http::ClientRequest request;
+    request.method = "POST";
+    request.target = "/v1/name-servers/report";
+    request.fields = fields_;
+    request.body = serialize(report);
+    request.timeout_ms = config_.timeout_ms;
+    node.request =
+        node.client->send(std::move(request), [this, &node](const Result<http::ClientResponse>& response) {
+          node.next_ms = response && response->status == 404 ? loop_.now_ms() + kRefusedPauseMs : 0;
+        });
+  }
+}
+
+}  // namespace meridian::name_server

@@ -1,0 +1,205 @@
+#include "control-plane/problems/name_server_roster.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace meridian::control {
+namespace {
+
+using NameServerState = NameServerStatus::State;
+
+bool has_address(const std::vector<std::string>& addresses, const std::string& ip) {
+  return std::find(addresses.begin(), addresses.end(), ip) != addresses.end();
+}
+
+std::size_t count_name_servers(const std::vector<NameServerStatus>& servers, NameServerState state) {
+  return static_cast<std::size_t>(std::count_if(
+      servers.begin(), servers.end(), [state](const NameServerStatus& each) { return each.state == state; }));
+}
+
+void mark_name_server_dead(NameServerStatus& server, const FleetProblem& evidence) {
+  if (server.state != NameServerState::kDead) server.since_ms = evidence.began_ms.value_or(0);
+  server.state = NameServerState::kDead;
+}
+
+void add_old_geo_files(const std::string& server, const wire::NameServerReport& report,
+                       std::vector<FleetProblem>& problems) {
+  for (const wire::NameServerReport::OldGeoFile& old : report.old_geo_files) {
+    auto same = std::find_if(problems.begin(), problems.end(), [&](const FleetProblem& each) {
+      return each.is(wire::ProblemKind::kGeoFileOld) && each.subject == old.file;
+    });
+    if (same == problems.end())
+      same = problems.insert(same, make_fleet_problem(wire::ProblemKind::kGeoFileOld, old.file, old.cause));
+    same->add_detail("The name server " + server + " uses the file.");
+  }
+}
+
+FleetProblem make_all_dead_problem(const std::vector<NameServerStatus>& servers) {
+  std::vector<std::string> names;
+  std::int64_t last_ms = 0;
+  for (const NameServerStatus& server : servers) {
+    if (server.state != NameServerState::kDead) continue;
+    names.push_back(server.name);
+    last_ms = std::max(last_ms, server.since_ms);
+  }
+  FleetProblem problem = make_fleet_problem(
+      wire::ProblemKind::kNameServersDead, "",
+      "Every name server has stopped answering or reporting: " + join_problem_names(names) + ".");
+  if (last_ms > 0) problem.began_ms = last_ms;
+  return problem;
+}
+
+}  // namespace
+
+std::string_view name_of(NameServerStatus::State state) {
+  constexpr std::array<std::string_view, 3> kNames = {"up", "dead", "unknown"};
+  return kNames[static_cast<std::size_t>(state)];
+}
+
+void NameServerRoster::set_declared(std::vector<DeclaredNameServer> declared, std::int64_t now_ms) {
+  if (declared == declared_) return;
+  // Silent processes that belong to a server only for lack of a choice must not pass to its successor.
+  std::erase_if(processes_, [&](const auto& each) {
+    const std::size_t index = declared_index_of(each.second);
+    return is_silent(each.second, now_ms) &&
+           (index == declared_.size() ||
+            std::find(declared.begin(), declared.end(), declared_[index]) == declared.end());
+  });
+  declared_ = std::move(declared);
+}
+
+NameServerRoster::Process* NameServerRoster::touch_process(const std::string& key, const std::string& peer_ip,
+                                                           std::int64_t now_ms, std::int64_t wall_ms) {
+  if (processes_.size() >= kMaxProcesses && !processes_.contains(key)) {
+    const auto oldest =
+        std::min_element(processes_.begin(), processes_.end(),
+                         [](const auto& a, const auto& b) { return a.second.heard_ms < b.second.heard_ms; });
+    if (!is_silent(oldest->second, now_ms)) return nullptr;
+    processes_.erase(oldest);
+  }
+  const auto [at, is_new] = processes_.try_emplace(key);
+  Process& process = at->second;
+  if (is_new || is_silent(process, now_ms)) process.up_since_ms = wall_ms;
+  process.peer_ip = peer_ip;
+  process.heard_ms = now_ms;
+  process.heard_wall_ms = wall_ms;
+  return &process;
+}
+
+void NameServerRoster::record_heartbeat(const std::string& peer_ip, wire::NameServerReport report,
+                                        std::int64_t now_ms, std::int64_t wall_ms) {
+  const std::string key =
+      peer_ip + ' ' + report.host + ' ' + (report.listen.empty() ? "" : report.listen.front());
+  if (Process* const process = touch_process(key, peer_ip, now_ms, wall_ms))
+    process->report = std::move(report);
+}
+
+void NameServerRoster::record_registration(const std::string& peer_ip, std::int64_t now_ms,
+                                           std::int64_t wall_ms) {
+  const bool is_declared = std::any_of(declared_.begin(), declared_.end(), [&](const auto& each) {
+    return has_address(each.addresses, peer_ip);
+  });
+  if (is_declared) touch_process(peer_ip, peer_ip, now_ms, wall_ms);
+}
+
+std::size_t NameServerRoster::declared_index_of(const Process& process) const {
+  if (declared_.size() == 1) return 0;
+  // The listening addresses come first: several servers on one machine have the same source address.
+  auto found = std::find_if(declared_.begin(), declared_.end(), [&](const DeclaredNameServer& server) {
+    return std::any_of(process.report.listen.begin(), process.report.listen.end(),
+                       [&](const std::string& ip) { return has_address(server.addresses, ip); });
+  });
+  if (found == declared_.end()) {
+    found = std::find_if(declared_.begin(), declared_.end(), [&](const DeclaredNameServer& server) {
+      return has_address(server.addresses, process.peer_ip) || server.name == process.report.host;
+    });
+  }
+  return static_cast<std::size_t>(found - declared_.begin());
+}
+
+void NameServerRoster::forget_replaced_processes(std::int64_t now_ms) {
+  std::set<std::size_t> declared_up;
+  std::size_t others_up = 0;
+  for (const auto& [key, process] : processes_) {
+    if (is_silent(process, now_ms)) continue;
+    if (const std::size_t index = declared_index_of(process); index < declared_.size()) {
+      declared_up.insert(index);
+    } else {
+      ++others_up;
+    }
+  }
+  const bool is_complete = declared_up.size() + others_up >= declared_.size();
+  std::erase_if(processes_, [&](const auto& each) {
+    const std::size_t index = declared_index_of(each.second);
+    return is_silent(each.second, now_ms) &&
+           (index < declared_.size() ? declared_up.contains(index) : is_complete);
+  });
+}
+
+std::vector<NameServerStatus> NameServerRoster::list_by_heartbeats(std::vector<FleetProblem>& problems,
+                                                                   std::int64_t now_ms) const {
+  std::vector<NameServerStatus> servers;
+  servers.reserve(declared_.size());
+  for (const DeclaredNameServer& declared : declared_) servers.push_back({declared.name, declared.addresses});
+  for (const auto& [key, process] : processes_) {
+    const std::size_t index = declared_index_of(process);
+    if (index == declared_.size())
+      servers.push_back({process.report.host.empty() ? process.peer_ip : process.report.host});
+    NameServerStatus& server = index == declared_.size() ? servers.back() : servers[index];
+    if (server.addresses.empty()) server.addresses = {process.peer_ip};
+    if (!is_silent(process, now_ms)) {
+      const bool is_known_up = server.state == NameServerState::kUp;
+      server.since_ms = is_known_up ? std::min(server.since_ms, process.up_since_ms) : process.up_since_ms;
+      server.state = NameServerState::kUp;
+      add_old_geo_files(server.name, process.report, problems);
+    } else if (server.state != NameServerState::kUp) {
+      server.state = NameServerState::kDead;
+      server.since_ms = std::max(server.since_ms, process.heard_wall_ms);
+    }
+  }
+  return servers;
+}
+
+std::vector<NameServerStatus> NameServerRoster::evaluate(std::vector<FleetProblem>& problems,
+                                                         std::int64_t now_ms) {
+  forget_replaced_processes(now_ms);
+  std::vector<NameServerStatus> servers = list_by_heartbeats(problems, now_ms);
+  std::optional<FleetProblem> all_dead;
+  for (const FleetProblem& problem : problems) {
+    if (problem.is(wire::ProblemKind::kNameServersDead) && !problem.is_notice()) all_dead = problem;
+  }
+  for (NameServerStatus& server : servers) {
+    if (all_dead) mark_name_server_dead(server, *all_dead);
+    const auto checked = std::find_if(problems.begin(), problems.end(), [&](const FleetProblem& each) {
+      return each.is(wire::ProblemKind::kNameServerDead) &&
+             (each.subject == server.name || has_address(server.addresses, each.subject));
+    });
+    if (checked != problems.end() && !checked->is_notice()) {
+      mark_name_server_dead(server, *checked);
+      checked->subject = server.name;
+    } else if (server.state == NameServerState::kDead) {
+      if (checked != problems.end()) problems.erase(checked);
+      problems.push_back(make_fleet_problem(wire::ProblemKind::kNameServerDead, server.name,
+                                            "The name server " + server.name + " has stopped reporting."));
+      problems.back().began_ms = server.since_ms;
+    }
+  }
+  const std::size_t dead = count_name_servers(servers, NameServerState::kDead);
+  if (!all_dead && dead > 0 && dead >= declared_.size() &&
+      count_name_servers(servers, NameServerState::kUp) == 0)
+    all_dead = make_all_dead_problem(servers);
+  if (!all_dead) return servers;
+  std::erase_if(problems, [](const FleetProblem& each) {
+    return each.is(wire::ProblemKind::kNameServersDead) || each.is(wire::ProblemKind::kNameServerDead);
+  });
+  // Both sources must give the problem one identity, so that it keeps its start time.
+  all_dead->subject.clear();
+  all_dead->scope.clear();
+  problems.push_back(*std::move(all_dead));
+  return servers;
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,175 @@
+#include "control-plane/problems/node_problems.h"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <utility>
+
+namespace meridian::control {
+namespace {
+
+using Presence = EdgeReports::Liveness;
+
+// Below this many requests per second, the error rate of a region or site is not significant.
+constexpr double kMinRequests = 1;
+constexpr double kMaxRegionErrors = 0.01;
+constexpr double kMaxSiteErrors = 0.05;
+constexpr std::uint64_t kMaxLoadPermille = 900;
+
+struct TroubledEdges {
+  std::vector<std::string> silent = {}, late = {}, busy = {};
+  std::int64_t silent_since_ms = INT64_MAX;  // the earliest of the silent edges' last reports
+  bool has_unheard = false;                  // true if a silent edge has never reported to this node
+};
+
+std::map<std::string, TroubledEdges> troubled_edges_by_region(const NodeProblemInput& input) {
+  std::map<std::string, TroubledEdges> found;
+  for (const auto& [name, edge] : input.state.membership().edges()) {
+    const Presence presence = input.reports.edge_liveness(edge, input.now_ms);
+    if (presence == Presence::kNotJoined) continue;
+    TroubledEdges& region = found[input.regions.contains(edge.region) ? edge.region : "other"];
+    const EdgeReports::EdgeStatus* const known = input.reports.find(name);
+    if (presence != Presence::kUnreachable) {
+      if (presence == Presence::kLate) region.late.push_back(name);
+      if (known->report.load_permille >= kMaxLoadPermille) region.busy.push_back(name);
+      continue;
+    }
+    region.silent.push_back(name);
+    if (known == nullptr) {
+      region.has_unheard = true;
+    } else {
+      region.silent_since_ms = std::min(region.silent_since_ms, known->received_wall_ms);
+    }
+  }
+  return found;
+}
+
+std::uint64_t joined_edges(const RegionTotals& sum) {
+  static_assert(static_cast<std::size_t>(Presence::kNotJoined) == 0);
+  return std::accumulate(sum.edges.begin() + 1, sum.edges.end(), std::uint64_t{0});
+}
+
+std::string whole_percent(double share) { return std::to_string(std::lround(share * 100)) + " %"; }
+
+FleetProblem make_region_problem(wire::ProblemKind kind, const std::string& region, std::string cause) {
+  FleetProblem problem = make_fleet_problem(kind, region, std::move(cause));
+  problem.regions = {region};
+  return problem;
+}
+
+FleetProblem make_verdict_problem(const std::string& region, const VerdictRecord& kept) {
+  FleetProblem problem =
+      kept.verdict.state == wire::RegionHealthState::kDead
+          ? make_region_problem(wire::ProblemKind::kRegionDead, region,
+                                "The observers get no answer from the region.")
+          : make_region_problem(wire::ProblemKind::kRegionIll, region,
+                                "The observers find the region slow, or get errors from it.");
+  const auto vote = std::find_if(kept.verdict.votes.begin(), kept.verdict.votes.end(),
+                                 [](const wire::RegionHealthVote& each) { return !each.why.empty(); });
+  if (vote != kept.verdict.votes.end()) problem.detail = "Observer " + vote->why + ".";
+  problem.began_ms = kept.since_ms;
+  problem.is_start_exact = true;
+  return problem;
+}
+
+void detect_edge_problems(const std::string& region, const RegionTotals& sum, const TroubledEdges& troubled,
+                          std::vector<FleetProblem>& to) {
+  const auto add = [&](wire::ProblemKind kind, Presence presence, std::string cause) -> FleetProblem& {
+    FleetProblem& problem = to.emplace_back(make_region_problem(kind, region, std::move(cause)));
+    problem.edges = sum.edges[static_cast<std::size_t>(presence)];
+    problem.total_edges = joined_edges(sum);
+    problem.detail = "This affects " + std::to_string(problem.edges) + " of the region's " +
+                     std::to_string(problem.total_edges) + (problem.total_edges == 1 ? " edge." : " edges.");
+    return problem;
+  };
+  if (sum.edges[static_cast<std::size_t>(Presence::kUnreachable)] > 0) {
+    FleetProblem& problem = add(wire::ProblemKind::kEdgesUnreachable, Presence::kUnreachable,
+                                "The control node gets no reports from these edges.");
+    problem.edge_names = troubled.silent;
+    if (problem.edges == problem.total_edges) problem.severity = wire::ProblemSeverity::kCritical;
+    if (!troubled.silent.empty() && !troubled.has_unheard) problem.began_ms = troubled.silent_since_ms;
+    problem.is_start_exact = true;
+  }
+  if (sum.edges[static_cast<std::size_t>(Presence::kLate)] > 0) {
+    add(wire::ProblemKind::kEdgesLate, Presence::kLate,
+        "The edges report, but lag behind the log, so they may serve content that was purged.")
+        .edge_names = troubled.late;
+  }
+  if (sum.highest_load_permille >= kMaxLoadPermille) {
+    FleetProblem& problem = to.emplace_back(make_region_problem(
+        wire::ProblemKind::kEdgeBusy, region, "The edge's workers are nearly always busy."));
+    problem.edge_names = troubled.busy;
+    problem.share = static_cast<double>(sum.highest_load_permille) / 1000;
+    problem.detail = "The highest load is " + whole_percent(problem.share) + ".";
+  }
+}
+
+void detect_region_errors(const std::string& region, const RegionTotals& sum, std::vector<FleetProblem>& to) {
+  const double errors = sum.requests_per_s >= kMinRequests ? sum.errors_per_s / sum.requests_per_s : 0;
+  if (errors < kMaxRegionErrors) return;
+  FleetProblem& problem = to.emplace_back(make_region_problem(
+      wire::ProblemKind::kRegionErrors, region, "The region's edges answer with a status of 500 or above."));
+  problem.share = errors;
+  problem.detail = whole_percent(errors) + " of the region's requests fail.";
+}
+
+double site_error_rate(const wire::SiteRequestCounters& counts) {
+  return counts.requests == 0 ? 0
+                              : static_cast<double>(counts.edge_errors + counts.origin_errors) /
+                                    static_cast<double>(counts.requests);
+}
+
+}  // namespace
+
+const VerdictRecord* current_region_verdict(const std::string& region, const RegionTotals& sum,
+                                            const ClusterState& state, bool has_health) {
+  return has_health && joined_edges(sum) > 0 ? state.region_health_verdicts().find(region) : nullptr;
+}
+
+std::vector<FleetProblem> detect_node_problems(const NodeProblemInput& input) {
+  std::vector<FleetProblem> found;
+  std::map<std::string, TroubledEdges> troubled = troubled_edges_by_region(input);
+  for (const auto& [region, sum] : input.regions) {
+    const VerdictRecord* const kept = current_region_verdict(region, sum, input.state, input.has_health);
+    if (kept != nullptr && kept->verdict.state != wire::RegionHealthState::kUp)
+      found.push_back(make_verdict_problem(region, *kept));
+    detect_edge_problems(region, sum, troubled[region], found);
+    detect_region_errors(region, sum, found);
+  }
+  if (!input.is_current) {
+    found.push_back(
+        make_fleet_problem(wire::ProblemKind::kNoCommands, "",
+                           "The control node cannot use its store, so purges and other changes fail."));
+  }
+  const wire::Rollout* const rollout = input.state.config_history().current_fleet_config().rollout();
+  if (rollout != nullptr && rollout->is_halted) {
+    found.push_back(make_fleet_problem(wire::ProblemKind::kRolloutHalted, "",
+                                       "The roll-out of version " +
+                                           std::to_string(rollout->config_version.version) +
+                                           " is halted: " + rollout->halt_reason));
+  }
+  return found;
+}
+
+bool has_high_error_rate(const wire::SiteRequestCounters& counts) {
+  return site_error_rate(counts) >= kMaxSiteErrors;
+}
+
+std::optional<FleetProblem> detect_site_errors(const std::string& site,
+                                               const wire::SiteRequestCounters& counts,
+                                               std::int64_t window_ms) {
+  const double min_requests = kMinRequests * static_cast<double>(window_ms) / 1000;
+  if (static_cast<double>(counts.requests) < min_requests || !has_high_error_rate(counts))
+    return std::nullopt;
+  const bool is_origin = counts.origin_errors >= counts.edge_errors;
+  FleetProblem problem = make_fleet_problem(wire::ProblemKind::kSiteErrors, site,
+                                            is_origin ? "Most of the errors come from the site's origins."
+                                                      : "Most of the errors are made by the edges.");
+  problem.sites = {site};
+  problem.is_caused_by_origin = is_origin;
+  problem.share = site_error_rate(counts);
+  problem.detail = whole_percent(problem.share) + " of the site's requests fail.";
+  return problem;
+}
+
+}  // namespace meridian::control

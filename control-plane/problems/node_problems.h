@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "control-plane/cluster/edge_reports.h"
+#include "control-plane/cluster/region_totals.h"
+#include "control-plane/log/cluster_state.h"
+#include "control-plane/problems/fleet_problem.h"
+#include "lib/wire/site_traffic.h"
+
+// The problems that a control node finds itself, in the log and in the counters of the edges' reports.
+namespace meridian::control {
+
+struct NodeProblemInput {
+  const ClusterState& state;
+  bool is_current = false;  // true if this node's cluster log is up to date, so that it accepts commands
+  bool has_health = false;  // true if the fleet configuration has a `health` section
+  const std::map<std::string, RegionTotals>& regions;
+  const EdgeReports& reports;
+  std::int64_t now_ms = 0;
+};
+std::vector<FleetProblem> detect_node_problems(const NodeProblemInput& input);
+
+// Returns the current health verdict on a region, or nullptr if the region has never been down. Also returns
+// nullptr if the region is not being probed, because any stored verdict may then be stale.
+const VerdictRecord* current_region_verdict(const std::string& region, const RegionTotals& sum,
+                                            const ClusterState& state, bool has_health);
+
+// Returns true if too many of these requests failed at the edge or the origin. Client errors do not count.
+bool has_high_error_rate(const wire::SiteRequestCounters& counts);
+// Returns the problem of a site that had `counts` in `window_ms`, or nullopt if its errors are insignificant.
+std::optional<FleetProblem> detect_site_errors(const std::string& site,
+                                               const wire::SiteRequestCounters& counts,
+                                               std::int64_t window_ms);
+
+}  // namespace meridian::control

@@ -1,0 +1,120 @@
+#include "control-plane/problems/reported_problems.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace meridian::control {
+namespace {
+
+bool is_observed_kind(const wire::ObservedProblem& observed, std::initializer_list<wire::ProblemKind> kinds) {
+  return std::any_of(kinds.begin(), kinds.end(), [&](wire::ProblemKind kind) {
+    return wire::describe_problem(kind).name == observed.kind;
+  });
+}
+
+bool depends_on_observers_clock(const wire::ObservedProblem& observed) {
+  using enum wire::ProblemKind;
+  return is_observed_kind(observed, {kOriginCertificateExpiring, kGeoFileOld}) ||
+         (is_observed_kind(observed, {kNoCertificate}) && is_from_outside_check(observed));
+}
+
+// Returns the site if the problem is the site's own, and "" if the sites that share its subject share it.
+std::string scope_of_observed(const wire::ObservedProblem& observed) {
+  using enum wire::ProblemKind;
+  const bool is_shared =
+      is_observed_kind(observed, {kRegionUnreachable, kNameServerDead, kNameServersDead}) ||
+      (!observed.subject.empty() &&
+       is_observed_kind(observed, {kAppErrors, kOriginCertificateInvalid, kOriginCertificateExpiring,
+                                   kOriginNotResolved, kOriginUnreachable, kMemcachedDead, kGeoFileOld}));
+  return is_shared ? std::string() : observed.site;
+}
+
+struct MergedObservations {
+  FleetProblem problem = {};
+  const ReportingEdge* checker = nullptr;  // the first edge whose outside check has failed
+  bool has_second_checker = false;
+};
+
+void add_observation(const ReportingEdge& edge, const wire::ObservedProblem& observed,
+                     MergedObservations& to) {
+  FleetProblem& problem = to.problem;
+  const auto max_age_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(edge.received_wall_ms, 0));
+  const std::int64_t began_ms =
+      edge.received_wall_ms - static_cast<std::int64_t>(std::min(observed.age_ms, max_age_ms));
+  problem.began_ms = std::min(problem.began_ms.value_or(began_ms), began_ms);
+  if (!observed.site.empty()) problem.sites.insert(observed.site);
+  if (is_from_outside_check(observed)) {
+    if (!observed.region.empty()) problem.regions.insert(observed.region);
+    if (to.checker == nullptr) to.checker = &edge;
+    if (to.checker != &edge) to.has_second_checker = true;
+  } else if (problem.edge_names.empty() || problem.edge_names.back() != edge.name) {
+    problem.regions.insert(edge.region);
+    problem.edge_names.push_back(edge.name);
+  }
+}
+
+// Returns true if the failure may lie between the checking edge and its target.
+bool depends_on_network_path(const FleetProblem& problem) {
+  using enum wire::ProblemKind;
+  return problem.is(kRegionUnreachable) || problem.is(kNameServerDead) || problem.is(kNameServersDead) ||
+         problem.is(kHostNotResolved) || problem.is(kCheckFailed);
+}
+
+// Lowers the severity of a failure that only one of several edges that check the same target reports.
+void discount_lone_failure(const std::vector<ReportingEdge>& edges, MergedObservations& merged) {
+  FleetProblem& problem = merged.problem;
+  if (merged.checker == nullptr || merged.has_second_checker || !problem.edge_names.empty() ||
+      !depends_on_network_path(problem))
+    return;
+  // Edges do not check their own region while other regions can.
+  const bool has_witness = std::any_of(edges.begin(), edges.end(), [&](const ReportingEdge& edge) {
+    const bool is_target = problem.regions.size() == 1 && problem.regions.contains(edge.region) &&
+                           edge.region != merged.checker->region;
+    return &edge != merged.checker && !is_target && edge.report->checks && edge.report->checks->passed > 0;
+  });
+  if (!has_witness) return;
+  // In a fleet with many sites, the second edge may take minutes to come to a site.
+  problem.severity = problem.sites.empty() || problem.is(wire::ProblemKind::kRegionUnreachable)
+                         ? wire::ProblemSeverity::kNotice
+                         : wire::ProblemSeverity::kWarning;
+  problem.add_detail("Only " + merged.checker->name + " reports this, while the checks of other edges pass.");
+}
+
+}  // namespace
+
+bool is_from_outside_check(const wire::ObservedProblem& observed) {
+  using enum wire::ProblemKind;
+  return !observed.region.empty() ||
+         is_observed_kind(observed, {kNameServerDead, kNameServersDead, kHostNotResolved});
+}
+
+std::vector<FleetProblem> merge_reported_problems(const std::vector<ReportingEdge>& edges) {
+  std::map<std::string, MergedObservations> by_identity;
+  std::string identity;
+  for (const ReportingEdge& edge : edges) {
+    for (const wire::ObservedProblem& observed : edge.report->problems) {
+      if (observed.kind.empty() || (edge.has_wrong_clock && depends_on_observers_clock(observed))) continue;
+      std::string scope = scope_of_observed(observed);
+      identity.assign(observed.kind).append("\n").append(observed.subject).append("\n").append(scope);
+      const auto [at, is_new] = by_identity.try_emplace(identity);
+      if (is_new) {
+        // Edges may word a cause differently. The first edge's wording counts, which keeps it constant.
+        at->second.problem = make_fleet_problem(observed.kind, observed.subject, observed.cause);
+        at->second.problem.scope = std::move(scope);
+      }
+      add_observation(edge, observed, at->second);
+    }
+  }
+  std::vector<FleetProblem> problems;
+  problems.reserve(by_identity.size());
+  for (auto& [key, merged] : by_identity) {
+    discount_lone_failure(edges, merged);
+    problems.push_back(std::move(merged.problem));
+  }
+  return problems;
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,253 @@
+#include "control-plane/problems/symptom_folder.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <set>
+#include <string_view>
+#include <utility>
+
+namespace meridian::control {
+namespace {
+
+using ProblemKinds = std::initializer_list<wire::ProblemKind>;
+
+// The name under which the traffic of sites without their own metrics is counted.
+constexpr std::string_view kOtherSites = "other";
+
+bool is_of_kinds(const FleetProblem& problem, ProblemKinds kinds) {
+  return std::any_of(kinds.begin(), kinds.end(), [&](wire::ProblemKind kind) { return problem.is(kind); });
+}
+
+bool is_origin_failure(const FleetProblem& problem) {
+  using enum wire::ProblemKind;
+  return is_of_kinds(problem,
+                     {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable, kAppErrors});
+}
+
+// Each of these four functions returns the names under which a problem is a cause, or looks for its cause.
+std::vector<std::string> subject_keys(const FleetProblem& problem) { return {problem.subject}; }
+std::vector<std::string> site_keys(const FleetProblem& problem) {
+  return {problem.sites.begin(), problem.sites.end()};
+}
+std::vector<std::string> region_keys(const FleetProblem& problem) {
+  return {problem.regions.begin(), problem.regions.end()};
+}
+std::vector<std::string> fleet_keys(const FleetProblem&) { return {""}; }
+
+// One pass of folding. A problem that has been folded explains no other.
+class FoldingPass {
+ public:
+  explicit FoldingPass(std::vector<FleetProblem>& problems) : problems_(problems), folded_(problems.size()) {}
+
+  // Folds each problem of the kinds `symptoms` whose keys all belong to problems of the kinds `causes`.
+  void fold_by(ProblemKinds symptoms, ProblemKinds causes,
+               std::vector<std::string> (*keys_of)(const FleetProblem&)) {
+    std::map<std::string, FleetProblem*> cause_by_key;
+    for (FleetProblem* const cause : open(causes)) {
+      if (cause->is_notice()) continue;
+      for (std::string& key : keys_of(*cause)) cause_by_key.emplace(std::move(key), cause);
+    }
+    for (FleetProblem* const symptom : open(symptoms)) {
+      const std::vector<std::string> keys = keys_of(*symptom);
+      const auto has_cause = [&](const std::string& key) { return cause_by_key.contains(key); };
+      if (!keys.empty() && std::all_of(keys.begin(), keys.end(), has_cause))
+        fold(*symptom, *cause_by_key[keys.front()]);
+    }
+  }
+
+  // Returns the problems of these kinds that have not been folded, in the order of the kinds.
+  std::vector<FleetProblem*> open(ProblemKinds kinds) {
+    std::vector<FleetProblem*> found;
+    for (const wire::ProblemKind kind : kinds) {
+      for (std::size_t i = 0; i < problems_.size(); ++i) {
+        if (!folded_[i] && problems_[i].is(kind)) found.push_back(&problems_[i]);
+      }
+    }
+    return found;
+  }
+
+  void fold(const FleetProblem& symptom, FleetProblem& cause) {
+    drop(symptom);
+    cause.severity = std::max(cause.severity, symptom.severity);
+    if (symptom.is(wire::ProblemKind::kEdgesUnreachable)) {
+      cause.edge_names = symptom.edge_names;
+      cause.edges = symptom.edges;
+      cause.total_edges = symptom.total_edges;
+      cause.add_detail(std::to_string(symptom.edges) + " of its " + std::to_string(symptom.total_edges) +
+                       " edges have stopped reporting.");
+    }
+    const bool has_rate = symptom.is(wire::ProblemKind::kSiteErrors)
+                              ? cause.only_site() == symptom.subject
+                              : symptom.is(wire::ProblemKind::kRegionErrors) && cause.sites.empty();
+    if (has_rate && cause.share == 0) {
+      cause.share = symptom.share;
+      cause.add_detail(symptom.detail);
+    }
+  }
+  void drop(const FleetProblem& problem) {
+    folded_[static_cast<std::size_t>(&problem - problems_.data())] = true;
+  }
+
+  void erase_folded() {
+    std::vector<FleetProblem> kept;
+    for (std::size_t i = 0; i < problems_.size(); ++i) {
+      if (!folded_[i]) kept.push_back(std::move(problems_[i]));
+    }
+    problems_ = std::move(kept);
+  }
+
+ private:
+  std::vector<FleetProblem>& problems_;
+  std::vector<bool> folded_;
+};
+
+// An edge whose clock is wrong takes fresh responses for stale, and valid certificates for invalid.
+void fold_clock_symptoms(FoldingPass& pass) {
+  using enum wire::ProblemKind;
+  std::map<std::string, FleetProblem*> by_edge;
+  for (FleetProblem* const clock : pass.open({kClockWrong})) {
+    if (!clock->edge_names.empty()) by_edge.emplace(clock->edge_names.front(), clock);
+  }
+  for (FleetProblem* const symptom :
+       pass.open({kSiteUncacheable, kOriginCertificateInvalid, kNoCertificate})) {
+    const std::vector<std::string>& edges = symptom->edge_names;
+    const auto has_wrong_clock = [&](const std::string& edge) { return by_edge.contains(edge); };
+    if (edges.empty() || !std::all_of(edges.begin(), edges.end(), has_wrong_clock)) continue;
+    FleetProblem& clock = *by_edge[edges.front()];
+    if (clock.sites.empty()) clock.add_detail("The edge also reports: " + symptom->cause);
+    clock.sites.insert(symptom->sites.begin(), symptom->sites.end());
+    pass.fold(*symptom, clock);
+  }
+}
+
+// Adds to the failures of origins the sites that have errors and use these origins.
+void add_sites_of_failing_origins(FoldingPass& pass, const OriginsBySite& origins) {
+  using enum wire::ProblemKind;
+  std::map<std::string, FleetProblem*> by_origin;
+  for (FleetProblem* const failure :
+       pass.open({kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable, kAppErrors}))
+    by_origin.emplace(failure->subject, failure);
+  for (const FleetProblem* const symptom : pass.open({kSiteErrors, kCheckFailed})) {
+    const auto site = origins.find(std::string(symptom->only_site()));
+    if (site == origins.end()) continue;
+    for (const std::string& url : site->second) {
+      if (const auto failure = by_origin.find(url); failure != by_origin.end())
+        failure->second->sites.insert(site->first);
+    }
+  }
+}
+
+// A region's error rate is the sum over its sites, so either the sites' errors or the region's are listed.
+void fold_error_rates(FoldingPass& pass, bool has_origin_failure) {
+  using enum wire::ProblemKind;
+  std::vector<FleetProblem*> by_edges;
+  bool has_origin_errors = false;
+  for (FleetProblem* const site : pass.open({kSiteErrors})) {
+    if (!site->is_caused_by_origin) {
+      by_edges.push_back(site);
+    } else if (has_origin_failure && site->subject == kOtherSites) {
+      pass.drop(*site);
+    } else {
+      has_origin_errors = true;
+    }
+  }
+  const std::vector<FleetProblem*> regions = pass.open({kRegionErrors});
+  if (regions.empty()) return;
+  if (by_edges.size() > 1) {
+    for (const FleetProblem* const site : by_edges) pass.drop(*site);
+  } else if (has_origin_errors || !by_edges.empty()) {
+    for (const FleetProblem* const region : regions) pass.drop(*region);
+  }
+}
+
+// Returns a key that is equal for problems that differ only in their host or file, or "" for other kinds.
+std::string shared_cause_key(const FleetProblem& problem) {
+  using enum wire::ProblemKind;
+  if (!is_of_kinds(problem, {kNoCertificate, kHostNotResolved, kHostNotServed, kGeoFileOld})) return {};
+  std::string key = problem.cause;
+  if (const std::size_t at = key.find(problem.subject); at != std::string::npos)
+    key.erase(at, problem.subject.size());
+  return problem.kind + '\n' + key;
+}
+
+FleetProblem combine_problem_group(const std::vector<const FleetProblem*>& group) {
+  FleetProblem combined = *group.front();
+  if (group.size() == 1) return combined;
+  std::set<std::string> edges;
+  std::vector<std::string> others;
+  for (const FleetProblem* const problem : group) {
+    combined.sites.insert(problem->sites.begin(), problem->sites.end());
+    combined.regions.insert(problem->regions.begin(), problem->regions.end());
+    edges.insert(problem->edge_names.begin(), problem->edge_names.end());
+    if (problem->since_ms < combined.since_ms) {
+      combined.since_ms = problem->since_ms;
+      combined.predates_observation = problem->predates_observation;
+    }
+    if (problem == group.front()) continue;
+    others.push_back(problem->subject == combined.subject ? problem->scope : problem->subject);
+  }
+  combined.edge_names.assign(edges.begin(), edges.end());
+  combined.add_detail("The same problem is open for " + join_problem_names(others) + ".");
+  return combined;
+}
+
+}  // namespace
+
+void SymptomFolder::fold_symptoms(std::vector<FleetProblem>& problems, const OriginsBySite& origins,
+                                  std::int64_t now_ms) {
+  using enum wire::ProblemKind;
+  FoldingPass pass(problems);
+  pass.fold_by({kHostNotResolved}, {kNameServersDead}, fleet_keys);
+  pass.fold_by({kEdgesUnreachable, kEdgesLate, kRegionErrors}, {kRegionDead}, region_keys);
+  pass.fold_by({kRegionUnreachable}, {kRegionDead, kEdgesUnreachable}, region_keys);
+  pass.fold_by({kCheckFailed}, {kRegionDead, kRegionUnreachable}, region_keys);
+  pass.fold_by({kRegionIll}, {kNoCertificate, kRegionUnreachable, kEdgesUnreachable}, region_keys);
+  pass.fold_by({kOriginUnreachable}, {kOriginNotResolved, kOriginCertificateInvalid}, subject_keys);
+  pass.fold_by({kOriginCertificateExpiring}, {kOriginCertificateInvalid}, subject_keys);
+  // A misspelt host has no certificate either.
+  pass.fold_by({kNoCertificate, kHostNotResolved}, {kHostNotServed}, site_keys);
+  add_sites_of_failing_origins(pass, origins);
+  const ProblemKinds origin_failures = {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable,
+                                        kAppErrors};
+  pass.fold_by({kSiteErrors, kCheckFailed, kSiteUncacheable}, origin_failures, site_keys);
+  // Errors of an origin reach the clients of every region, also through a shield in another one.
+  pass.fold_by({kRegionErrors}, origin_failures, fleet_keys);
+  pass.fold_by({kCheckFailed}, {kNoCertificate, kHostNotServed, kSiteErrors}, site_keys);
+  fold_clock_symptoms(pass);
+
+  std::erase_if(explained_ms_, [now_ms](const auto& each) { return each.second < now_ms - kErrorRateLagMs; });
+  for (const FleetProblem& problem : problems) {
+    if (!is_origin_failure(problem)) continue;
+    for (const std::string& site : problem.sites) explained_ms_[site] = now_ms;
+  }
+  for (const FleetProblem* const site : pass.open({kSiteErrors})) {
+    if (site->is_caused_by_origin && explained_ms_.contains(site->subject)) pass.drop(*site);
+  }
+  fold_error_rates(pass, !explained_ms_.empty());
+  pass.erase_folded();
+}
+
+std::vector<FleetProblem> combine_similar_problems(const std::vector<FleetProblem>& problems) {
+  std::vector<std::string> keys;
+  keys.reserve(problems.size());
+  std::map<std::string, std::set<std::string>> keys_by_kind;
+  for (const FleetProblem& problem : problems) {
+    const std::string key = shared_cause_key(problem);
+    keys_by_kind[problem.kind].insert(keys.emplace_back(key.empty() ? problem.identity() : key));
+  }
+  std::map<std::string, std::size_t> index_by_key;
+  std::vector<std::vector<const FleetProblem*>> groups;
+  for (std::size_t i = 0; i < problems.size(); ++i) {
+    const bool is_flood = keys_by_kind[problems[i].kind].size() > kMaxProblemsOfKind;
+    const auto [at, is_new] = index_by_key.try_emplace(is_flood ? problems[i].kind : keys[i], groups.size());
+    if (is_new) groups.emplace_back();
+    groups[at->second].push_back(&problems[i]);
+  }
+  std::vector<FleetProblem> combined;
+  combined.reserve(groups.size());
+  for (const std::vector<const FleetProblem*>& group : groups)
+    combined.push_back(combine_problem_group(group));
+  return combined;
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "control-plane/problems/fleet_problem.h"
+
+namespace meridian::control {
+
+// The URLs of each site's origins, by the site's name.
+using OriginsBySite = std::unordered_map<std::string, std::vector<std::string>>;
+
+// Removes the problems that are symptoms of other problems, so that one cause is one problem. The cause takes
+// over the symptom's figures, and its severity if that is higher.
+class SymptomFolder {
+ public:
+  // A site's error rate is measured over the past minutes, so it stays high this long after its cause is
+  // gone.
+  static constexpr std::int64_t kErrorRateLagMs = 120'000;
+
+  // `origins` adds to a problem of an origin the failing sites that did not fit into the edges' reports.
+  void fold_symptoms(std::vector<FleetProblem>& problems, const OriginsBySite& origins, std::int64_t now_ms);
+
+ private:
+  std::map<std::string, std::int64_t> explained_ms_;  // when a cause of each site's errors was last open
+};
+
+// Returns the problems with similar ones combined: hosts or files that have the same cause, and any kind of
+// which there are more than kMaxProblemsOfKind. The first problem of a group stands for it.
+inline constexpr std::size_t kMaxProblemsOfKind = 8;
+std::vector<FleetProblem> combine_similar_problems(const std::vector<FleetProblem>& problems);
+
+}  // namespace meridian::control

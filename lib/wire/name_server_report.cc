@@ -1,0 +1,56 @@
+#include "lib/wire/name_server_report.h"
+
+#include <algorithm>
+
+#include "lib/wire/json_object_reader.h"
+#include "lib/wire/observed_problem.h"
+#include "lib/wire/text.h"
+
+namespace meridian::wire {
+
+std::string serialize(const NameServerReport& report) {
+  std::string text;
+  JsonWriter writer(text);
+  writer.begin_object().key("host").string(truncate_utf8(report.host, kMaxProblemNameBytes));
+  writer.key("listen").begin_array();
+  for (std::size_t i = 0; i < std::min(report.listen.size(), kMaxNameServerReportItems); ++i)
+    writer.string(truncate_utf8(report.listen[i], kMaxProblemNameBytes));
+  writer.end_array().key("old_geo_files").begin_array();
+  for (std::size_t i = 0; i < std::min(report.old_geo_files.size(), kMaxNameServerReportItems); ++i) {
+    const NameServerReport::OldGeoFile& old = report.old_geo_files[i];
+    writer.begin_object().key("file").string(truncate_utf8(old.file, kMaxProblemNameBytes));
+    writer.key("cause").string(truncate_utf8(old.cause, kMaxProblemCauseBytes)).end_object();
+  }
+  writer.end_array().end_object();
+  return text;
+}
+
+Result<NameServerReport> parse_name_server_report(std::string_view text) {
+  const Result<Json> json = Json::parse(text);
+  if (!json) return Failure(json.error());
+  JsonObjectReader fields(*json, "");
+  fields.allow_unknown();
+  NameServerReport report;
+  report.host = fields.read_string("host", 0, kMaxProblemNameBytes);
+  if (const Json* const listen = fields.read_array("listen", kMaxNameServerReportItems)) {
+    for (const Json& address : listen->items()) {
+      if (!address.is_kind(Json::Kind::kString) || address.text().size() > kMaxProblemNameBytes)
+        fields.report_invalid("listen", "must have IP addresses");
+      report.listen.push_back(address.text());
+    }
+  }
+  const Json* const files = fields.has_member("old_geo_files")
+                                ? fields.read_array("old_geo_files", kMaxNameServerReportItems)
+                                : nullptr;
+  for (std::size_t i = 0; files != nullptr && i < files->items().size(); ++i) {
+    JsonObjectReader file(files->items()[i], "old_geo_files[" + std::to_string(i) + "]");
+    file.allow_unknown();
+    report.old_geo_files.push_back({file.read_string("file", 0, kMaxProblemNameBytes),
+                                    file.read_string("cause", 0, kMaxProblemCauseBytes)});
+    if (const auto finished = file.finish_validation(); !finished) return Failure(finished.error());
+  }
+  if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
+  return report;
+}
+
+}  // namespace meridian::wire

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/result.h"
+
+namespace meridian::wire {
+
+// The heartbeat that a name server sends to every control node (`POST /v1/name-servers/report`):
+//
+//   {"host":"ns-fra","listen":["192.0.2.53"],"old_geo_files":[{"file":"/var/lib/city.mmdb","cause":"..."}]}
+struct NameServerReport {
+  struct OldGeoFile {
+    std::string file;
+    std::string cause;  // see ObservedProblem::cause
+    bool operator==(const OldGeoFile&) const = default;
+  };
+  std::string host;                 // the machine's host name
+  std::vector<std::string> listen;  // the IP addresses at which the server answers queries
+  std::vector<OldGeoFile> old_geo_files;
+  bool operator==(const NameServerReport&) const = default;
+};
+
+// Limit for each list of the report.
+inline constexpr std::size_t kMaxNameServerReportItems = 16;
+
+// Truncates values that exceed their limits, so that the result can always be parsed.
+std::string serialize(const NameServerReport& report);
+// Ignores unknown members, and rejects known members with invalid values.
+[[nodiscard]] Result<NameServerReport> parse_name_server_report(std::string_view text);
+
+}  // namespace meridian::wire
