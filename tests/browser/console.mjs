@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 
+import { consoleStateCases } from './console_states.mjs';
 import { patienceMs } from './processes.mjs';
 import { Visit } from './visit.mjs';
 
@@ -18,8 +19,8 @@ async function barriers(page, axe, options) {
   return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`);
 }
 
-// `tool`: the command line tool with the fleet's login. `modules`: the folder with the packages of npm.
-export async function consoleCases(cases, browser, tool, modules) {
+// `tool`: the command line tool with the fleet's login. `modules`: the folder with the packages of npm. `edgeUrl`: an edge of the fleet.
+export async function consoleCases(cases, browser, tool, modules, edgeUrl) {
   const axe = readFileSync(`${modules}/node_modules/axe-core/axe.min.js`, 'utf8');
   const link = (await run(tool, ['console'])).stdout.trim();
   const base = new URL(link).origin;
@@ -40,6 +41,8 @@ export async function consoleCases(cases, browser, tool, modules) {
   await cases.run('a purge is followed to the last edge', async () => {
     await open('purge');
     await page.getByRole('textbox', { name: 'URLs' }).fill('http://127.0.0.1/demo/cities.json');
+    // Like `meridian purge`, the form removes unless it is told to mark stale.
+    await sees('meridian purge --url http://127.0.0.1/demo/cities.json --wait');
     await page.getByRole('button', { name: 'Purge', exact: true }).click();
     await sees(/Applied on all 3 edges/);
   });
@@ -132,8 +135,22 @@ export async function consoleCases(cases, browser, tool, modules) {
   await cases.run('a site shows what it serves', async () => {
     // The edges tell of it every ten seconds, and a step of the history takes thirty.
     await open('site/app');
-    await sees(/Requests now/);
-    await sees(/First byte from the cache, 99 %/);
+    await page.getByRole('slider', { name: 'Bandwidth, by time' }).waitFor();
+    await sees('2xx', page.getByRole('figure', { name: 'Status codes' }));
+    await sees('99th percentile', page.getByRole('figure', { name: 'First byte from the cache' }));
+  });
+
+  await cases.run('a site shows its top URLs and live requests until they are paused', async () => {
+    // A new choice starts the streams again, if they have ended meanwhile.
+    await page.getByLabel('Status', { exact: false }).and(page.getByRole('combobox')).selectOption('4xx');
+    const tables = ['Top URLs', 'Live requests'].map((name) => page.getByRole('region', { name: `${name}, table` }).getByText('/no-such-page').first());
+    for (const deadline = Date.now() + patienceMs; !(await tables[0].isVisible()) || !(await tables[1].isVisible()); await page.waitForTimeout(200)) {
+      assert.ok(Date.now() < deadline, 'the request does not appear');
+      await visit.context.request.get(`${edgeUrl}/no-such-page`);
+    }
+    await page.getByRole('button', { name: 'Pause' }).click();
+    await page.getByRole('button', { name: 'Follow for 5 minutes' }).waitFor();
+    assert.equal(await tables[1].isVisible(), true);
   });
 
   await cases.run('every page is open to everybody, by day, by night and on a telephone', async () => {
@@ -152,7 +169,8 @@ export async function consoleCases(cases, browser, tool, modules) {
       await page.locator('h1').first().waitFor();
       assert.ok(await page.evaluate('document.documentElement.scrollWidth <= 360'), path);
     }
-    assert.deepEqual(visit.complaints, []);
+    // Leaving a site's page aborts its streams.
+    assert.deepEqual(visit.complaints.filter((each) => !/\/v1\/(top|requests)\?.*ERR_ABORTED/.test(each)), []);
   });
 
   await cases.run('a viewer changes nothing', async () => {
@@ -195,9 +213,9 @@ export async function consoleCases(cases, browser, tool, modules) {
 
     const first = { p50_ms: [12, null], p99_ms: [12, null] };
     const rates = Object.fromEntries(['requests', 'hits', 'client_errors', 'edge_errors', 'origin_errors'].map((of) => [`${of}_per_s`, [1, 0]]));
-    await page.route('**/v1/traffic/app', (route) => route.fulfill({ json: { step_ms: 30_000, ...rates, from_cache: first, from_origin: first } }));
+    await page.route('**/v1/traffic/app', (route) => route.fulfill({ json: { step_ms: 30_000, until_ms: Date.now(), ...rates, from_cache: first, from_origin: first } }));
     await open('site/app');
-    await sees('now no data, at most 12.0 ms');
+    await sees('median no data');
     await page.unroute('**/v1/traffic/app');
   });
 
@@ -242,20 +260,25 @@ export async function consoleCases(cases, browser, tool, modules) {
   });
 
   await cases.run('a page whose node is gone says how old it is', async () => {
+    await open('now');
+    await page.getByRole('heading', { name: 'Regions' }).waitFor();
     await page.context().setOffline(true);
     await sees(/does not answer/);
+    await page.getByText('All is well').waitFor({ state: 'hidden' });
     assert.match(await page.title(), /^■/);
     await page.context().setOffline(false);
     await page.getByText(/does not answer/).first().waitFor({ state: 'hidden' });
   });
   await visit.end();
+
+  await consoleStateCases(cases, browser, base, (checked, options) => barriers(checked, axe, options));
 }
 
 // After a region has died.
 export async function consoleOfLoss(cases, browser, tool, region) {
   const link = (await run(tool, ['console'])).stdout.trim();
   const visit = await Visit.begin(browser, new URL(link).origin, { ignoreHTTPSErrors: true });
-  const headline = visit.page.getByRole('heading', { level: 1 }).filter({ hasText: `${region} is dead since` });
+  const headline = visit.page.getByRole('heading', { level: 1 }).filter({ hasText: `A region is dead: ${region}, since` });
   await cases.run('the console says what is wrong, where and since when, also when it is loaded again', async () => {
     await visit.page.goto(link);
     await headline.waitFor({ timeout: patienceMs });

@@ -50,7 +50,7 @@ async function all(visit, quickstart) {
     assert.deepEqual(visit.complaints, []);
   });
 
-  await consoleCases(cases, page.context().browser(), printed(/the fleet +(\S+)/), modules);
+  await consoleCases(cases, page.context().browser(), printed(/the fleet +(\S+)/), modules, visit.base);
 
   await cases.run('the page shows where the clients of a dead region go', async () => {
     // Only a region that others have seen alive can die.

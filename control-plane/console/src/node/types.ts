@@ -33,42 +33,61 @@ export interface Troubled {
   heard_ms?: number;
 }
 
-export interface Finding {
-  kind:
-    | 'region-dead'
-    | 'region-ill'
-    | 'edges-gone'
-    | 'no-commands'
-    | 'region-errors'
-    | 'site-errors'
-    | 'edges-late'
-    | 'edge-busy'
-    | 'rollout-halted';
-  // The region, or the site.
-  subject: string;
-  edges?: number;
-  of?: number;
-  share?: number;
-  by?: 'origin' | 'edge';
+export type Severity = 'critical' | 'warning' | 'notice';
+
+// An entry of the catalogue of problems.
+export interface FleetProblem {
+  kind: string;
+  severity: Severity;
+  title: string;
+  // Empty if the problem affects several sites. `sites` and `edge_names` have the first names only.
+  site?: string;
+  sites?: string[];
+  site_count?: number;
+  // The affected host, origin, server or region.
+  subject?: string;
+  regions?: string[];
+  edge_names?: string[];
+  edge_count?: number;
+  cause?: string;
+  // Figures that change while the cause stays.
+  detail?: string;
+  next_step?: string;
   since_ms: number;
-  // It began earlier than that: before the node could see it.
+  // True if the problem began before `since_ms`, when the node could not observe it.
   before: boolean;
-  urgent: boolean;
-  runbook: string;
+  runbook?: string;
 }
 
-export interface Overview {
+export interface NameServer {
+  name: string;
+  address: string;
+  state: 'up' | 'dead' | 'unknown';
+  since_ms?: number;
+}
+
+export interface Assessment {
+  status: 'ok' | 'problems' | 'unknown';
+  // The reason for the status `unknown`.
+  why?: string;
+  checks?: { passed: number; failed: number; pending: number };
+  // The number of all problems; the lists have the most severe.
+  found: number;
+  name_servers?: NameServer[];
+}
+
+export interface Problems extends Assessment {
+  problems: FleetProblem[];
+}
+
+export interface Overview extends Assessment {
   now_ms: number;
   node: string;
   leader: string;
   seq: number;
   current: boolean;
   config: { version: number; stable: number; rolling_out?: number; halted?: boolean; why?: string };
-  // False for some seconds after the node's start, in which it finds nothing.
-  settled: boolean;
-  // How many findings there are; the list has the worst.
-  found: number;
-  findings: Finding[];
+  findings: FleetProblem[];
   regions: Region[];
   troubled: Troubled[];
 }
@@ -115,8 +134,53 @@ export interface FirstBytes {
 
 export interface SiteTraffic extends SiteRates<number[]> {
   step_ms: number;
+  until_ms: number;
+  sent_bytes_per_s?: number[];
+  // Responses a second, by status class and by the reason for a miss.
+  statuses?: Record<string, number[]>;
+  misses?: Record<string, number[]>;
   from_cache: FirstBytes;
   from_origin: FirstBytes;
+}
+
+export interface Certificate {
+  host: string;
+  state: 'valid' | 'failing' | 'ending' | 'missing';
+  ordering: boolean;
+  until_ms?: number;
+  renew_ms: number;
+  error?: string;
+}
+
+// The edges that a query for live requests went to.
+export interface AskedEdges {
+  asked: number;
+  answering: number;
+  silent: string[];
+  problems: Record<string, string>;
+}
+
+// A line of the access log.
+export interface LiveRequest {
+  time: string;
+  status: number;
+  // The number of requests that the line represents.
+  weight: number;
+  client?: string;
+  method?: string;
+  host?: string;
+  path?: string;
+  bytes?: number;
+  duration_ms?: number;
+  cache?: string;
+  miss?: string;
+  error?: string;
+  edge?: string;
+}
+
+export interface Top {
+  requests: number;
+  top: { key: string; count: number }[];
 }
 
 export interface Edge {

@@ -1,103 +1,88 @@
 // What is wrong, where, since when; and what has changed before.
 import { useState } from 'preact/hooks';
 
-import { nodeNow } from '../node/connection';
 import { useSites } from '../node/fleet';
 import { useLog, whyNoLog } from '../node/log';
 import { usePoll } from '../node/polls';
-import type { Finding, History, Overview, Region } from '../node/types';
-import { Command, signs, State, Time } from '../parts/basics';
+import { who } from '../node/session';
+import type { History, NameServer, Overview, Region } from '../node/types';
+import { signs, State, Time } from '../parts/basics';
 import { Chart } from '../parts/chart';
 import { EntryList } from '../parts/entry_list';
-import { Runbook } from '../parts/runbook';
+import { ProblemList, Since } from '../parts/problem_list';
+import { inline } from '../parts/runbook';
 import { Table } from '../parts/table';
 import { WorldMap } from '../parts/world_map';
 import { linkTo } from '../route';
-import { explain } from '../words/findings';
-import { severity } from '../words/moods';
+import { severity, type Mood } from '../words/moods';
 import { duration, hourMs, percent, plural, shortNumber } from '../words/numbers';
+import { asSentence, checkSummary, moodOfProblem, shortLocation } from '../words/problems';
 import { allEdges, allRequests, joinedEdges, moodOfRegion, stateOfRegion, whatUsersFeel } from '../words/regions';
+import { percentage, percentages, perSecond } from '../words/units';
 
-const mostFindings = 5;
-
-// "since 03:02:10"; or "since before 03:02:10", when the node could not see it begin.
-function Since({ finding }: { finding: Finding }) {
-  return (
-    <>
-      since {finding.before && 'before '}
-      <Time ms={finding.since_ms} />
-    </>
-  );
-}
-
-function allIsWell({ node, regions, settled }: Overview): string {
-  if (!settled) return `${node} has just started. The edges will report in a few seconds.`;
+function trafficSummary(regions: Region[]): string {
   const edges = allEdges(regions);
-  if (edges === 0) return 'No edge has joined yet: see docs/operate/control-plane.md, “Add edges”.';
-  const serving = `${plural(edges, 'edge')} in ${plural(regions.length, 'region')} answer ${shortNumber(allRequests(regions))} requests a second`;
-  return `${serving}; ${whatUsersFeel(regions)}.`;
+  if (edges === 0) return '';
+  const serving = `${plural(edges, 'edge')} in ${plural(regions.length, 'region')}`;
+  const requests = allRequests(regions);
+  return requests === 0 ? `${serving}, without requests at the moment.` : `${serving}, ${shortNumber(requests)} requests a second; ${whatUsersFeel(regions)}.`;
 }
 
-function Headline({ overview }: { overview: Overview }) {
-  const worst = overview.findings[0];
-  const mood = !worst ? (overview.settled ? 'good' : 'idle') : worst.urgent ? 'bad' : 'warn';
+// An overview that could not be refreshed is no evidence that all is well.
+function Headline({ overview, failure }: { overview: Overview; failure: string | undefined }) {
+  const { status, why, found, findings, regions } = overview;
+  const isWell = status === 'ok' && failure === undefined;
+  const worst = status === 'problems' ? findings[0] : undefined;
+  const mood = isWell ? 'good' : worst ? moodOfProblem(worst) : 'idle';
+  const location = worst && shortLocation(worst);
+  const more = worst && found > 1 ? `And ${plural(found - 1, 'more problem')}.` : '';
+  const details = failure === undefined ? [asSentence(why ?? ''), more, checkSummary(overview), trafficSummary(regions)] : [failure];
   return (
     <div class={`headline ${mood}`}>
-      {/* Only what has changed for good is read out. */}
+      {/* Screen readers announce the number of problems, and not each change of a rate. */}
       <p class="unseen" role="status">
-        {overview.found > 0 ? plural(overview.found, 'problem') : ''}
+        {found > 0 ? plural(found, 'problem') : ''}
       </p>
       <h1>
         <span aria-hidden="true">{signs[mood]}</span>{' '}
         {worst ? (
           <>
-            {explain(worst, overview).what} <Since finding={worst} />
+            {worst.title}
+            {location && `: ${location}`}, <Since problem={worst} />
           </>
-        ) : overview.settled ? (
+        ) : isWell ? (
           'All is well'
         ) : (
-          'Waiting for reports'
+          'Status unknown'
         )}
       </h1>
-      <p>
-        {worst
-          ? `${overview.found > 1 ? `And ${plural(overview.found - 1, 'more problem')}. ` : ''}Across all regions: ${whatUsersFeel(overview.regions)}.`
-          : allIsWell(overview)}
-      </p>
+      <p>{inline(details.filter(Boolean).join(' '))}</p>
     </div>
   );
 }
 
-function FindingItem({ finding, overview }: { finding: Finding; overview: Overview }) {
-  const { what, why, look, run } = explain(finding, overview);
-  return (
-    <li>
-      <strong>{what}</strong> <Since finding={finding} />
-      <small> ({finding.before ? 'more than ' : ''}{duration(nodeNow() - finding.since_ms)})</small>
-      <p>{why}</p>
-      <p class="buttons">
-        <a href={look} aria-label={`Details: ${what}`}>
-          Details
-        </a>
-        <Command line={run} />
-      </p>
-      <Runbook name={finding.runbook} />
-    </li>
-  );
-}
+const moodOfNameServer: Record<NameServer['state'], Mood> = { up: 'good', dead: 'bad', unknown: 'idle' };
 
-function Findings({ overview }: { overview: Overview }) {
-  const shown = overview.findings.slice(0, mostFindings);
-  if (shown.length === 0) return null;
+function NameServers({ servers }: { servers: NameServer[] }) {
   return (
-    <section aria-labelledby="findings">
-      <h2 id="findings">Problems, worst first</h2>
-      <ol class="findings">
-        {shown.map((finding) => (
-          <FindingItem key={`${finding.kind} ${finding.subject}`} finding={finding} overview={overview} />
-        ))}
-      </ol>
-      {overview.found > shown.length && <p class="note">{overview.found - shown.length} less severe problems are not shown.</p>}
+    <section aria-labelledby="name-servers">
+      <h2 id="name-servers">Name servers</h2>
+      {servers.length === 0 ? (
+        <p class="note">The fleet has no name servers.</p>
+      ) : (
+        <Table label="Name servers" columns={['Name server', 'State', 'Address', 'Since']}>
+          {servers.map(({ name, address, state, since_ms: sinceMs }) => (
+            <tr key={`${name} ${address}`}>
+              <th scope="row">{name || address}</th>
+              <td>
+                <State mood={moodOfNameServer[state]}>{state}</State>
+              </td>
+              <td>{address || '–'}</td>
+              <td>{sinceMs ? <Time ms={sinceMs} /> : '–'}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
     </section>
   );
 }
@@ -150,7 +135,7 @@ function LastHour({ regions }: { regions: Region[] }) {
   const stepMs = data?.step_ms ?? hourMs;
   const requests = data?.requests_per_s ?? [];
   const heardMs = requests.length * stepMs;
-  const hits = requests.map((each, i) => (each > 0 ? ((data?.hits_per_s[i] ?? 0) / each) * 100 : null));
+  const times = { stepMs, untilMs: data?.until_ms ?? 0 };
   return (
     <section aria-labelledby="hour">
       <h2 id="hour">The last hour</h2>
@@ -167,22 +152,38 @@ function LastHour({ regions }: { regions: Region[] }) {
         {data && heardMs < hourMs && ` This node has data for the last ${duration(heardMs)}. For older data, use Prometheus.`}
       </p>
       <div class="charts">
-        <Chart line={{ title: 'Requests', unit: 'a second', stepMs, values: requests, least: 1 }} />
-        <Chart line={{ title: 'Errors', unit: 'a second', stepMs, values: data?.errors_per_s ?? [], least: 1 }} />
-        <Chart line={{ title: 'Answered from the cache', unit: '%', stepMs, values: hits, least: 100 }} />
+        <Chart title="Requests" unit={perSecond} {...times} series={[{ name: 'requests', colour: 'blue', values: requests }]} />
+        <Chart title="Errors" unit={perSecond} {...times} series={[{ name: 'errors', colour: 'red', values: data?.errors_per_s ?? [] }]} />
+        <Chart title="Hit ratio" unit={percentage} {...times} series={[{ name: 'hits', colour: 'green', values: percentages(data?.hits_per_s ?? [], requests) }]} />
       </div>
     </section>
   );
 }
 
-export function Now({ overview }: { overview: Overview }) {
+export function Now({ overview, failure }: { overview: Overview; failure: string | undefined }) {
+  const ownSites = who.value?.sites ?? [];
   const changes = useLog(overview.seq).filter((entry) => entry.time_ms > overview.now_ms - hourMs);
   return (
     <>
-      <Headline overview={overview} />
-      <Findings overview={overview} />
-      <Regions regions={overview.regions} />
-      <LastHour regions={overview.regions} />
+      <Headline overview={overview} failure={failure} />
+      {overview.findings.length > 0 && (
+        <section aria-labelledby="problems">
+          <h2 id="problems">Problems, worst first</h2>
+          <ProblemList problems={overview.findings} found={overview.found} />
+        </section>
+      )}
+      {ownSites.length > 0 ? (
+        <p>
+          Your token is limited to {ownSites.map((site, i) => [i > 0 && ', ', <a href={linkTo('site', site)}>{site}</a>])}. Regions, name servers and the traffic of the fleet
+          are not shown.
+        </p>
+      ) : (
+        <>
+          <Regions regions={overview.regions} />
+          <LastHour regions={overview.regions} />
+          <NameServers servers={overview.name_servers ?? []} />
+        </>
+      )}
       <section aria-labelledby="changed">
         <h2 id="changed">Changes in the last hour</h2>
         <EntryList entries={changes.slice(0, 10)} none={whyNoLog.value ? `The log cannot be read: ${whyNoLog.value}` : 'Nothing.'} />

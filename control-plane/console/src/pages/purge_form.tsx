@@ -63,7 +63,7 @@ function labelsFor(allowed: string[] | null): Partial<Record<Scope, string>> {
 }
 
 export function PurgeForm({ sites, of, onPurged }: { sites: string[]; of: string; onPurged: (seq: number) => void }) {
-  const [wish, setWish] = useState<Wish>({ scope: 'url', lines: [], site: of || (ownSites()?.[0] ?? ''), soft: true });
+  const [wish, setWish] = useState<Wish>({ scope: 'url', lines: [], site: of || (ownSites()?.[0] ?? ''), soft: false });
   const [text, setText] = useState('');
   const [problem, setProblem] = useState('');
   const [deed, setDeed] = useState<Deed | null>(null);
@@ -115,7 +115,7 @@ export function PurgeForm({ sites, of, onPurged }: { sites: string[]; of: string
         {scopes[scope].hint}
       </p>
       {scope !== 'all' && <SiteField label={scope === 'site' ? 'Site' : 'Limit to this site (optional)'} site={site} known={sites} onSite={(name) => change({ site: name })} />}
-      <Choices legend="Mode" labels={{ soft: 'Mark stale', hard: 'Remove' }} chosen={soft ? 'soft' : 'hard'} onChoose={(how) => change({ soft: how === 'soft' })} />
+      <Choices legend="Mode" labels={{ hard: 'Remove', soft: 'Mark stale' }} chosen={soft ? 'soft' : 'hard'} onChoose={(how) => change({ soft: how === 'soft' })} />
       {!mistake && (
         <>
           <p>{meaningOf(wish)}</p>

@@ -1,53 +1,80 @@
-// One site: what it serves, whose fault its errors are, and what was purged of it.
+// One site: its problems, traffic, origins, certificates and purges.
 import { useSites } from '../node/fleet';
 import { useLog } from '../node/log';
-import { usePoll } from '../node/polls';
-import type { Overview, SiteTraffic } from '../node/types';
-import { Command } from '../parts/basics';
-import { Chart, type Line } from '../parts/chart';
+import { usePoll, type Picture } from '../node/polls';
+import { may } from '../node/session';
+import type { FleetProblem, Overview, Problems, Site, SiteTraffic } from '../node/types';
+import { State } from '../parts/basics';
 import { EntryList } from '../parts/entry_list';
+import { ProblemList } from '../parts/problem_list';
+import { inline } from '../parts/runbook';
+import { Table } from '../parts/table';
 import { linkTo } from '../route';
-import { command, duration, hourMs } from '../words/numbers';
+import { some } from '../words/numbers';
+import { originHealth } from '../words/origin_health';
+import { asSentence, checkSummary } from '../words/problems';
+import { SiteCertificates } from './site_certificates';
+import { SiteLive } from './site_live';
+import { SiteCharts } from './site_traffic';
 
-function linesOf(traffic: SiteTraffic): Line[] {
-  const { step_ms: stepMs, requests_per_s: requests, hits_per_s: hits, from_cache: cache, from_origin: origin } = traffic;
-  const rate = (title: string, values: number[]): Line => ({ title, unit: 'a second', stepMs, values, least: 1 });
-  const time = (title: string, values: (number | null)[]): Line => ({ title, unit: 'ms', stepMs, values, least: 25 });
-  return [
-    rate('Requests', requests),
-    { title: 'Answered from the cache', unit: '%', stepMs, values: requests.map((each, i) => (each > 0 ? ((hits[i] ?? 0) / each) * 100 : null)), least: 100 },
-    rate('Origin errors', traffic.origin_errors_per_s),
-    rate('Edge errors', traffic.edge_errors_per_s),
-    rate('Client errors, such as 404', traffic.client_errors_per_s),
-    time('First byte from the cache, 50 %', cache.p50_ms),
-    time('First byte from the cache, 99 %', cache.p99_ms),
-    time('First byte from origins, 50 %', origin.p50_ms),
-    time('First byte from origins, 99 %', origin.p99_ms),
-  ];
-}
-
-function Numbers({ name }: { name: string }) {
-  const { data, problem } = usePoll<SiteTraffic>(`/v1/traffic/${encodeURIComponent(name)}`, 10_000);
-  const heardMs = data ? data.requests_per_s.length * data.step_ms : 0;
-  const isQuiet = data !== undefined && data.requests_per_s.every((rate) => rate === 0);
+function SiteProblems({ assessment: { data, problem } }: { assessment: Picture<Problems> }) {
+  const isWell = data?.status === 'ok' && problem === undefined;
+  const isUnknown = problem !== undefined || data?.status === 'unknown';
   return (
-    <section aria-labelledby="hour">
-      <h2 id="hour">The last hour</h2>
-      {!data && <p>{problem ?? 'Loading …'}</p>}
-      {data && heardMs < hourMs && <p class="note">This node has data for the last {duration(heardMs)}. For older data, use Prometheus.</p>}
-      {isQuiet && heardMs > 0 && (
+    <section aria-labelledby="problems">
+      <h2 id="problems">Problems</h2>
+      {!data && !problem && <p>Loading …</p>}
+      {isWell && (
         <p>
-          No edge has reported a request for this site. If the site has traffic, the edges count it together with other sites. To count it separately, set <code>own_metrics: true</code>.
+          <State mood="good">All is well.</State> {checkSummary(data)}
         </p>
       )}
-      {data && !isQuiet && (
-        <div class="charts">
-          {linesOf(data).map((line) => (
-            <Chart key={line.title} line={line} />
+      {isUnknown && (
+        <p>
+          <State mood="idle">Status unknown.</State> {inline(asSentence(problem ?? data?.why ?? ''))}
+        </p>
+      )}
+      {data && data.problems.length > 0 && <ProblemList problems={data.problems} found={data.found} />}
+    </section>
+  );
+}
+
+function Origins({ origins, problems, traffic }: { origins: string[]; problems: FleetProblem[]; traffic: SiteTraffic | undefined }) {
+  return (
+    <section aria-labelledby="origins">
+      <h2 id="origins">Origins</h2>
+      {origins.length === 0 ? (
+        <p class="note">The site has no origins.</p>
+      ) : (
+        <Table label="Origins" columns={['Origin', 'State', 'Evidence']}>
+          {originHealth(origins, problems, traffic).map(({ name, mood, state, evidence }) => (
+            <tr key={name}>
+              <th scope="row">{name}</th>
+              <td>
+                <State mood={mood}>{state}</State>
+              </td>
+              <td class="prose">{inline(evidence)}</td>
+            </tr>
           ))}
-        </div>
+        </Table>
       )}
     </section>
+  );
+}
+
+function SiteDetails({ site }: { site: Site }) {
+  const assessment = usePoll<Problems>(`/v1/problems?site=${encodeURIComponent(site.name)}`, 5000);
+  const traffic = usePoll<SiteTraffic>(`/v1/traffic/${encodeURIComponent(site.name)}`, 10_000);
+  // The API also lists problems of the whole fleet that affect this site.
+  const own = assessment.data?.problems.filter((problem) => problem.site === site.name) ?? [];
+  return (
+    <>
+      <SiteProblems assessment={assessment} />
+      <SiteCharts traffic={traffic} />
+      <Origins origins={site.origins} problems={own} traffic={traffic.problem === undefined ? traffic.data : undefined} />
+      <SiteCertificates hosts={site.hosts} problems={own} />
+      <SiteLive site={site.name} />
+    </>
   );
 }
 
@@ -65,19 +92,15 @@ export function OneSite({ name, overview }: { name: string; overview: Overview }
         <a href={linkTo('site')}>All sites</a>
       </p>
       <h1>{site.name}</h1>
-      <dl class="facts">
-        <dt>Hosts</dt>
-        <dd>{site.hosts.join(', ')}</dd>
-        <dt>Origins</dt>
-        <dd>{site.origins.join(', ')}</dd>
-      </dl>
       <p class="buttons">
-        <a class="button" href={linkTo('purge', null, new URLSearchParams({ site: name }))}>
-          Purge from this site
-        </a>
-        <Command line={command('logs', '--site', name)} />
+        <span class="what">Hosts: {some(site.hosts, 20)}</span>
+        {may('purger') && (
+          <a class="button" href={linkTo('purge', null, new URLSearchParams({ site: name }))}>
+            Purge from this site
+          </a>
+        )}
       </p>
-      <Numbers name={name} />
+      <SiteDetails site={site} />
       <h2>Purges of this site</h2>
       <EntryList entries={purges} none="None among the newest entries of the log." />
     </>

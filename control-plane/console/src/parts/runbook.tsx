@@ -6,7 +6,7 @@ import { ask, sentenceOf } from '../node/ask';
 import { Problem } from './basics';
 
 // The little of Markdown that the runbooks use. Links lead to other pages of the manual, which is not here: their text stays.
-function inline(text: string): ComponentChildren {
+export function inline(text: string): ComponentChildren {
   return text.split(/(`[^`]+`|\*\*[^*]+\*\*|\[[^\]]+\]\([^)]+\))/).map((part) => {
     if (part.startsWith('`')) return <code>{part.slice(1, -1)}</code>;
     if (part.startsWith('**')) return <strong>{part.slice(2, -2)}</strong>;

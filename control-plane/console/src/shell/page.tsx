@@ -11,11 +11,12 @@ import { route } from '../route';
 
 // A list begins anew when something else is to be found in it, and a page with another name. Not when a filter is chosen: that
 // would take the focus away, and what was typed.
-export function Page({ overview }: { overview: Overview }) {
+// `failure` is the reason why `overview` could not be refreshed.
+export function Page({ overview, failure }: { overview: Overview; failure: string | undefined }) {
   const { page, name, query } = route.value;
   switch (page) {
     case 'now':
-      return <Now overview={overview} />;
+      return <Now overview={overview} failure={failure} />;
     case 'site':
       return name === null ? <SiteList key={query.get('find')} query={query} /> : <OneSite key={name} name={name} overview={overview} />;
     case 'purge':

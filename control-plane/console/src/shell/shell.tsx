@@ -39,7 +39,7 @@ function Navigation({ page }: { page: PageName }) {
 export function Shell({ me }: { me: Who }) {
   const { data: overview, problem } = usePoll<Overview>('/v1/overview');
   const { page } = route.value;
-  const isUrgent = overview?.findings[0]?.urgent === true || silentSinceMs.value !== null;
+  const isUrgent = overview?.findings[0]?.severity === 'critical' || silentSinceMs.value !== null;
   useEffect(() => {
     if (overview) noteClock(overview.now_ms);
   }, [overview]);
@@ -57,7 +57,7 @@ export function Shell({ me }: { me: Who }) {
       </header>
       <NodeIsGone node={me.node} nodes={me.nodes} />
       <main id="main" tabIndex={-1}>
-        {overview ? <Page overview={overview} /> : problem ? <Problem>{problem}</Problem> : <p>Loading from {me.node} …</p>}
+        {overview ? <Page overview={overview} failure={problem} /> : problem ? <Problem>{problem}</Problem> : <p>Loading from {me.node} …</p>}
       </main>
       <footer>
         <Age node={me.node} />

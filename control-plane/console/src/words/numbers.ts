@@ -27,6 +27,9 @@ export function duration(ms: number): string {
 
 const pad = (value: number): string => String(value).padStart(2, '0');
 
+// "03:02", in local time.
+export const localMinute = (ms: number): string => `${pad(new Date(ms).getHours())}:${pad(new Date(ms).getMinutes())}`;
+
 // "03:02:10", with the day when it is another one.
 export function localTime(ms: number, now = Date.now()): string {
   const at = new Date(ms);
