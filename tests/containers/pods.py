@@ -131,7 +131,7 @@ class Cluster:
 
 
 class Kubectl:
-    """A `kubectl` for the commands of docs/operate/kubernetes.md: `exec`, `create secret` and `get service` act on the cluster of the test.
+    """A `kubectl` for the commands of docs/operate/kustomize.md: `exec`, `create secret` and `get service` act on the cluster of the test.
     `apply` and `rollout status` are the test's own business."""
 
     def __init__(self, cluster: Cluster, folder: pathlib.Path):

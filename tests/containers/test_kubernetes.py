@@ -1,5 +1,5 @@
 """deploy/kubernetes: valid by the types of Kubernetes, whole in itself, and a fleet that runs when one types what
-docs/operate/kubernetes.md says."""
+docs/operate/kustomize.md says."""
 
 import re
 import signal
@@ -13,7 +13,7 @@ from images import images
 from pods import Cluster, Kubectl, of_kind, render
 from typed import complaints
 
-PAGE = (ROOT / "docs/operate/kubernetes.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/operate/kustomize.md").read_text(encoding="utf-8")
 ORIGIN = "10.96.3.1"
 MIB = 2**20
 UNITS = {"Ki": 2**10, "Mi": MIB, "Gi": 2**30, "KiB": 2**10, "MiB": MIB, "GiB": 2**30}

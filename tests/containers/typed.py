@@ -11,7 +11,8 @@ OPTIONS = ("--strict", "--skipLibCheck", "--module", "node16", "--moduleResoluti
 
 
 def module_of(each: dict) -> str:
-    library = "@kubernetes-models/prometheus-operator" if "coreos.com" in each["apiVersion"] else "kubernetes-models"
+    libraries = {"monitoring.coreos.com/v1": "@kubernetes-models/prometheus-operator", "cert-manager.io/v1": "@kubernetes-models/cert-manager"}
+    library = libraries.get(each["apiVersion"], "kubernetes-models")
     return f"{library}/{each['apiVersion']}/{each['kind']}"
 
 

@@ -28,7 +28,8 @@ def place(page, line):
     return f"{page.relative_to(ROOT)}:{line}"
 
 
-CONFIGURATIONS = [pytest.param(page, text, id=place(page, line)) for page, line, text in blocks({"yaml"})]
+# tests/containers renders the values of the Helm chart.
+CONFIGURATIONS = [pytest.param(page, text, id=place(page, line)) for page, line, text in blocks({"yaml"}) if not text.startswith("# values.yaml")]
 
 
 def program_of(page, text):

@@ -1,6 +1,6 @@
 # The control plane: three nodes, which keep their log in etcd.
 #   kubectl apply -k deploy/kubernetes/control
-# docs/operate/kubernetes.md says what comes next.
+# docs/operate/kustomize.md says what comes next.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: meridian

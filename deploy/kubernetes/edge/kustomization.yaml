@@ -1,4 +1,4 @@
-# The edges of region eu. docs/operate/kubernetes.md says how to add another one.
+# The edges of region eu. docs/operate/kustomize.md says how to add another one.
 #   kubectl apply -k deploy/kubernetes/edge
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

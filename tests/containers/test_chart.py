@@ -1,0 +1,159 @@
+"""The Helm chart: its rendering, and its objects at a real kube-apiserver under the policy `restricted`."""
+
+import copy
+import json
+import subprocess
+
+import pytest
+import yaml
+
+import pods
+from api_server import ApiServer
+from chart import CHART, RELEASE, documented_values, only, pod_template, render, run_template, tool, value_options
+from conftest import ROOT
+from typed import complaints
+
+FLEET = {"regions": [{"name": "default"}], "sites": [{"name": "app", "hosts": ["*"], "origins": [{"url": "http://app.shop.svc:3000"}]}]}
+POD = {"annotations": {"a": "b"}, "labels": {"team": "cdn"}, "nodeSelector": {"pool": "cdn"}, "tolerations": [{"key": "cdn", "operator": "Exists"}],
+       "env": [{"name": "A", "value": "b"}], "volumes": [{"name": "geo", "emptyDir": {}}], "volumeMounts": [{"name": "geo", "mountPath": "/geo"}]}
+EVERYTHING = {
+    "image": {"pullSecrets": [{"name": "registry"}]},
+    "fleet": {"config": FLEET, "files": {"shop.yaml": "name: shop\n"}, "schedule": "*/10 * * * *"},
+    "control": {"replicas": 3, "config": {"etcd": {"endpoints": ["http://etcd:2379"]}, "log_window": 2_000_000}, "pod": POD,
+                "service": {"type": "LoadBalancer", "loadBalancerSourceRanges": ["192.0.2.0/24"]}, "tls": {"ipAddresses": ["192.0.2.1"]}},
+    "edge": {"autoscaling": {"enabled": True}, "cache": {"ramMiB": 2048, "ssdGiB": 18}, "labels": {"canary": "yes"}, "pod": POD,
+             "https": {"secrets": ["blog-tls"], "certificates": [{"name": "shop", "dnsNames": ["shop.example.test"], "issuerRef": {"name": "ca"}}]}},
+    "dns": {"enabled": True, "pod": POD},
+    "monitoring": {kind: {"enabled": True, "labels": {"release": "prometheus"}} for kind in ("serviceMonitors", "rules", "dashboards")},
+}
+VARIANTS = {
+    "defaults": [],
+    "everything": [EVERYTHING],
+    "other-volumes": [EVERYTHING, {"edge": {"persistence": {"enabled": True, "storageClassName": "ssd"}}, "dns": {"persistence": {"enabled": False}}}],
+    "plain-http": [{"fleet": {"existingConfigMap": "sites"}, "edge": {"https": {"enabled": False}, "service": {"type": "ClusterIP"}},
+                    "podSecurityContext": {"runAsUser": None, "runAsGroup": None, "fsGroup": None}}],
+    **{f"documented-{number}": [values] for number, values in enumerate(documented_values())},
+}
+
+
+def test_the_chart_passes_lint(tmp_path):
+    ran = subprocess.run([tool("helm"), "lint", "--strict", CHART, *value_options(tmp_path, EVERYTHING)], capture_output=True, text=True)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+
+
+def test_two_renderings_are_equal(tmp_path):
+    assert render(tmp_path, EVERYTHING) == render(tmp_path, EVERYTHING)
+
+
+def test_a_changed_site_replaces_the_job_and_restarts_no_pod(tmp_path):
+    before = render(tmp_path, EVERYTHING)
+    after = render(tmp_path, EVERYTHING, {"fleet": {"files": {"shop.yaml": "name: store\n"}}})
+    assert {kind for (kind, name), each in after.items() if before.get((kind, name)) != each} == {"ConfigMap", "Job"}
+    assert only(before, "Job")["metadata"]["name"] != only(after, "Job")["metadata"]["name"]
+
+
+def test_sizes_and_times_follow_the_cache_and_the_drain(tmp_path):
+    objects = render(tmp_path, *VARIANTS["other-volumes"])
+    edges = objects["StatefulSet", f"{RELEASE}-edge"]["spec"]
+    assert "replicas" not in edges, "GitOps would undo each step of the autoscaler"
+    assert edges["template"]["spec"]["containers"][0]["resources"] == {"requests": {"cpu": "1", "memory": "3072Mi"}, "limits": {"memory": "3072Mi"}}
+    assert edges["volumeClaimTemplates"][1]["spec"]["resources"]["requests"]["storage"] == "20Gi"
+    assert edges["template"]["spec"]["terminationGracePeriodSeconds"] == 15 + 45 + 10
+    assert "log_window: 2000000\n" in objects["ConfigMap", f"{RELEASE}-control"]["data"]["control.yaml"]
+
+
+@pytest.mark.parametrize("values, message", [
+    ({"image": {"repository": ""}}, "image.repository is required"),
+    ({"edge": {"replica": 3}}, "replica"),
+    ({"edge": {"ports": {"http": 70000}}}, "http"),
+    ({"control": {"replicas": 3}}, "needs control.config.etcd"),
+    ({"control": {"enabled": False}}, "control.servers is required"),
+    ({"control": {"enabled": False, "servers": ["https://control.test:7400"]}}, "control.tls.existingSecret must name"),
+    ({"fleet": {"config": FLEET, "existingConfigMap": "sites"}}, "set only one"),
+    ({"edge": {"autoscaling": {"enabled": True, "minReplicas": 11}}}, "above maxReplicas"),
+])
+def test_wrong_values_are_refused_by_name(tmp_path, values, message):
+    ran = run_template(tmp_path, values)
+    assert ran.returncode != 0 and message in ran.stderr, ran.stderr
+
+
+def test_monitoring_has_all_dashboards_and_rules(tmp_path):
+    objects = render(tmp_path, EVERYTHING).values()
+    boards = {name: json.loads(text) for each in objects if "grafana_dashboard" in each["metadata"]["labels"] for name, text in each["data"].items()}
+    assert boards == {file.name: json.loads(file.read_text()) for file in (ROOT / "deploy/grafana/dashboards").iterdir()}
+    files = sorted(file for file in (ROOT / "deploy/prometheus").glob("*.yaml") if file.name != "prometheus.yaml")
+    assert [each["spec"] for each in objects if each["kind"] == "PrometheusRule"] == [yaml.safe_load(file.read_text()) for file in files]
+    for monitor in (each for each in objects if each["kind"] == "ServiceMonitor"):
+        wanted = monitor["spec"]["selector"]["matchLabels"]
+        service, = (each for each in objects if each["kind"] == "Service" and wanted.items() <= each["metadata"]["labels"].items())
+        assert monitor["spec"]["endpoints"][0]["port"] == service["spec"]["ports"][0]["name"]
+
+
+def test_custom_resources_match_the_types_of_their_operators(tmp_path):
+    custom = [each for each in render(tmp_path, EVERYTHING).values() if each["apiVersion"] in ("cert-manager.io/v1", "monitoring.coreos.com/v1")]
+    assert complaints(chart=custom) == {"chart": []}
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    started = ApiServer(tmp_path_factory.mktemp("api-server"))
+    try:
+        started.prepare()
+        yield started
+    finally:
+        started.close()
+
+
+def pods_of(objects):
+    """Returns one Pod of each workload, as its controller would create it. Pod Security is enforced only on Pods."""
+    made = []
+    for workload in objects:
+        if template := copy.deepcopy(pod_template(workload)):
+            for claim in workload["spec"].get("volumeClaimTemplates", []):
+                template["spec"].setdefault("volumes", []).append({"name": claim["metadata"]["name"], "persistentVolumeClaim": {"claimName": "claim"}})
+            template["metadata"]["name"] = f"{workload['metadata']['name']}-{workload['kind'].lower()}"
+            made.append({"apiVersion": "v1", "kind": "Pod", **template})
+    return made
+
+
+def try_to_apply(server, objects):
+    return server.kubectl("apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "--filename=-", objects=objects)
+
+
+@pytest.mark.parametrize("variant", VARIANTS)
+def test_the_server_admits_all_objects_and_their_pods(server, tmp_path, variant):
+    objects = list(render(tmp_path, *VARIANTS[variant]).values())
+    ran = try_to_apply(server, objects + pods_of(objects))
+    assert ran.returncode == 0, ran.stderr
+
+
+def test_the_server_admits_the_manifests_for_kustomize(server):
+    objects = [each for folder in ("control", "edge", "monitoring") for each in pods.render(folder) if each["kind"] != "Namespace"]
+    ran = try_to_apply(server, objects + pods_of(objects))
+    assert ran.returncode == 0, ran.stderr
+
+
+def test_the_server_refuses_a_root_pod_and_a_config_map_too_large_for_apply(server, tmp_path):
+    """Shows that the tests above can fail."""
+    as_root = pods_of(render(tmp_path, {"podSecurityContext": {"runAsNonRoot": False, "runAsUser": 0}}).values())
+    assert "violates PodSecurity" in try_to_apply(server, as_root).stderr
+    large = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "large"}, "data": {"a": "a" * 2**18}}
+    assert "Too long" in try_to_apply(server, [large]).stderr
+
+
+def test_helm_installs_upgrades_and_rolls_back(server, tmp_path):
+    def helm(*arguments):
+        ran = server.helm(*arguments)
+        assert ran.returncode == 0, ran.stderr
+        return ran.stdout
+
+    def jobs():
+        return server.kubectl("get", "jobs", "--output=name").stdout.split()
+
+    assert "meridian status" in helm("install", RELEASE, CHART, *value_options(tmp_path, EVERYTHING))
+    first, = jobs()
+    helm("upgrade", RELEASE, CHART, *value_options(tmp_path, EVERYTHING, {"image": {"tag": "2"}, "edge": {"workers": 4}}))
+    second, = jobs()
+    helm("rollback", RELEASE, "1")
+    assert jobs() == [first] != [second]
+    helm("uninstall", RELEASE)
