@@ -9,7 +9,7 @@ import type { Entry } from './types';
 // What people and the control plane have changed. Left out: what is written all the time.
 const shownKinds = [
   'purge', 'dead-letter', 'config', 'rollout', 'edge', 'edge-added', 'edge-token', 'token', 'token-revoked',
-  'leader', 'era', 'verdict', 'region-drain', 'authority',
+  'leader', 'era', 'verdict', 'region-drain', 'authority', 'join-token', 'join-token-revoked', 'secret', 'secret-removed',
 ];
 
 const mostKept = 1000;

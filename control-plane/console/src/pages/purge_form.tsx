@@ -28,7 +28,7 @@ function Choices<Value extends string>({ legend, labels, chosen, onChoose }: Cho
 }
 
 // The sites that the token may purge; null: any.
-const ownSites = (): string[] | null => (who.value?.role === 'purger' && who.value.sites.length > 0 ? who.value.sites : null);
+const ownSites = (): string[] | null => (who.value?.sites.length ? who.value.sites : null);
 
 function SiteField({ label, site, known, onSite }: { label: string; site: string; known: string[]; onSite: (site: string) => void }) {
   const allowed = ownSites();

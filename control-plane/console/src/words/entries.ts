@@ -46,8 +46,9 @@ export function sentence({ kind, payload, node }: Entry): string {
       return `roll-out of ${text(payload['version'])}: ${steps[step] ?? step}${why ? `, ${why}` : ''}`;
     }
     case 'edge':
+      if (payload['left'] === true) return `edge ${name} left the fleet`;
       if (payload['removed'] === true) return `edge ${name} removed`;
-      if (payload['join'] === true) return `edge ${name} joined`;
+      if (payload['join'] === true || 'admitted' in payload) return `edge ${name} joined`;
       if (payload['revoked'] === true) return `certificates of edge ${name} revoked`;
       return `edge ${name} changed${payload['draining'] === true ? ': draining' : ''}`;
     case 'edge-added':
@@ -58,6 +59,14 @@ export function sentence({ kind, payload, node }: Entry): string {
       return `token ${name} created, ${text(payload['role'])}`;
     case 'token-revoked':
       return `token ${text(payload['id'])} revoked`;
+    case 'join-token':
+      return `reusable join token ${name} created`;
+    case 'join-token-revoked':
+      return `reusable join token ${name || text(payload['id'])} revoked`;
+    case 'secret':
+      return `secret ${name} set`;
+    case 'secret-removed':
+      return `secret ${name} removed`;
     case 'leader':
       return `${node} leads the control plane`;
     case 'era':
