@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "config/check_parts.h"
+#include "config/outside_check_plan.h"
 #include "config/values.h"
 #include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
@@ -197,6 +198,7 @@ void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) 
     }
     check_site(config, site, path, files, 0, problems);
     check_rate_limits(site, path, problems);
+    validate_site_outside_check(site, path, problems);
     // Check the rules only if there are no errors so far. Otherwise each error of the site would be repeated
     // for every rule.
     if (problems.empty()) check_rules(config, site, path, files, problems);
@@ -247,6 +249,9 @@ void apply_defaults_and_validate(EdgeConfig& config, Diagnostics& problems) {
   if (!config.has_fleet_sites) config.edges = count_edges(config);
   if (config.sites.empty() && !has_control_plane(config) && !problems.has_error_at("sites"))
     problems.add_invalid_value("sites", "nothing", "a list of 1 to 10000 mappings");
+  if (!config.has_fleet_sites)
+    warn_of_unused_outside_checks(config.sites, "only the sites of a fleet configuration are checked",
+                                  problems);
   check_listeners(config, problems);
   check_sites(config, FileLocation::kThisMachine, problems);
   check_access_log(config.access_log, problems);

@@ -103,6 +103,11 @@ void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnos
   }
   if (rule.settings->overrides_key("own_metrics"))
     problems.add_error(path + ".own_metrics", "cannot be set by a rule, but only for the whole site");
+  for (const std::string& key : rule.settings->keys) {
+    if (key.starts_with("outside_check."))
+      problems.add_error(std::string(path).append(".").append(key),
+                         "cannot be set by a rule, but only for the whole site");
+  }
   if (rule.settings->overrides_key("region_redirect.host"))
     problems.add_error(path + ".region_redirect.host",
                        "cannot be set by a rule, because it is a host of the site");

@@ -119,6 +119,14 @@ struct UpstreamConfig {
 struct HealthCheckConfig {
 #include "config/params/health_check.def"
 };
+struct SiteOutsideCheckConfig {
+#include "config/params/site_outside_check.def"
+};
+struct OutsideChecksConfig {
+#include "config/params/outside_checks.def"
+  bool operator==(const OutsideChecksConfig&) const = default;
+};
+struct OutsideCheckPlan;  // defined in config/outside_check_plan.h
 struct CookiePolicyConfig {
 #include "config/params/cookie_policy.def"
 };
@@ -237,6 +245,8 @@ struct EdgeConfig {
   std::map<std::string, std::vector<std::string>> region_host_names;
   // The sites covered by health checks (config/probed_sites.h); nullptr without `health`.
   std::shared_ptr<const std::vector<health::SiteProbeSettings>> probed_sites;
+  // The hosts and name servers to check from outside; nullptr without a fleet, or if the checks are off.
+  std::shared_ptr<const OutsideCheckPlan> outside_check_plan;
   // The total number of edges, including this one. Counts the fleet's members, or without a fleet the edges
   // in `peers` and `regions`.
   std::size_t edges = 1;

@@ -150,6 +150,7 @@ std::vector<FleetConfigChange> diff_fleet_configs(const FleetConfig& before, con
     changes.push_back({"certificates", "", ChangeKind::kChanged, std::move(certificates)});
   compare_block("peers", before.peers, after.peers, changes);
   compare_optional_block("health", before.health, after.health, changes);
+  compare_block("outside_checks", before.outside_checks, after.outside_checks, changes);
   compare_optional_block("acme", before.acme, after.acme, changes);
   compare_block("rollout", before.rollout, after.rollout, changes);
   compare_optional_block("steering", before.steering, after.steering, changes);

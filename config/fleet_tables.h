@@ -25,6 +25,10 @@ void visit(Visitor& visitor, HealthConfig& to) {
 #include "config/params/health.def"
 }
 template <class Visitor>
+void visit(Visitor& visitor, OutsideChecksConfig& to) {
+#include "config/params/outside_checks.def"
+}
+template <class Visitor>
 void visit(Visitor& visitor, NameServerConfig& to) {
 #include "config/params/name_server.def"
 }

@@ -8,6 +8,7 @@
 #include "config/fleet_document.h"
 #include "config/fleet_tables.h"
 #include "config/origin_addresses.h"
+#include "config/outside_check_plan.h"
 #include "config/probed_sites.h"
 #include "config/site_overrides.h"
 #include "config/warnings.h"
@@ -154,6 +155,9 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
                                  quote_for_error_message(region), "the name of a region in `regions`");
   }
   check_paths(config, problems);
+  check_path(config.outside_checks.ca_file, "outside_checks.ca", problems);
+  if (!config.outside_checks.enabled)
+    warn_of_unused_outside_checks(config.sites, "`outside_checks.enabled` is off", problems);
   check_stages(config, problems);
   check_stand_ins(config, problems);
   warn_of_missing_health(config, problems);
@@ -291,6 +295,7 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   local.region_addresses = probed_region_addresses(fleet);
   local.region_host_names = region_host_names(fleet);
   local.probed_sites = fleet.health ? build_probed_sites(fleet) : nullptr;
+  local.outside_check_plan = build_outside_check_plan(fleet);
   local.stands_in_for.clear();
   local.fleet_regions.clear();
   PeersConfig peers = local.peers.value_or(PeersConfig());

@@ -19,6 +19,8 @@ std::string probed_host(const SiteConfig& site) {
   return below_wildcard;
 }
 
+}  // namespace
+
 std::vector<std::string> serving_regions(const SiteConfig& site, const FleetConfig& fleet) {
   std::vector<std::string> names;
   if (!site.serve_from) return names;
@@ -31,8 +33,6 @@ std::vector<std::string> serving_regions(const SiteConfig& site, const FleetConf
   }
   return names;
 }
-
-}  // namespace
 
 std::uint64_t site_host_hash(const HostPattern& host) {
   return hash_bytes(host.name, static_cast<std::uint64_t>(host.kind));

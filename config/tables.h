@@ -120,6 +120,10 @@ void visit(Visitor& visitor, HealthCheckConfig& to) {
 #include "config/params/health_check.def"
 }
 template <class Visitor>
+void visit(Visitor& visitor, SiteOutsideCheckConfig& to) {
+#include "config/params/site_outside_check.def"
+}
+template <class Visitor>
 void visit(Visitor& visitor, CookiePolicyConfig& to) {
 #include "config/params/cookie_policy.def"
 }

@@ -23,8 +23,9 @@ meridian_module(meridian_stats UNIT lib_hot DIR stats
   LINK meridian_base meridian_wire prometheus-cpp::core)
 meridian_module(meridian_health UNIT lib_cold DIR health LINK meridian_wire)
 meridian_module(meridian_net UNIT lib_hot DIR net
-  COLD acme_keys certificate_info certificate_request certificate_summary certificates client_ca_store dns_channel dns_client
-    certificate_file_watcher hosts_file listen_socket tls_record_splitter resolv_conf revocation_lists service_records srv_resolver x509
+  COLD acme_keys certificate_info certificate_inspector certificate_request certificate_summary certificates client_ca_store
+    certificate_file_watcher dns_channel dns_client hosts_file listen_socket
+    tls_record_splitter resolv_conf revocation_lists service_records srv_resolver x509
   LINK meridian_base PkgConfig::LIBEVENT PkgConfig::CARES OpenSSL::SSL)
 meridian_module(meridian_dns UNIT lib_hot DIR dns LINK meridian_base meridian_net)
 meridian_module(meridian_http UNIT lib_hot DIR http

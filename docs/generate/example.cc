@@ -83,6 +83,8 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"sites.name", "www"},
     {"sites.hosts", "[\"www.example.test\", \"*.example.test\", \"*\"]"},
     {"sites.origins.url", "http://127.0.0.1:3000"},
+    {"sites.outside_check.path", "/healthz"},
+    {"sites.outside_check.host", "www.example.test"},
     {"sites.upstream.tls.ca", "origin-ca.pem"},
     {"sites.upstream.tls.certificate", "client.pem"},
     {"sites.upstream.tls.key", "client.key"},

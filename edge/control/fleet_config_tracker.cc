@@ -67,6 +67,7 @@ void FleetConfigTracker::apply_edge_record(const wire::Json& json, std::int64_t 
 }
 
 void FleetConfigTracker::recompute_overlay() {
+  is_rolling_out_.store(fleet_.rollout() != nullptr, std::memory_order_relaxed);
   auto overlay = std::make_shared<DesiredFleetConfig>();
   const auto self = edges_.find(self_);
   overlay->self = self_;

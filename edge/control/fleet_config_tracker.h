@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -38,6 +39,8 @@ class FleetConfigTracker final : public ControlSubscriber {
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
   void on_delta(const wire::ControlStreamEvent& delta) override;
+  // Returns true while edges may run different versions. Thread-safe.
+  bool is_rolling_out() const { return is_rolling_out_.load(std::memory_order_relaxed); }
 
  private:
   struct Edge {
@@ -54,6 +57,7 @@ class FleetConfigTracker final : public ControlSubscriber {
   const std::string region_;
   const Changed changed_;
   wire::FleetConfig fleet_;
+  std::atomic<bool> is_rolling_out_{false};
   std::map<std::string, Edge> edges_;
   std::shared_ptr<const DesiredFleetConfig> last_overlay_;
 };

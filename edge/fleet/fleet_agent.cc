@@ -16,6 +16,9 @@ FleetAgent::FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const 
       observer_(make_probe_thread_dependencies(config, deps)),
       observed_edges_(
           [this](std::vector<probe::ObservedEdge> edges) { observer_.set_edges(std::move(edges)); }),
+      outside_checks_({.fleet = deps.subscriptions.health(),
+                       .is_rolling_out = [&fleet = deps.subscriptions] { return fleet.is_rolling_out(); },
+                       .logger = deps.logger}),
       reports_(config,
                {.version = deps.version,
                 .started_ms = system_clock().wall_ms(),
@@ -75,6 +78,7 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::create_and_replay_journal(const 
 void FleetAgent::stop() {
   // The observer calls the control thread, so it stops first.
   observer_.stop();
+  outside_checks_.stop();
   control_.reset();
 }
 
@@ -82,6 +86,7 @@ void FleetAgent::populate_status_report(wire::EdgeStatusReport& report, const Co
   // Verdicts arrive on the event stream, so they are up to date as of its last message.
   if (link.is_up) lost_regions_.mark_region_health_up_to_date(system_clock().mono_ms() - link.silent_ms);
   reports_.populate_report(report);
+  outside_checks_.add_results_to(report);
 }
 
 void FleetAgent::set_peers(const PeerTable* peers) {
@@ -107,10 +112,12 @@ void FleetAgent::set_peers(const PeerTable* peers) {
 
 void FleetAgent::configure_region_probes(const config::EdgeConfig& config) {
   observer_.configure(make_region_probe_settings(config));
+  outside_checks_.configure(make_outside_check_setup(config, edge_name(config)));
 }
 
 void FleetAgent::report_metrics(stats::MetricSink& to) const {
   control_->report_metrics(to);
+  outside_checks_.report_metrics(to);
   report_probe_metrics(
       observer_.region_statuses().value_or(std::vector<probe::RegionHealthObserver::RegionStatus>()), to);
 }

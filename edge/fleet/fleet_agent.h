@@ -10,6 +10,7 @@
 #include "edge/fleet/fleet_subscriptions.h"
 #include "edge/fleet/pid_file.h"
 #include "edge/fleet/status_report_builder.h"
+#include "edge/health/outside_check_thread.h"
 #include "edge/health/probed_edge_tracker.h"
 #include "edge/peers/peer_table.h"
 #include "edge/peers/region_outage_tracker.h"
@@ -21,7 +22,7 @@
 namespace meridian::edge {
 
 // The threads of an edge with `control`: the control thread, which follows the control plane and reports to
-// it, and the observer, which probes other regions for those reports. Main thread only.
+// it, and the observer and the outside checks, which probe other regions for those reports. Main thread only.
 class FleetAgent {
  public:
   // The agent's dependencies. Everything referenced here must outlive the agent.
@@ -51,14 +52,14 @@ class FleetAgent {
 
   // Starts the control thread.
   void start() { control_->start(); }
-  // Joins both threads and destroys the ControlThread, so stop the workers first. No other method may be
+  // Joins the threads and destroys the ControlThread, so stop the workers first. No other method may be
   // called afterwards.
   void stop();
 
   // Sets the edges of this region as the source of purges while the control plane is unreachable. `peers` may
   // be nullptr.
   void set_peers(const PeerTable* peers);
-  // Starts, reconfigures or stops the health probes that this edge sends to other regions.
+  // Starts, reconfigures or stops the health probes and outside checks that this edge sends to other regions.
   void configure_region_probes(const config::EdgeConfig& config);
   void set_admin_port(std::uint16_t port) { reports_.set_admin_port(port); }
   // Claims the PID file once this process is certain to serve.
@@ -77,6 +78,7 @@ class FleetAgent {
   PidFile pid_file_;
   probe::ObserverThread observer_;
   ProbedEdgeTracker observed_edges_;
+  OutsideCheckThread outside_checks_;
   StatusReportBuilder reports_;
   std::unique_ptr<ControlThread> control_;
 };

@@ -50,6 +50,8 @@ class FleetSubscriptions {
   const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }
   // Returns the fleet's health state, which any thread may read.
   const FleetHealthTracker& health() const { return health_; }
+  // Returns true while a version of the fleet configuration is being rolled out. Thread-safe.
+  bool is_rolling_out() const { return config_follower_.is_rolling_out(); }
   FleetAnnounceState fleet_announce_state() const { return update_follower_.current_state(); }
   const std::set<std::string>& draining_regions() const { return draining_regions_; }
 

@@ -55,6 +55,7 @@ void FleetHealthTracker::apply_event_record(std::string_view kind, const wire::J
 void FleetHealthTracker::publish_fleet_state() {
   auto state = std::make_shared<FleetState>();
   for (const auto& [name, edge] : edges_) {
+    state->edges.push_back(edge);
     state->edge_drains[name] = edge.is_draining;
     for (const std::string& url : edge.addresses)
       state->regions[edge.region].edge_hosts.emplace_back(host_of_url(url));

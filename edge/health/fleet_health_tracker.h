@@ -23,6 +23,7 @@ struct FleetState {
   };
   std::map<std::string, bool, std::less<>> edge_drains;  // whether each edge is draining, by edge name
   std::map<std::string, Region, std::less<>> regions;
+  std::vector<wire::EdgeRecordView> edges;  // sorted by name
 };
 
 // Builds the FleetState from the control plane's events, which arrive on the control thread. Any thread may

@@ -394,6 +394,19 @@ void Request::on_closed(bool completed) {
   pool_.release(*this, completed && cache_.response_delivery().is_finished());
 }
 
+void Request::begin_outside_check(http::Exchange& exchange) {
+  request_state_.is_outside_check = true;
+  // An identified request goes straight to the origin, so no peer logs it.
+  request_state_.is_identified = true;
+  begin(exchange);
+}
+
+void Request::end_outside_check() {
+  cache_.forwarder().on_closed();
+  reset();
+  request_state_.is_outside_check = false;
+}
+
 void Request::reset() {
   peer_service_.reset();
   caller_.reset();

@@ -35,6 +35,10 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   Request& operator=(const Request&) = delete;
 
   void begin(http::Exchange& exchange);
+  // Like begin(), for a request that bypasses the cache and rate limits, and is neither logged nor counted.
+  // End it by end_outside_check(), not by on_closed().
+  [[gnu::cold]] void begin_outside_check(http::Exchange& exchange);
+  [[gnu::cold]] void end_outside_check();
   // Called when the purges that the request waited for have been applied, or the wait has timed out; see
   // PurgeWaitQueue.
   void on_purges_caught_up() { resume(Step::kSite); }

@@ -95,6 +95,20 @@ void RequestPool::begin_request(http::Exchange& exchange) {
   request->begin(exchange);
 }
 
+Request& RequestPool::begin_outside_check(http::Exchange& exchange) {
+  if (free_.empty())
+    free_.push_back(requests_.emplace_back(std::make_unique<Request>(context_, *this)).get());
+  Request& request = *free_.back();
+  free_.pop_back();
+  request.begin_outside_check(exchange);
+  return request;
+}
+
+void RequestPool::end_outside_check(Request& request) {
+  request.end_outside_check();
+  free_.push_back(&request);
+}
+
 void RequestPool::release(Request& request, bool completed) {
   record_metrics(request, completed);
   if (context_.tracer() != nullptr) finish_trace(request, completed);

@@ -34,6 +34,9 @@ class RequestPool {
   void begin_request(http::Exchange& exchange);
   // Counts and logs a request whose exchange has ended, and returns it to the pool.
   void release(Request& request, bool completed);
+  // Start and end the request of an outside check; see Request::begin_outside_check().
+  [[gnu::cold]] Request& begin_outside_check(http::Exchange& exchange);
+  [[gnu::cold]] void end_outside_check(Request& request);
   // Logs a request that was rejected before it was fully read.
   void log_rejected_request(const http::BadRequest& bad, const SocketAddress& client);
   // Hands the buffered lines to the access log.

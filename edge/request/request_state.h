@@ -35,6 +35,8 @@ class ClientRequestState {
   std::string identity_lines;
   // True if the response is access-controlled, so that no downstream cache may share it.
   bool is_private = false;
+  // True for the edge's own request of a site's `outside_check.path`. reset() leaves the flag unchanged.
+  bool is_outside_check = false;
 
   void begin(http::Exchange& new_exchange) {
     exchange = &new_exchange;

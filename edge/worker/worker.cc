@@ -40,6 +40,7 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
       context_(loop, shared, counters, config.resolver, [this] { finish_drain_if_idle(); }),
       tunnels_(loop, counters, connections, [this] { finish_drain_if_idle(); }),
       requests_(context_, log, tunnels_),
+      check_responder_(requests_),
       reserved_(loop, *this, context_.shed_level()),
       descriptor_limit_(descriptor_limit()),
       workers_(worker_count(config)),
@@ -55,6 +56,7 @@ void Worker::destroy_connections() {
   proxied_.clear();
   reserved_.clear();
   connections_.clear();
+  check_responder_.clear();
   context_.fetches().clear();
   // Flush the access log, which now includes the aborted requests.
   requests_.flush_log();
@@ -286,6 +288,10 @@ bool Worker::try_handle_rate_limit_sync(http::Exchange& exchange) {
 
 void Worker::answer_health_check(http::Exchange& exchange) {
   const std::shared_ptr<const SiteTable> table = context_.current_site_view()->table;
+  if (is_outside_check(exchange.request())) {
+    counters_.add(stats::kCheckRequests);
+    return check_responder_.respond(exchange, *table, is_stopping_);
+  }
   const auto find_site = [&](std::string_view host) {
     const std::size_t index = table->find(host);
     return index < SiteTable::kRegionHost ? &table->at(index).config : nullptr;

@@ -19,6 +19,7 @@
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/telemetry/tracer.h"
 #include "edge/worker/health_probe_status.h"
+#include "edge/worker/outside_check_responder.h"
 #include "edge/worker/rejection_logger.h"
 #include "edge/worker/reserved_connections.h"
 #include "lib/base/logger.h"
@@ -141,6 +142,7 @@ class Worker final : public http::ServerConnectionOwner,
   LoopContext context_;
   OpenTunnels tunnels_;
   RequestPool requests_;
+  OutsideCheckResponder check_responder_;
   std::unique_ptr<limits::RateLimitUsageReceiver> inbox_;
   std::unique_ptr<limits::WorkerLagMonitor> overload_;
   std::vector<std::unique_ptr<Listener>> listeners_;

@@ -99,6 +99,7 @@ class HttpClient::Exchange final : public AsyncOperation, private StreamHandler 
     const ServerEndpoint& server = client_.server_;
     options.server_name = server.server_name.empty() ? server.host : server.server_name;
     options.source = server.source;
+    options.preamble = server.preamble;
     operation_ = connect_to_any_address(client_.loop_, *std::move(found), options, client_.unanswered_,
                                         [this](Result<std::unique_ptr<Stream>> stream) {
                                           if (stream) return attach_stream(*std::move(stream));

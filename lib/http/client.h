@@ -24,6 +24,7 @@ struct ServerEndpoint {
   std::string server_name = {};           // name expected in the server's certificate; defaults to `host`
   SocketAddress source = {};              // local address to connect from; see ConnectOptions
   std::string host_header = {};           // value of the Host header; defaults to authority()
+  std::string preamble = {};              // sent first on each connection; see ConnectOptions
 
   // Returns "host:port" for the Host header and for messages, omitting the scheme's default port.
   std::string authority() const;

@@ -82,6 +82,10 @@ class Connecting final : public AsyncOperation, private FdHandler, private Strea
     if (::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
     watch_.reset();
     if (error != 0) return finish(failure_of(error));
+    // The empty buffer of a new socket takes the whole preamble.
+    if (!options_.preamble.empty() &&
+        ::send(fd_, options_.preamble.data(), options_.preamble.size(), MSG_NOSIGNAL) < 0)
+      return finish(failure_of(errno));
     const int fd = std::exchange(fd_, -1);
     if (options_.tls == nullptr) return finish(make_tcp_stream(loop_, fd, address_));
     shake_hands(fd);

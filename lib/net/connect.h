@@ -29,6 +29,9 @@ struct ConnectOptions {
   // particular one. The port is ignored. If the machine does not have the address, the kernel chooses
   // another.
   SocketAddress source = {};
+  // A few bytes to send before anything else, even before TLS, such as a PROXY protocol header. The text must
+  // outlive the operation.
+  std::string_view preamble = {};
 };
 
 using ConnectCallback = std::function<void(Result<std::unique_ptr<Stream>>)>;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/digest.h"
+#include "lib/net/certificate_inspector.h"
 #include "lib/net/tls_callbacks.h"
 #include "lib/net/x509.h"
 
@@ -107,6 +108,8 @@ int SniHandshake::on_client_hello(int& alert) {
   if (offers_only_acme_alpn(ssl_))
     return accept_acme_challenge(host) ? SSL_CLIENT_HELLO_SUCCESS
                                        : reject_handshake("tls-no-certificate", alert);
+  is_outside_check_ =
+      hello_extension(ssl_, TLSEXT_TYPE_application_layer_protocol_negotiation).ends_with(kOutsideCheckAlpn);
   const std::vector<std::string>& balancers = sni_settings->balancer_names;
   if (std::find(balancers.begin(), balancers.end(), host) != balancers.end() &&
       !sni_settings->find_host(host))
@@ -115,7 +118,7 @@ int SniHandshake::on_client_hello(int& alert) {
       is_dns_name(host) ? sni_settings->find_host(host) : std::nullopt;
   if (!site && !host.empty() && !sni_settings->serves_any_name)
     return reject_handshake("tls-unknown-name", alert);
-  if (site && !host.empty() && !select_host_certificates(*sni_settings, host) &&
+  if (site && !host.empty() && !select_host_certificates(*sni_settings, host) && !is_outside_check_ &&
       !std::exchange(has_waited_, true)) {
     const CertificateStore::WaitResult wait = begin_certificate_wait(host);
     if (wait == CertificateStore::WaitResult::kBegun) return SSL_CLIENT_HELLO_RETRY;
@@ -229,8 +232,10 @@ void SniHandshake::set_session_id_context(std::string_view settings, const std::
 }
 
 int SniHandshake::reject_handshake(std::string_view reason, int& alert) {
-  watcher_.on_rejected(reason, peer_);
-  alert = SSL_AD_UNRECOGNIZED_NAME;
+  if (!is_outside_check_) watcher_.on_rejected(reason, peer_);
+  // A check must tell a missing certificate from a host that a roll-out has not brought here yet.
+  alert = is_outside_check_ && reason == "tls-no-certificate" ? SSL_AD_CERTIFICATE_UNOBTAINABLE
+                                                              : SSL_AD_UNRECOGNIZED_NAME;
   return SSL_CLIENT_HELLO_ERROR;
 }
 

@@ -35,6 +35,8 @@ class SniHandshake {
   // Returns true if the client is a CA performing TLS-ALPN-01 validation (RFC 8737). Such a connection
   // carries no application data.
   bool is_acme_challenge() const { return is_acme_challenge_; }
+  // Returns true if the client has offered kOutsideCheckAlpn.
+  bool is_outside_check() const { return is_outside_check_; }
   const PresentedClientCertificate* client_certificate() const { return client_certificate_.get(); }
 
  private:
@@ -61,6 +63,7 @@ class SniHandshake {
   std::shared_ptr<CertificateWait> waiting_;
   bool has_waited_ = false;
   bool is_acme_challenge_ = false;
+  bool is_outside_check_ = false;
 };
 
 }  // namespace meridian

@@ -109,6 +109,7 @@ void TlsStream::continue_handshake() {
   read_needs_writable_ = false;
   errno = 0;
   const int result = SSL_do_handshake(ssl_.get());
+  if (sni_ != nullptr && sni_->is_outside_check()) handshakes_ = nullptr;
   if (result == 1) {
     phase_ = Phase::kOpen;
     info_.handshake_us = loop_.now_us() - began_us_;

@@ -215,7 +215,8 @@ void AccessCheck::remove_credential_cookies() {
 }
 
 void AccessCheck::record_denial(AccessDenialReason refusal) {
-  context_.counters().add(stats::kAccessRefused, stats::to_label_value<stats::AccessRefusal>(refusal));
+  if (!request_state_.is_outside_check)
+    context_.counters().add(stats::kAccessRefused, stats::to_label_value<stats::AccessRefusal>(refusal));
   rejection_.set_reason(access_denial_text(refusal).token);
 }
 

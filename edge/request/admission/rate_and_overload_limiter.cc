@@ -124,7 +124,9 @@ void RateAndOverloadLimiter::collect_applicable_limits(Stage stage) {
 }
 
 bool RateAndOverloadLimiter::check_limits_at_stage(Stage stage) {
-  if (caller_.peer_request_header() != nullptr || context_.rate_limit_counters() == nullptr) return true;
+  if (caller_.peer_request_header() != nullptr || context_.rate_limit_counters() == nullptr ||
+      request_state_.is_outside_check)
+    return true;
   const std::size_t before = applied_.size();
   collect_applicable_limits(stage);
   const std::span<AppliedLimit> now = std::span(applied_).subspan(before);

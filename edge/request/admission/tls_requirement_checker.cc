@@ -154,7 +154,8 @@ std::optional<http::BadMessageReason> TlsRequirementChecker::verify_client_certi
 }
 
 Step TlsRequirementChecker::refuse(http::BadMessageReason reason, std::string sentence) {
-  context_.counters().add(stats::kBadRequests, stats::to_label_value<stats::BadRequestReason>(reason));
+  if (!request_state_.is_outside_check)
+    context_.counters().add(stats::kBadRequests, stats::to_label_value<stats::BadRequestReason>(reason));
   rejection_.set_reason(http::reason_token(reason));
   return rejection_.reject(http::bad_message_status(reason),
                            {ErrorCode::kRefused, ErrorSource::kClient, false, std::move(sentence)});

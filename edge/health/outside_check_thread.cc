@@ -1,0 +1,66 @@
+#include "edge/health/outside_check_thread.h"
+
+#include <algorithm>
+
+namespace meridian::edge {
+
+void OutsideCheckThread::configure(OutsideCheckSetup setup) {
+  if (loop_ == nullptr) {
+    if (setup.plan == nullptr) return;
+    auto loop = EventLoop::create();
+    if (!loop) return sources_.logger.error("cannot run outside checks: " + loop.error().context);
+    loop_ = *std::move(loop);
+    checker_ = std::make_unique<OutsideChecker>(
+        *loop_, sources_, [this](OutsideCheckResults results) { publish(std::move(results)); });
+    thread_ = std::thread([this] { loop_->run(); });
+  }
+  loop_->post([this, setup = std::move(setup)]() mutable { checker_->configure(std::move(setup)); });
+}
+
+void OutsideCheckThread::stop() {
+  if (!thread_.joinable()) return;
+  loop_->stop();
+  thread_.join();
+  checker_.reset();
+}
+
+void OutsideCheckThread::publish(OutsideCheckResults results) {
+  auto fresh = std::make_shared<const OutsideCheckResults>(std::move(results));
+  const MutexLock lock(mutex_);
+  results_.swap(fresh);
+}
+
+std::shared_ptr<const OutsideCheckResults> OutsideCheckThread::latest_results() const {
+  const MutexLock lock(mutex_);
+  return results_;
+}
+
+void OutsideCheckThread::add_results_to(wire::EdgeStatusReport& report) const {
+  // An edge that shuts down has closed its listeners, and may fail its own checks.
+  if (report.draining) return;
+  const std::shared_ptr<const OutsideCheckResults> results = latest_results();
+  report.checks = results->totals;
+  if (results->problems.empty()) return;
+  const std::int64_t elapsed_ms = std::max<std::int64_t>(system_clock().mono_ms() - results->taken_ms, 0);
+  for (const wire::ObservedProblem& problem : results->problems)
+    report.problems.emplace_back(problem).age_ms += static_cast<std::uint64_t>(elapsed_ms);
+  const auto severity = [](const wire::ObservedProblem& problem) {
+    const wire::ProblemDescription* const row = wire::find_problem_description(problem.kind);
+    return row == nullptr ? wire::ProblemSeverity::kNotice : row->severity;
+  };
+  std::stable_sort(report.problems.begin(), report.problems.end(),
+                   [&](const auto& a, const auto& b) { return severity(a) > severity(b); });
+  if (report.problems.size() > wire::kMaxReportedProblems) report.problems.resize(wire::kMaxReportedProblems);
+}
+
+void OutsideCheckThread::report_metrics(stats::MetricSink& to) const {
+  const std::shared_ptr<const OutsideCheckResults> results = latest_results();
+  for (const auto& [region, counts] : results->by_region) {
+    to.report_value(stats::SourcedMetric::kOutsideChecks, static_cast<double>(counts.passed),
+                    {region, "passed"});
+    to.report_value(stats::SourcedMetric::kOutsideChecks, static_cast<double>(counts.failed),
+                    {region, "failed"});
+  }
+}
+
+}  // namespace meridian::edge
