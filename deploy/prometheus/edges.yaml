@@ -1,27 +1,33 @@
 # Alerts for edges, alone or in a fleet. `severity: page` wakes somebody, as users are hurt or will be soon. `ticket` can wait
-# for the morning. Nothing here fires for 4xx, a full cache or evictions, which are no faults.
+# for the morning. Nothing here fires for 4xx, a full cache or evictions, which are no faults. `runbook_url` begins with the external
+# label `meridian_docs`: the address at which you publish the folder docs.
 groups:
   # Requests that the edges fail: at most 0.05 % over 30 days, in each region by itself, so that a small one is not lost among the
   # others. Each alert needs a least number of events, so that a handful of requests wakes nobody.
   - name: meridian-faults
     rules:
-      # The allowance of a month is gone in two days, or in five.
+      # The allowance of a month is gone in two days, or in five. A problem that has paged for the same errors takes precedence.
       - alert: MeridianEdgeFaults
         expr: |
           (
-            sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[1h])) / sum by (region) (rate(meridian_edge_requests_total[1h])) > 0.0072
-            and sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[5m])) / sum by (region) (rate(meridian_edge_requests_total[5m])) > 0.0072
-            and sum by (region) (increase(meridian_edge_error_answers_total{side="edge"}[1h])) > 100
-          ) or (
-            sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[6h])) / sum by (region) (rate(meridian_edge_requests_total[6h])) > 0.003
-            and sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[30m])) / sum by (region) (rate(meridian_edge_requests_total[30m])) > 0.003
-            and sum by (region) (increase(meridian_edge_error_answers_total{side="edge"}[6h])) > 100
+            (
+              sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[1h])) / sum by (region) (rate(meridian_edge_requests_total[1h])) > 0.0072
+              and sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[5m])) / sum by (region) (rate(meridian_edge_requests_total[5m])) > 0.0072
+              and sum by (region) (increase(meridian_edge_error_answers_total{side="edge"}[1h])) > 100
+            ) or (
+              sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[6h])) / sum by (region) (rate(meridian_edge_requests_total[6h])) > 0.003
+              and sum by (region) (rate(meridian_edge_error_answers_total{side="edge"}[30m])) / sum by (region) (rate(meridian_edge_requests_total[30m])) > 0.003
+              and sum by (region) (increase(meridian_edge_error_answers_total{side="edge"}[6h])) > 100
+            )
           )
+          unless on (region) last_over_time(meridian:problem_start_timestamp_seconds{kind="region-errors"}[30m])
+          unless on () last_over_time(meridian:problem_start_timestamp_seconds{kind="site-errors"}[30m])
         labels: { severity: page }
         annotations:
           summary: >-
             The edges of {{ or $labels.region "the fleet" }} themselves fail {{ $value | humanizePercentage }} of all requests.
           runbook: docs/runbooks/edges.md#meridianedgefaults
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
           panel: "/d/meridian-fleet?viewPanel=1"
       # It is gone in ten days, or just before the month ends.
       - alert: MeridianEdgeFaultsCreeping
@@ -40,6 +46,7 @@ groups:
           summary: >-
             The edges of {{ or $labels.region "the fleet" }} themselves have failed {{ $value | humanizePercentage }} of all requests over a long period.
           runbook: docs/runbooks/edges.md#meridianedgefaultscreeping
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaultscreeping'
           panel: "/d/meridian-fleet?viewPanel=1"
   # Hits whose first byte takes longer than 25 ms: at most 0.1 % over 30 days.
   - name: meridian-latency
@@ -56,8 +63,9 @@ groups:
           summary: >-
             {{ $value | humanizePercentage }} of the hits in {{ or $labels.region "the fleet" }} take longer than 25 ms.
           runbook: docs/runbooks/edges.md#meridianhitsslow
-          panel: '/d/meridian-region?viewPanel=2&var-region={{ or $labels.region ".*" }}'
-  # What goes wrong at one edge.
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhitsslow'
+          panel: '/d/meridian-region?viewPanel=2{{ with $labels.region }}&var-region={{ . }}{{ end }}'
+  # Faults of one edge or site. A rule that ends in `unless` with a problem yields to that problem, and serves edges that report none.
   - name: meridian-edge
     rules:
       # Without any node there are no purges either, and MeridianNoCommands says so. An edge that has reached no node since it started
@@ -76,27 +84,30 @@ groups:
         labels: { severity: page }
         annotations:
           summary: >-
-            {{ $labels.instance }} serves clients and has had no event from the control plane for {{ $value | humanizeDuration }}.
+            {{ or $labels.edge $labels.instance }} serves clients and has had no event from the control plane for {{ $value | humanizeDuration }}.
             It may show what was purged.
           runbook: docs/runbooks/edges.md#meridianedgehearsnopurges
-          panel: "/d/meridian-region?viewPanel=6&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgehearsnopurges'
+          panel: '/d/meridian-region?viewPanel=6{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianCertificateEnds
         expr: meridian_edge_certificate_left_seconds < 3 * 86400
         labels: { severity: page }
         annotations:
           summary: >-
-            The certificate of {{ $labels.listener }} at {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+            The certificate of {{ $labels.listener }} at {{ or $labels.edge $labels.instance }} ends in {{ $value | humanizeDuration }}.
           runbook: docs/runbooks/edges.md#meridiancertificateends
-          panel: "/d/meridian-region?viewPanel=17&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancertificateends'
+          panel: '/d/meridian-region?viewPanel=17{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       # Certificates that edges have from the control plane are renewed when ten days are left.
       - alert: MeridianCertificateEndsSoon
         expr: meridian_edge_certificate_left_seconds < 9 * 86400
         labels: { severity: ticket }
         annotations:
           summary: >-
-            The certificate of {{ $labels.listener }} at {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+            The certificate of {{ $labels.listener }} at {{ or $labels.edge $labels.instance }} ends in {{ $value | humanizeDuration }}.
           runbook: docs/runbooks/edges.md#meridiancertificateendssoon
-          panel: "/d/meridian-region?viewPanel=17&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancertificateendssoon'
+          panel: '/d/meridian-region?viewPanel=17{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianRenewalFails
         expr: max(meridian_edge_acme_certificates{hosts="configured",state="ending"}) > 0
         labels: { severity: ticket }
@@ -104,6 +115,7 @@ groups:
           summary: >-
             {{ $value }} certificates that come by ACME have less than a sixth of their life left. Run `meridian certificates`.
           runbook: docs/runbooks/edges.md#meridianrenewalfails
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianrenewalfails'
           panel: "/d/meridian-region?viewPanel=18"
       - alert: MeridianHostWithoutCertificate
         expr: max(meridian_edge_acme_certificates{hosts="configured",state="missing"}) > 0
@@ -113,17 +125,27 @@ groups:
           summary: >-
             {{ $value }} hosts have not got their first certificate. Run `meridian certificates`.
           runbook: docs/runbooks/edges.md#meridianhostwithoutcertificate
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhostwithoutcertificate'
           panel: "/d/meridian-region?viewPanel=18"
+      # An app's own 5xx is no failed request to the origin, so the second part counts what clients got. Edges that report problems name the
+      # cause sooner.
       - alert: MeridianSiteWithoutOrigin
         expr: |
-          sum by (site) (rate(meridian_edge_origin_failures_total[5m])) / sum by (site) (rate(meridian_edge_origin_requests_total[5m])) > 0.95
-          and sum by (site) (increase(meridian_edge_origin_failures_total[5m])) > 10
+          (
+            sum by (site) (rate(meridian_edge_origin_failures_total[5m])) / sum by (site) (rate(meridian_edge_origin_requests_total[5m])) > 0.95
+            and sum by (site) (increase(meridian_edge_origin_failures_total[5m])) > 10
+            or sum by (site) (rate(meridian_edge_site_requests_total{result=~"miss|pass|hit-for-miss",status="5xx"}[5m]))
+              / sum by (site) (rate(meridian_edge_site_requests_total{result=~"miss|pass|hit-for-miss"}[5m])) > 0.95
+            and sum by (site) (increase(meridian_edge_site_requests_total{result=~"miss|pass|hit-for-miss",status="5xx"}[5m])) > 10
+          )
+          unless on (site) meridian:problem_start_timestamp_seconds{kind=~"app-errors|origin-.*",severity="critical"}
         for: 2m
         labels: { severity: ticket }
         annotations:
           summary: >-
-            No edge gets answers from any origin of {{ $labels.site }}. Tell the owner of the site.
+            Nearly all requests to the origins of {{ $labels.site }} fail. Tell the owner of the site.
           runbook: docs/runbooks/edges.md#meridiansitewithoutorigin
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
           panel: "/d/meridian-site?viewPanel=6&var-site={{ $labels.site }}"
       # Every second answer of the site's origins takes longer than 2.5 s.
       - alert: MeridianOriginSlow
@@ -138,6 +160,7 @@ groups:
             The origins of {{ $labels.site }} take longer than 2.5 s for {{ $value | humanizePercentage }} of their answers. Tell the
             owner of the site.
           runbook: docs/runbooks/edges.md#meridianoriginslow
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianoriginslow'
           panel: "/d/meridian-site?viewPanel=3&var-site={{ $labels.site }}"
       - alert: MeridianCacheDistrusted
         expr: meridian_edge_control_distrust == 1
@@ -145,51 +168,62 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} may lack purges, and asks the origin about everything that it has stored.
+            {{ or $labels.edge $labels.instance }} may lack purges, and asks the origin about everything that it has stored.
           runbook: docs/runbooks/edges.md#meridiancachedistrusted
-          panel: "/d/meridian-region?viewPanel=41&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancachedistrusted'
+          panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianJournalFails
         expr: increase(meridian_edge_control_journal_failures_total[15m]) > 0
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} cannot write its journal, so it acknowledges no purges.
+            {{ or $labels.edge $labels.instance }} cannot write its journal, so it acknowledges no purges.
           runbook: docs/runbooks/edges.md#meridianjournalfails
-          panel: "/d/meridian-region?viewPanel=42&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianjournalfails'
+          panel: '/d/meridian-region?viewPanel=50{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianSsdUnused
-        expr: max by (instance) (meridian_edge_ssd_state{state=~"off|read-only"}) == 1
+        expr: |
+          max by (instance, edge, region) (meridian_edge_ssd_state{state=~"off|read-only"}) == 1
+          unless on () meridian:problem_start_timestamp_seconds{kind="ssd-unusable"}
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} stores nothing on its SSD.
+            {{ or $labels.edge $labels.instance }} stores nothing on its SSD.
           runbook: docs/runbooks/edges.md#meridianssdunused
-          panel: "/d/meridian-cache?viewPanel=30&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianssdunused'
+          panel: '/d/meridian-cache?viewPanel=30{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianLimitReached
-        expr: sum by (instance, limit) (increase(meridian_edge_limit_reached_total{limit=~"connections|fills|served_at_once|reserve"}[5m])) > 0
+        expr: sum by (instance, edge, region, limit) (increase(meridian_edge_limit_reached_total{limit=~"connections|fills|served_at_once|reserve"}[5m])) > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} turns requests away, because `{{ $labels.limit }}` is reached.
+            {{ or $labels.edge $labels.instance }} turns requests away, because `{{ $labels.limit }}` is reached.
           runbook: docs/runbooks/edges.md#meridianlimitreached
-          panel: "/d/meridian-region?viewPanel=10&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianlimitreached'
+          panel: '/d/meridian-region?viewPanel=10{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianEdgeOverloaded
-        expr: sum by (instance, cause) (increase(meridian_edge_overload_shed_total[2m])) > 0
+        expr: sum by (instance, edge, region, cause) (increase(meridian_edge_overload_shed_total[2m])) > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} is overloaded ({{ $labels.cause }}) and refuses requests.
+            {{ or $labels.edge $labels.instance }} is overloaded ({{ $labels.cause }}) and refuses requests.
           runbook: docs/runbooks/edges.md#meridianedgeoverloaded
-          panel: "/d/meridian-region?viewPanel=70&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgeoverloaded'
+          panel: '/d/meridian-region?viewPanel=70{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianConfigRefused
-        expr: increase(meridian_edge_config_reloads_total{result="failed"}[15m]) > 0
+        expr: |
+          increase(meridian_edge_config_reloads_total{result="failed"}[15m]) > 0
+          unless on () last_over_time(meridian:problem_start_timestamp_seconds{kind="config-refused"}[15m])
+        for: 1m
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} has refused its new configuration. The old one is in force until the edge starts again.
+            {{ or $labels.edge $labels.instance }} has refused its new configuration. The old one is in force until the edge starts again.
           runbook: docs/runbooks/edges.md#meridianconfigrefused
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianconfigrefused'
           panel: "/d/meridian-changes?viewPanel=21"
       - alert: MeridianFewDescriptorsLeft
         expr: |
@@ -199,53 +233,59 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.
+            {{ or $labels.edge $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.
           runbook: docs/runbooks/edges.md#meridianfewdescriptorsleft
-          panel: "/d/meridian-region?viewPanel=16&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianfewdescriptorsleft'
+          panel: '/d/meridian-region?viewPanel=16{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianLogLinesLost
         expr: increase(meridian_edge_log_lines_dropped_total[15m]) > 0
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} loses lines of its access log.
+            {{ or $labels.edge $labels.instance }} loses lines of its access log.
           runbook: docs/runbooks/edges.md#meridianloglineslost
-          panel: "/d/meridian-region?viewPanel=50&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianloglineslost'
+          panel: '/d/meridian-region?viewPanel=50{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianSpansLost
         expr: increase(meridian_edge_spans_total{result="lost"}[15m]) > 0
         for: 15m
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} loses traces.
+            {{ or $labels.edge $labels.instance }} loses traces.
           runbook: docs/runbooks/edges.md#meridianspanslost
-          panel: "/d/meridian-region?viewPanel=54&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianspanslost'
+          panel: '/d/meridian-region?viewPanel=50{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianNamesOutOfDate
         expr: meridian_edge_names_out_of_date_seconds > 3600
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} uses addresses of origins that name servers have not confirmed for {{ $value | humanizeDuration
+            {{ or $labels.edge $labels.instance }} uses addresses of origins that name servers have not confirmed for {{ $value | humanizeDuration
             }}.
           runbook: docs/runbooks/edges.md#meridiannamesoutofdate
-          panel: "/d/meridian-site?viewPanel=27"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannamesoutofdate'
+          panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianAccessKeysUnusable
         expr: meridian_edge_access_sources_failing > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} cannot read keys or users that a site requires.
+            {{ or $labels.edge $labels.instance }} cannot read keys or users that a site requires.
           runbook: docs/runbooks/edges.md#meridianaccesskeysunusable
-          panel: "/d/meridian-cache?viewPanel=72&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianaccesskeysunusable'
+          panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianGeoFileUnusable
         expr: meridian_edge_geo_file_current == 0
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} cannot read {{ $labels.file }}, and uses older data.
+            {{ or $labels.edge $labels.instance }} cannot read {{ $labels.file }}, and uses older data.
           runbook: docs/runbooks/edges.md#meridiangeofileunusable
-          panel: "/d/meridian-region?viewPanel=53&var-instance={{ $labels.instance }}"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiangeofileunusable'
+          panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
   # Of every program. These need jobs whose names begin with `meridian`.
   - name: meridian-programs
     rules:
@@ -257,6 +297,7 @@ groups:
           summary: >-
             No edge of {{ $labels.job }} answers Prometheus.
           runbook: docs/runbooks/edges.md#meridiannoedge
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannoedge'
           panel: "/d/meridian-fleet?viewPanel=12"
       - alert: MeridianDown
         expr: up{job=~"meridian.*"} == 0
@@ -264,8 +305,9 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} ({{ $labels.job }}) does not answer Prometheus.
+            {{ or $labels.edge $labels.instance }} ({{ $labels.job }}) does not answer Prometheus.
           runbook: docs/runbooks/edges.md#meridiandown
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiandown'
           panel: "/d/meridian-fleet?viewPanel=12"
       - alert: MeridianRestarts
         expr: |
@@ -274,17 +316,19 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} has started {{ $value }} times in 30 minutes.
+            {{ or $labels.edge $labels.instance }} has started {{ $value }} times in 30 minutes.
           runbook: docs/runbooks/edges.md#meridianrestarts
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianrestarts'
           panel: "/d/meridian-fleet?viewPanel=21"
       - alert: MeridianBug
         expr: increase(meridian_bugs_total[1h]) > 0
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} has detected an internal error.
+            {{ or $labels.edge $labels.instance }} has detected an internal error.
           runbook: docs/runbooks/edges.md#meridianbug
-          panel: "/d/meridian-fleet?viewPanel=22"
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianbug'
+          panel: "/d/meridian-fleet?viewPanel=21"
       - alert: MeridianVersionsDiffer
         expr: count by (program) (count by (program, version) (meridian_build_info)) > 1
         for: 1d
@@ -293,6 +337,7 @@ groups:
           summary: >-
             {{ $labels.program }} has run in {{ $value }} versions for a day.
           runbook: docs/runbooks/edges.md#meridianversionsdiffer
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianversionsdiffer'
           panel: "/d/meridian-fleet?viewPanel=20"
       # It always fires. If it does not arrive, alerts are not delivered.
       - alert: MeridianWatchdog
@@ -302,4 +347,257 @@ groups:
           summary: >-
             Alerts are delivered.
           runbook: docs/runbooks/edges.md#meridianwatchdog
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianwatchdog'
           panel: "/d/meridian-fleet?viewPanel=6"
+  # One alert for each open problem of `meridian status`. Critical problems page. deploy/grafana/build makes these rules from
+  # lib/wire/problems.def. The first rule merges the lists of the control nodes, and adds the problems of edges that no node hears.
+  - name: meridian-problems
+    rules:
+      # begin generated problems
+      - record: meridian:problem_start_timestamp_seconds
+        expr: |
+          min by (kind, severity, site, region, subject, cause) (meridian_control_problem_start_timestamp_seconds{kind!~"edges-gone|edges-late|no-commands"})
+          or min by (kind, severity, site, region, subject, cause) (meridian_control_problem_start_timestamp_seconds)
+            and on (kind, region) count by (kind, region) (group by (kind, region, instance) (meridian_control_problem_start_timestamp_seconds)) >= scalar(count(meridian_control_fleet_status{status="ok"}))
+          or min by (kind, severity, site, region, subject, cause, edge) (label_replace(meridian_edge_problem_start_timestamp_seconds, "edge", "", "site", ".+")
+            unless on (instance) (meridian_edge_control_up == 1 and on () meridian_control_fleet_status))
+      - alert: MeridianNameServersDead
+        expr: meridian:problem_start_timestamp_seconds{kind="name-servers-dead"}
+        labels: { kind: name-servers-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "No name server answers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start `meridian-dns`. Users whose resolvers have no cached answer cannot reach any site."
+          runbook: docs/runbooks/fleet.md#meridiannameserversdead
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannameserversdead'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianNameServerDead
+        expr: meridian:problem_start_timestamp_seconds{kind="name-server-dead"}
+        labels: { kind: name-server-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A name server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start `meridian-dns` on that machine, or remove the server from the zone."
+          runbook: docs/runbooks/fleet.md#meridiannameserverdead
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannameserverdead'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianCheckFails
+        expr: meridian:problem_start_timestamp_seconds{kind="host-not-resolved"}
+        labels: { kind: host-not-resolved, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A host has no address at the name servers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read the log of the name servers, and compare `meridian map show` with the regions' `addresses`."
+          runbook: docs/runbooks/edges.md#meridiancheckfails
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancheckfails'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianCheckFails
+        expr: meridian:problem_start_timestamp_seconds{kind="region-unreachable"}
+        labels: { kind: region-unreachable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region accepts no connections{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the region's edges, and the firewall and load balancer in front of them."
+          runbook: docs/runbooks/edges.md#meridiancheckfails
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancheckfails'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianNoCertificate
+        expr: meridian:problem_start_timestamp_seconds{kind="no-certificate"}
+        labels: { kind: no-certificate, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A host has no valid certificate{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian certificates`, or add a certificate for the host."
+          runbook: docs/runbooks/edges.md#meridiannocertificate
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannocertificate'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianCheckFails
+        expr: meridian:problem_start_timestamp_seconds{kind="check-failed"}
+        labels: { kind: check-failed, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A site fails its outside check{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Request the URL with `meridian explain`."
+          runbook: docs/runbooks/edges.md#meridiancheckfails
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancheckfails'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianHostNotServed
+        expr: meridian:problem_start_timestamp_seconds{kind="host-not-served"}
+        labels: { kind: host-not-served, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "Users request a host that no site serves any more{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Add the host to a site's `hosts` again, or run `meridian config rollback`."
+          runbook: docs/runbooks/edges.md#meridianhostnotserved
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhostnotserved'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianAppErrors
+        expr: meridian:problem_start_timestamp_seconds{kind="app-errors"}
+        labels: { kind: app-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An app answers with server errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read the app's log. `meridian logs --site SITE` shows the requests."
+          runbook: docs/runbooks/edges.md#meridianapperrors
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianapperrors'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianOriginCertificate
+        expr: meridian:problem_start_timestamp_seconds{kind="origin-certificate-invalid"}
+        labels: { kind: origin-certificate-invalid, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An origin's certificate is not valid{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Renew or replace the certificate on the origin."
+          runbook: docs/runbooks/edges.md#meridianorigincertificate
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianorigincertificate'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianOriginCertificate
+        expr: meridian:problem_start_timestamp_seconds{kind="origin-certificate-expiring"}
+        labels: { kind: origin-certificate-expiring, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An origin's certificate expires soon{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Renew the certificate on the origin."
+          runbook: docs/runbooks/edges.md#meridianorigincertificate
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianorigincertificate'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianOriginNotResolved
+        expr: meridian:problem_start_timestamp_seconds{kind="origin-not-resolved"}
+        labels: { kind: origin-not-resolved, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An origin's name has no address{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Restore the DNS record, or change the site's `origins`."
+          runbook: docs/runbooks/edges.md#meridianoriginnotresolved
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianoriginnotresolved'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianSiteWithoutOrigin
+        expr: meridian:problem_start_timestamp_seconds{kind="origin-unreachable"}
+        labels: { kind: origin-unreachable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An origin does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check that the app runs, and that the edges can connect to it."
+          runbook: docs/runbooks/edges.md#meridiansitewithoutorigin
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianSiteUncacheable
+        expr: meridian:problem_start_timestamp_seconds{kind="site-uncacheable"}
+        labels: { kind: site-uncacheable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A site's responses can no longer be cached{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check what the last deployment of the app changed. `meridian explain URL` names the header field."
+          runbook: docs/runbooks/edges.md#meridiansiteuncacheable
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiansiteuncacheable'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianMemcachedDead
+        expr: meridian:problem_start_timestamp_seconds{kind="memcached-dead"}
+        labels: { kind: memcached-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A memcached server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start memcached, or remove the server from the edge's configuration."
+          runbook: docs/runbooks/edges.md#meridianmemcacheddead
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianmemcacheddead'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianGeoFileOld
+        expr: meridian:problem_start_timestamp_seconds{kind="geo-file-old"}
+        labels: { kind: geo-file-old, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A GeoIP file is old{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Replace the file, for example with `meridian geo fetch`."
+          runbook: docs/runbooks/edges.md#meridiangeofileold
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiangeofileold'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianClockWrong
+        expr: meridian:problem_start_timestamp_seconds{kind="clock-wrong"}
+        labels: { kind: clock-wrong, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A clock is wrong{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Synchronize the machine's clock, for example with chrony or systemd-timesyncd."
+          runbook: docs/runbooks/fleet.md#meridianclockwrong
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianclockwrong'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianRegionDead
+        expr: meridian:problem_start_timestamp_seconds{kind="region-dead"}
+        labels: { kind: region-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region is dead{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian region list` for what the observers see."
+          runbook: docs/runbooks/fleet.md#meridianregiondead
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregiondead'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianRegionIll
+        expr: meridian:problem_start_timestamp_seconds{kind="region-ill"}
+        labels: { kind: region-ill, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region is degraded{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian region list` for what the observers see."
+          runbook: docs/runbooks/fleet.md#meridianregionill
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionill'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianRegionLosesEdges
+        expr: meridian:problem_start_timestamp_seconds{kind="edges-gone"}
+        for: 1m
+        labels: { kind: edges-gone, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "Edges have stopped reporting{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian edge list` names them. Start them, or remove them with `meridian edge remove`."
+          runbook: docs/runbooks/fleet.md#meridianregionlosesedges
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianNoCommands
+        expr: meridian:problem_start_timestamp_seconds{kind="no-commands"}
+        for: 1m
+        labels: { kind: no-commands, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "The control plane accepts no commands{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the control node's store: its disk, or etcd."
+          runbook: docs/runbooks/fleet.md#meridiannocommands
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannocommands'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianEdgeFaults
+        expr: meridian:problem_start_timestamp_seconds{kind="region-errors"}
+        labels: { kind: region-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian top errors` shows the failing requests."
+          runbook: docs/runbooks/edges.md#meridianedgefaults
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianEdgeFaults
+        expr: meridian:problem_start_timestamp_seconds{kind="site-errors"}
+        labels: { kind: site-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A site answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian logs --site SITE` shows the failing requests."
+          runbook: docs/runbooks/edges.md#meridianedgefaults
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianPurgesLate
+        expr: meridian:problem_start_timestamp_seconds{kind="edges-late"}
+        for: 1m
+        labels: { kind: edges-late, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "Edges have not applied the newest purges{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian edge list` names them. Read their logs."
+          runbook: docs/runbooks/fleet.md#meridianpurgeslate
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianpurgeslate'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianHitsSlow
+        expr: meridian:problem_start_timestamp_seconds{kind="edge-busy"}
+        for: 1m
+        labels: { kind: edge-busy, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An edge is near its capacity{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Add an edge to the region, or give the edge more workers."
+          runbook: docs/runbooks/edges.md#meridianhitsslow
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhitsslow'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianRolloutStopped
+        expr: meridian:problem_start_timestamp_seconds{kind="rollout-halted"}
+        labels: { kind: rollout-halted, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A roll-out is halted{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian config status`, then resume the roll-out or roll it back."
+          runbook: docs/runbooks/fleet.md#meridianrolloutstopped
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianrolloutstopped'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      # Kinds of a later release.
+      - alert: MeridianProblem
+        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|check-failed|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|site-uncacheable|memcached-dead|geo-file-old|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
+        labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Run `meridian status`."
+          runbook: docs/runbooks/edges.md#meridianproblem
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianproblem'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      # end generated problems

@@ -1,7 +1,11 @@
 # An example for Prometheus: the scrape targets, and the alerts. The addresses are those of `admin` in the configurations of the
 # edges and name servers, and of `listen` in that of a control node. The alerts need job names that begin like these.
 # Longer intervals make alerts later, and graphs of Grafana empty (`timeInterval` of its data source).
-global: { scrape_interval: 15s, evaluation_interval: 15s }
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+  # The address at which you publish Meridian's folder docs. Each alert's `runbook_url` begins with it.
+  external_labels: { meridian_docs: "https://git.example.test/meridian/blob/main/docs" }
 scrape_configs:
   # Edges that have joined a control plane need no list here: docs/operate/monitoring.md has a job that discovers them.
   - job_name: meridian-edge

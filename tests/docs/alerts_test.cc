@@ -27,35 +27,36 @@ std::set<std::string> all_of(const std::string& text, const char* pattern) {
   return found;
 }
 
-class Alerts : public testing::TestWithParam<const char*> {
- protected:
-  std::string rules() const {
-    return text_of_source(std::string("deploy/prometheus/") + GetParam() + ".yaml");
-  }
-  std::string runbook() const { return text_of_source(std::string("docs/runbooks/") + GetParam() + ".md"); }
-};
+std::string alert_rules() {
+  return text_of_source("deploy/prometheus/edges.yaml") + text_of_source("deploy/prometheus/fleet.yaml");
+}
 
-TEST_P(Alerts, NameMetricsThatExist) {
+std::string alert_runbooks() {
+  return text_of_source("docs/runbooks/edges.md") + text_of_source("docs/runbooks/fleet.md");
+}
+
+TEST(Alerts, NameMetricsThatExist) {
   std::set<std::string> known;
   for (const stats::MetricDefinition& row : stats::metric_table()) {
     known.emplace(row.name);
     if (row.type != stats::MetricType::kHistogram) continue;
     for (const char* part : {"_bucket", "_count", "_sum"}) known.insert(std::string(row.name) + part);
   }
-  const std::set<std::string> named = all_of(rules() + runbook(), "\\b((?:meridian|process)_[a-z_]+)\\b");
+  const std::set<std::string> named =
+      all_of(alert_rules() + alert_runbooks(), "\\b((?:meridian|process)_[a-z_]+)\\b");
   EXPECT_FALSE(named.empty());
   for (const std::string& name : named) EXPECT_TRUE(known.contains(name)) << name;
 }
 
-TEST_P(Alerts, HaveARunbook) {
-  const std::set<std::string> alerts = all_of(rules(), "alert: (\\w+)");
+TEST(Alerts, HaveARunbook) {
+  const std::set<std::string> alerts = all_of(alert_rules(), "alert: (\\w+)");
   EXPECT_FALSE(alerts.empty());
-  EXPECT_EQ(alerts, all_of(runbook(), "\n## (\\w+)\n"));
-  const std::string tests = text_of_source(std::string("tests/prometheus/") + GetParam() + "_test.yaml");
+  EXPECT_EQ(alerts, all_of(alert_runbooks(), "\n## (\\w+)\n"));
+  std::string tests;
+  for (const char* name : {"edges", "fleet", "problems"})
+    tests += text_of_source(std::string("tests/prometheus/") + name + "_test.yaml");
   EXPECT_EQ(alerts, all_of(tests, "alertname=\"(\\w+)\""));
 }
-
-INSTANTIATE_TEST_SUITE_P(Files, Alerts, testing::Values("edges", "fleet"));
 
 }  // namespace
 }  // namespace meridian::docs

@@ -19,7 +19,7 @@ def panels(dashboard):
 def filled(expression, chosen=None, interval="5s"):
     """`chosen`: the values of variables. The others stand for everything."""
     expression = re.sub(r"\$__\w+", interval, expression)
-    return re.sub(r"\$(\w+)", lambda match: (chosen or {}).get(match[1], ".*"), expression)
+    return re.sub(r"\$([a-z]\w*)", lambda match: (chosen or {}).get(match[1], ".*"), expression)
 
 
 def led_to(link):

@@ -19,7 +19,9 @@ from test_edges import Cluster
 
 EDGES = {"eu-1": "eu", "eu-2": "eu", "us-1": "us", "us-2": "us"}
 # Those that are set off besides: all of them tickets, or none of anybody's business.
-BESIDES = {"MeridianWatchdog", "MeridianDown", "MeridianJournalFails", "MeridianCertificateEndsSoon", "MeridianCacheDistrusted"}
+BESIDES = {"MeridianDown", "MeridianJournalFails", "MeridianCertificateEndsSoon", "MeridianCacheDistrusted"}
+# The edges have no declared addresses, so nothing checks them from outside.
+ALWAYS = {"MeridianWatchdog", "MeridianStatusUnknown"}
 
 
 class Fleet:
@@ -181,17 +183,21 @@ def test_each_incident_sets_off_its_own_alert(fleet, prometheus, incidents):
     because some alerts wait for ten minutes, which are ten seconds here."""
     load(fleet)
     until(lambda: sum(value for _, value in prometheus.query('meridian_edge_requests_total{status="4xx"}')) > 300)
-    until(lambda: {name for name, _, _ in prometheus.firing()} == {"MeridianWatchdog"})
+    until(lambda: {name for name, _, _ in prometheus.firing()} | {"MeridianStatusUnknown"} == ALWAYS)
 
-    # Nothing has failed yet, which is a share of 0 and not an empty panel.
-    share = next(panel for panel in panels(dashboards()["meridian-site"]) if panel["title"] == "Share of 5xx")
-    until(lambda: [value for _, value in shown(prometheus, share, {"site": "well"})] == [0])
+    # Nothing has failed yet, which is a share of 1 and not an empty panel.
+    share = next(panel for panel in panels(dashboards()["meridian-site"]) if panel["title"] == "Successful responses")
+    until(lambda: [value for _, value in shown(prometheus, share, {"site": "well"})] == [1])
 
     planted = dict(incident(fleet) for incident in incidents)
     seen = {}
 
+    def is_planted(name, labels):
+        """A problem of the fleet has no `instance`."""
+        return name in planted and all(labels.get(key) == value for key, value in planted[name].items() if key != "instance" or "kind" not in labels)
+
     def missing():
-        return planted.keys() - {name for name, _, _ in seen.values()}
+        return planted.keys() - {name for name, labels, _ in seen.values() if is_planted(name, labels)}
 
     for _ in tries(lambda: f"{missing()} did not fire"):
         seen.update({(name, json.dumps(labels)): (name, labels, annotations) for name, labels, annotations in prometheus.firing()})
@@ -199,14 +205,18 @@ def test_each_incident_sets_off_its_own_alert(fleet, prometheus, incidents):
             break
     # A scrape has one second. An edge that a busy machine has held up for longer counts as lost, with good reason.
     held_up = [labels["edge"] for labels, _ in prometheus.query('min_over_time(up{region="eu"}[5m]) == 0')]
-    is_eu_lost = any(name == "MeridianRegionLosesEdges" and labels["region"] == "eu" for name, labels, _ in seen.values())
+    is_eu_lost = any(name == "MeridianRegionLosesEdges" and labels["region"] == "eu" and "kind" not in labels for name, labels, _ in seen.values())
     in_time(not (is_eu_lost and held_up), f"{held_up} missed a scrape")
     for name, labels, annotations in seen.values():
-        if name in planted:
-            assert planted[name].items() <= labels.items(), (name, labels)
+        if "kind" in labels:
+            # The catalogue also lists the consequences, such as the silence of the edge that is cut off. Its own scenarios check the list.
+            assert labels.get("site") != "well" or labels["kind"] == "site-errors", (name, labels)
+            assert not is_planted(name, labels) or shown(prometheus, *led_to(annotations["panel"])), (name, labels)
+        elif name in planted:
+            assert is_planted(name, labels), (name, labels)
             assert any(value > 0 for _, value in shown(prometheus, *led_to(annotations["panel"]))), annotations["panel"]
         else:
-            assert name in BESIDES and labels["severity"] != "page", (name, labels)
+            assert name in BESIDES | ALWAYS and labels["severity"] != "page", (name, labels)
 
     for dashboard in dashboards().values():
         for panel in panels(dashboard):

@@ -1,47 +1,78 @@
-// What a dashboard consists of, without anything of Grafana. grafana.ts turns it into Grafana's own form.
+// The model of a dashboard, independent of Grafana. grafana.ts converts it to Grafana's format.
 
 export type Unit =
   | "short" // a number
+  | "none" // a number with all its digits
   | "percentunit" // from 0 to 1
   | "reqps" // requests per second
   | "ops" // anything else per second
   | "bps" // bits per second
-  | "Bps" // bytes per second
   | "bytes"
-  | "s";
+  | "s"
+  | "dateTimeAsIso"; // milliseconds since 1970
+
+/** The color of a value from `from` upwards. The first step has no lower bound. */
+export interface Step {
+  from?: number;
+  color: string;
+}
 
 export interface Query {
   expr: string;
-  /** The name of each line, with labels as in "{{region}}". Of a table: the title of the column. */
+  /** The name of each series, with labels as in "{{region}}". In a table: the title of the column. */
   legend: string;
-  /** Of a column, where it differs from the panel's. */
+  /** These three apply to a table's column. */
   unit?: Unit;
+  steps?: Step[];
+  states?: string[];
 }
 
-/** A value of a timeline, by its number: the first one is 0. */
-export interface State {
-  name: string;
-  color: "green" | "orange" | "red" | "blue" | "gray";
+/** A link to another dashboard, which gets the value of `label` in its variable of the same name. */
+export interface Link {
+  uid: string;
+  label: string;
+}
+
+/** A table's column that shows a label. */
+export interface LabelColumn {
+  label: string;
+  title: string;
+  width?: number;
+  /** Replacements for the label's values. A text that colors.ts knows gets its color. */
+  texts?: Record<string, string>;
+  opens?: Link;
 }
 
 export interface Panel {
-  /** Links of alerts name it, so it stays with the panel for good. */
+  /** Alerts link to this number, so it must not change. */
   id: number;
+  kind: "lines" | "bars" | "figure" | "tiles" | "timeline" | "table";
   title: string;
-  /** What it means, and what to do about it. */
+  /** The meaning of the panel, and what to do about it. */
   help: string;
+  /** The text of the panel while it has no data: the reason why. */
+  empty: string;
   unit: Unit;
   queries: Query[];
-  /** `lines` over time, `states` as bars over time, or a `table` of this moment with a line for each value of `key`. */
-  kind: "lines" | "states" | "table";
+  /** In Grafana's grid, which is 24 wide. */
+  width: number;
+  height: number;
   /** A line across the graph that values should stay below. */
   limit?: number;
+  /** The axis reaches at least this value, so that noise does not look like an incident. */
+  softMax?: number;
   stacked?: boolean;
-  states?: State[];
-  /** The label that the columns of a table share. */
-  key?: string;
-  /** The dashboard that a click leads to, with the label in the variable of the same name. */
-  opens?: { uid: string; label: string };
+  /** The names of series that come from a label's values and have a color in colors.ts. */
+  names?: string[];
+  /** The color of all other series, in shades. */
+  tint?: string;
+  /** The names of the values 0, 1, 2 and so on. */
+  states?: string[];
+  steps?: Step[];
+  decimals?: number;
+  columns?: LabelColumn[];
+  sortBy?: { title: string; descending: boolean };
+  opens?: Link;
 }
 
 export interface Row {
@@ -50,39 +81,45 @@ export interface Row {
 }
 
 /** A list at the top of the dashboard, with the values of a label. */
-export interface Choice {
-  /** Also the variable in the queries. */
+export interface Variable {
   name: string;
   title: string;
-  /** The metric that has the label. */
+  /** The selector of a metric that has the label. */
   from: string;
   label: string;
-  /** One value at a time, not any number of them. */
+  /** One value at a time. */
   single?: boolean;
 }
 
 export interface Board {
-  /** Its address is /d/UID, and its file UID.json. */
+  /** The dashboard's address is /d/UID, and its file UID.json. */
   uid: string;
   title: string;
   help: string;
-  choices: Choice[];
-  /** The first row, which is open: are users hurt? */
-  first: Row;
-  /** They are closed, and ask nothing before somebody opens them. */
+  variables: Variable[];
+  /** The panels that are visible when the dashboard opens. */
+  top: Panel[];
+  /** Rows are collapsed, and send no queries until they are opened. */
   rows: Row[];
 }
 
-type More = Partial<Pick<Panel, "limit" | "stacked" | "opens">>;
+type Description = Pick<Panel, "help" | "empty" | "queries"> & Partial<Omit<Panel, "id" | "kind" | "title">>;
 
-export const lines = (id: number, title: string, unit: Unit, help: string, queries: Query[], more: More = {}): Panel =>
-  ({ id, title, unit, help, queries, kind: "lines", ...more });
+const maker = (kind: Panel["kind"], width: number, height: number) => (id: number, title: string, description: Description): Panel =>
+  ({ id, kind, title, unit: "short", width, height, ...description });
 
-export const timeline = (id: number, title: string, help: string, states: State[], queries: Query[]): Panel =>
-  ({ id, title, unit: "short", help, queries, kind: "states", states });
+export const lines = maker("lines", 8, 8);
+/** One tile for each series, with the name of its state. */
+export const tiles = maker("tiles", 24, 3);
+export const timeline = maker("timeline", 8, 8);
+export const table = maker("table", 24, 6);
 
-export const table = (id: number, title: string, key: string, help: string, queries: Query[], more: More = {}): Panel =>
-  ({ id, title, unit: "short", help, queries, kind: "table", key, ...more });
+/** Stacked bars for events that are absent most of the time. Samples of 0 are dropped, so a quiet panel shows its `empty` text. */
+export const events = (id: number, title: string, description: Description): Panel => maker("bars", 8, 8)(id, title, {
+  stacked: true, tint: "orange", ...description, queries: description.queries.map((each) => ({ ...each, expr: `(${each.expr}) > 0` })) });
 
-export const query = (legend: string, expr: string, unit?: Unit): Query =>
-  (unit === undefined ? { expr, legend } : { expr, legend, unit });
+/** One large number over its sparkline. NaN fills the gaps: otherwise the last value before an outage would stay on display. */
+export const figure = (id: number, title: string, description: Description): Panel => maker("figure", 4, 4)(id, title, {
+  ...description, queries: description.queries.map((each) => ({ ...each, expr: `(${each.expr}) or on () vector(NaN)` })) });
+
+export const query = (legend: string, expr: string, column: Pick<Query, "unit" | "steps" | "states"> = {}): Query => ({ expr, legend, ...column });

@@ -1,77 +1,56 @@
-import { lines, query, timeline } from "./board.js";
+import { events, query, table, timeline } from "./board.js";
 import type { Board } from "./board.js";
 import { series } from "./promql.js";
+import { noControlPlane } from "./shared.js";
 
 const all = series("");
+const rolloutStates = ["done", "running", "halted"];
 
 export const changes: Board = {
   uid: "meridian-changes",
   title: "Meridian: purges and configuration",
   help: "Have purges reached all edges, and does every edge run the intended configuration?",
-  choices: [],
-  first: {
-    title: "Do users get what was changed?",
-    panels: [
-      lines(1, "Purge until the last edge", "s",
-        "Time from the acceptance of a purge until the last reporting edge has applied it. Usually far below a second. Above 5 s: the next panel says which region is late.",
-        [
-          query("99 % are faster", all.quantile(0.99, "meridian_control_purge_seconds", "")),
-          query("half are faster", all.quantile(0.5, "meridian_control_purge_seconds", "")),
-        ],
-        { limit: 5 }),
-      lines(2, "Edges that lack the newest purges", "short",
-        "These edges may serve purged content. `meridian edge list` names them, and `curl http://EDGE/readyz` says why one is behind.",
-        [
-          query("{{region}} late", all.max("meridian_control_edges", "region", 'state="late"')),
-          query("{{region}} unreachable", all.min("meridian_control_edges", "region", 'state="unreachable"')),
-        ]),
-      timeline(3, "Roll-out of the configuration",
-        "`halted` waits for you: `meridian config status`, then `meridian config resume` or `rollback`.",
-        [{ name: "done", color: "green" }, { name: "running", color: "blue" }, { name: "halted", color: "red" }],
-        [query("roll-out", all.state("meridian_control_rollout_state", "", ["done", "running", "halted"]))]),
-      lines(4, "Edges by configuration in force", "short",
-        "More than one version for long, without a roll-out: `meridian edge list` shows which edges are behind.",
-        [query("{{source}} {{version}}", "count by (source, version) (meridian_edge_config_info)")], { stacked: true }),
-      lines(5, "Purges", "ops", "Purges as one edge applies them. A flood empties the caches: `meridian log --kind purge` says who sends it.",
-        [query("purges", `max(rate(${all.of("meridian_edge_purges_applied_total")}[$__rate_interval]))`)]),
-    ],
-  },
-  rows: [
-    {
-      title: "What do purges cost?",
-      panels: [
-        lines(10, "Stored responses that purges have hit", "ops",
-          "`stale`: served, and fetched anew. `dead`: fetched anew. `unsure`: older than the purges that the edge remembers, so it asks the origin.",
-          [query("{{verdict}}", all.rate("meridian_edge_purge_judged_total", "verdict", 'verdict!="alive"'))]),
-        lines(11, "Freed memory", "Bps", "Of purged objects.",
-          [query("{{region}}", all.rate("meridian_edge_purge_dropped_bytes_total", "region"))]),
-        lines(12, "Purges that edges remember", "short", "If the number stays at `cache.purge_records`, raise that key: forgotten purges cost revalidations.",
-          [
-            query("{{edge}} {{instance}}", all.max("meridian_edge_purge_records", "edge, instance")),
-            query("{{edge}} {{instance}} has forgotten", all.rate("meridian_edge_purge_overflows_total", "edge, instance")),
-          ]),
-        lines(13, "Purges of more than was asked", "ops",
-          "An edge did not understand a purge, and purged more to be safe. Upgrade it: `meridian purge dead-letters`.",
-          [query("{{edge}} {{instance}}", all.rate("meridian_edge_control_widened_total", "edge, instance"))]),
-        lines(14, "PURGE requests of clients", "ops", "`forbidden`: a plug-in has a wrong token. `too-many`: purge by tag instead.",
-          [query("{{result}}", all.rate("meridian_edge_client_purges_total", "result"))]),
-      ],
-    },
-    {
-      title: "Does the configuration arrive?",
-      panels: [
-        lines(20, "Steps of roll-outs", "short", "`halt` and `rollback` have a reason: `meridian config status`.",
-          [
-            query("{{step}}", "sum by (step) (increase(meridian_control_rollout_steps_total[10m])) > 0"),
-            query("edges that refuse the version", "max(meridian_control_edges_refusing) > 0"),
-          ]),
-        lines(21, "Reloads", "short", "`failed`: the old configuration stays in force, and the edge's journal names the line.",
-          [query("{{edge}} {{instance}} {{result}}", "sum by (edge, instance, result) (increase(meridian_edge_config_reloads_total[10m])) > 0")]),
-        lines(22, "Age of the configuration in force", "s", "An edge whose configuration is older than the others' has not got the last one.",
-          [query("{{edge}} {{instance}}", `time() - ${all.max("meridian_edge_config_loaded_timestamp_seconds", "edge, instance")}`)]),
-        lines(23, "Releases of edges", "short", "More than one for long: an upgrade has stopped half-way.",
-          [query("{{version}}", all.max("meridian_control_edges_by_version", "version"))], { stacked: true }),
-      ],
-    },
+  variables: [],
+  top: [
+    events(5, "Purges", {
+      help: "Purges as one edge applies them. A flood empties the caches: `meridian log --kind purge` says who sends it.",
+      empty: "No purges in this period", unit: "ops", tint: "purple",
+      queries: [query("purges", "max(rate(meridian_edge_purges_applied_total[$__rate_interval]))")] }),
+    events(1, "Time until the last edge has purged", {
+      help: "From the acceptance of a purge until the last reporting edge has applied it; usually far below a second. The next panel names late regions.",
+      empty: "No purges through a control plane in this period", unit: "s", softMax: 1, stacked: false,
+      queries: [
+        query("99th percentile", all.quantile(0.99, "meridian_control_purge_seconds", "")),
+        query("median", all.quantile(0.5, "meridian_control_purge_seconds", "")),
+      ] }),
+    events(2, "Edges that lack the newest purges", {
+      help: "These edges may serve purged content. `meridian edge list` names them, and `curl http://EDGE/readyz` says why one is behind.",
+      empty: "No edge is behind", decimals: 0,
+      queries: [
+        query("{{region}} late", all.max("meridian_control_edges", "region", 'state="late"')),
+        query("{{region}} unreachable", all.min("meridian_control_edges", "region", 'state="unreachable"')),
+      ] }),
+    timeline(3, "Roll-out", {
+      help: "`halted` waits for you: run `meridian config status`, then `meridian config resume` or `rollback`.",
+      empty: noControlPlane, height: 3, width: 24, states: rolloutStates,
+      queries: [query("newest version", all.state("meridian_control_rollout_state", "", rolloutStates))] }),
+    events(20, "Steps of roll-outs", {
+      help: "`meridian config status` gives the reason for a `halt` or `rollback`, and names the edges that have `refused` the version.",
+      empty: "No roll-out in this period", decimals: 0, names: ["stage", "halt", "rollback"],
+      queries: [
+        query("{{step}}", "round(sum by (step) (increase(meridian_control_rollout_steps_total[10m])))"),
+        query("refused", "max(meridian_control_edges_refusing)"),
+      ] }),
+    events(21, "Failed reloads", {
+      help: "The old configuration stays in force, and the edge's journal names the line.",
+      empty: "No reload has failed", decimals: 0,
+      queries: [query("{{edge}}", 'ceil(sum by (edge) (increase(meridian_edge_config_reloads_total{result="failed"}[10m])))')] }),
+    table(4, "Configuration in force", {
+      help: "The number after the + is the version of the fleet configuration. An edge that was loaded long before the others has missed a change.",
+      empty: "Prometheus reaches no edge", width: 8, height: 8, sortBy: { title: "Loaded", descending: false },
+      columns: [{ label: "edge", title: "Edge" }, { label: "version", title: "Version", width: 200 }],
+      queries: [query("Loaded", "1000 * max by (edge, version) (meridian_edge_config_info * on (instance) group_left () meridian_edge_config_loaded_timestamp_seconds)",
+        { unit: "dateTimeAsIso" })] }),
   ],
+  rows: [],
 };

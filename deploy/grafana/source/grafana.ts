@@ -1,120 +1,252 @@
-// Turns boards into dashboards of Grafana. Nothing else knows its format.
+// Converts boards to Grafana's dashboards. No other source knows that format, except the lint.
 
 import { DashboardCursorSync, DashboardBuilder, DashboardLinkBuilder, DashboardLinkType, DatasourceVariableBuilder,
-  AnnotationQueryBuilder, MappingType, QueryVariableBuilder, RowBuilder, ThresholdsConfigBuilder, ThresholdsMode,
+  AnnotationQueryBuilder, FieldColorModeId, MappingType, QueryVariableBuilder, SpecialValueMatch, ThresholdsMode,
   VariableRefresh, VariableSort } from "@grafana/grafana-foundation-sdk/dashboard";
-import type { AnnotationQuery, Dashboard, DashboardLink, DynamicConfigValue } from "@grafana/grafana-foundation-sdk/dashboard";
-import { GraphThresholdsStyleConfigBuilder, GraphThresholdsStyleMode, LegendDisplayMode, LegendPlacement, SortOrder,
-  StackingConfigBuilder, StackingMode, TooltipDisplayMode, VisibilityMode, VizLegendOptionsBuilder,
-  VizTooltipOptionsBuilder } from "@grafana/grafana-foundation-sdk/common";
-import { DataqueryBuilder, PromQueryFormat } from "@grafana/grafana-foundation-sdk/prometheus";
-import * as statetimeline from "@grafana/grafana-foundation-sdk/statetimeline";
-import * as table from "@grafana/grafana-foundation-sdk/table";
-import * as timeseries from "@grafana/grafana-foundation-sdk/timeseries";
-import type { Board, Choice, Panel, Row } from "./board.js";
+import type * as grafana from "@grafana/grafana-foundation-sdk/dashboard";
+import * as common from "@grafana/grafana-foundation-sdk/common";
+import type * as stat from "@grafana/grafana-foundation-sdk/stat";
+import type * as statetimeline from "@grafana/grafana-foundation-sdk/statetimeline";
+import type * as table from "@grafana/grafana-foundation-sdk/table";
+import type * as timeseries from "@grafana/grafana-foundation-sdk/timeseries";
+import type { Board, LabelColumn, Link, Panel, Query, Step, Variable } from "./board.js";
+import { colorOf, colors, gray } from "./colors.js";
 
-type PanelBuilder = timeseries.PanelBuilder | statetimeline.PanelBuilder | table.PanelBuilder;
+type Override = grafana.FieldConfigSource["overrides"][number];
 
-// Whoever looks chooses it: a dashboard that names one works nowhere else.
+/** The parts of a panel that depend on its kind. */
+interface Visualization {
+  type: string;
+  options: object;
+  defaults: grafana.FieldConfig;
+  overrides?: Override[];
+  transformations?: grafana.DataTransformerConfig[];
+}
+
+// A variable, because a dashboard that names a data source works nowhere else.
 const source = { type: "prometheus", uid: "${datasource}" };
 const tag = "meridian";
 
 const letter = (i: number) => String.fromCharCode(65 + i);
+const fixed = (fixedColor: string) => ({ mode: FieldColorModeId.Fixed, fixedColor });
 
-const place = (uid: string, label: string, value: string) =>
-  `/d/${uid}?var-${label}=${value}&var-datasource=\${datasource}&\${__url_time_range}`;
+const thresholds = (steps: Step[]): grafana.ThresholdsConfig =>
+  ({ mode: ThresholdsMode.Absolute, steps: steps.map(({ from, color }) => ({ value: from ?? null, color })) });
 
-function lines(panel: Panel): PanelBuilder {
-  const made = new timeseries.PanelBuilder()
-    .lineWidth(1)
-    .fillOpacity(panel.stacked === true ? 30 : 5)
-    .showPoints(VisibilityMode.Never)
-    .min(0)
-    .legend(new VizLegendOptionsBuilder().showLegend(true).displayMode(LegendDisplayMode.List).placement(LegendPlacement.Bottom))
-    .tooltip(new VizTooltipOptionsBuilder().mode(TooltipDisplayMode.Multi).sort(SortOrder.Descending));
-  if (panel.stacked === true) made.stacking(new StackingConfigBuilder().mode(StackingMode.Normal));
-  if (panel.limit !== undefined) {
-    made
-      .thresholds(new ThresholdsConfigBuilder().mode(ThresholdsMode.Absolute)
-        .steps([{ value: null, color: "transparent" }, { value: panel.limit, color: "red" }]))
-      .thresholdsStyle(new GraphThresholdsStyleConfigBuilder().mode(GraphThresholdsStyleMode.Dashed));
-  }
-  if (panel.opens !== undefined) {
-    made.dataLinks([{ build: () => link(panel, `\${__field.labels.${panel.opens?.label}}`) }]);
-  }
-  return made;
+/** `texts`: pairs of a value and its text. */
+const mapping = (texts: [string, string][]): grafana.ValueMapping => ({
+  type: MappingType.ValueToText,
+  options: Object.fromEntries(texts.map(([value, text]) => [value, colors.has(text) ? { text, color: colorOf(text) } : { text }])),
+});
+
+const stateMapping = (states: string[]) => mapping(states.map((name, i) => [String(i), name]));
+
+const link = ({ uid, label }: Link, value: string) =>
+  ({ title: `Open this ${label}`, url: `/d/${uid}?var-${label}=${value}&\${datasource:queryparam}&\${__url_time_range}` }) as grafana.DashboardLink;
+
+const seriesLinks = ({ opens }: Panel) => (opens === undefined ? {} : { links: [link(opens, `\${__field.labels.${opens.label}}`)] });
+
+/** Leaves out the properties that are undefined. */
+const override = (matcher: grafana.MatcherConfig, properties: Record<string, unknown>): Override =>
+  ({ matcher, properties: Object.entries(properties).filter(([, value]) => value !== undefined).map(([id, value]) => ({ id, value })) });
+
+const byName = (name: string) => ({ id: "byName", options: name });
+
+function graph(panel: Panel): Visualization {
+  const isBars = panel.kind === "bars";
+  const stacked = panel.stacked === true;
+  const softMax = panel.softMax ?? (panel.limit === undefined ? undefined : Number((1.1 * panel.limit).toPrecision(3)));
+  const custom: timeseries.FieldConfig = {
+    ...(isBars ? { drawStyle: common.GraphDrawStyle.Bars, lineWidth: 0, fillOpacity: 85 }
+      : { lineWidth: stacked ? 1 : 2, fillOpacity: stacked ? 45 : 6 }),
+    showPoints: common.VisibilityMode.Never,
+    ...(softMax === undefined ? {} : { axisSoftMax: softMax }),
+    ...(stacked ? { stacking: { mode: common.StackingMode.Normal, group: "A" } } : {}),
+    ...(panel.limit === undefined ? {} : { thresholdsStyle: { mode: common.GraphThresholdsStyleMode.Dashed } }),
+  };
+  const named = [...(panel.names ?? []), ...panel.queries.map((each) => each.legend).filter((each) => colors.has(each))];
+  // In a stack, a series of zeros would draw its line on top of the series below it.
+  const hideZeros = override({ id: "byValue", options: { reducer: "allIsZero", op: "gte", value: 0 } },
+    { "custom.hideFrom": { legend: true, tooltip: true, viz: stacked } });
+  return {
+    type: "timeseries",
+    options: {
+      legend: { showLegend: true, displayMode: common.LegendDisplayMode.List, placement: common.LegendPlacement.Bottom, calcs: [] },
+      tooltip: { mode: common.TooltipDisplayMode.Multi, sort: common.SortOrder.Descending },
+    } satisfies Partial<timeseries.Options>,
+    defaults: {
+      min: 0,
+      color: { mode: FieldColorModeId.Shades, fixedColor: panel.tint ?? "blue" },
+      custom,
+      ...(panel.limit === undefined ? {} : { thresholds: thresholds([{ color: "transparent" }, { from: panel.limit, color: "red" }]) }),
+      ...seriesLinks(panel),
+    },
+    overrides: [...(isBars ? [] : [hideZeros]), ...[...new Set(named)].map((name) => override(byName(name), { color: fixed(colorOf(name)) }))],
+  };
 }
 
-function timeline(panel: Panel): PanelBuilder {
-  const options = Object.fromEntries((panel.states ?? []).map(({ name, color }, index) => [String(index), { text: name, color, index }]));
-  return new statetimeline.PanelBuilder()
-    .mergeValues(true)
-    .showValue(VisibilityMode.Auto)
-    .legend(new VizLegendOptionsBuilder().showLegend(false).displayMode(LegendDisplayMode.List).placement(LegendPlacement.Bottom))
-    .mappings([{ type: MappingType.ValueToText, options }]);
+function figure(panel: Panel): Visualization {
+  return {
+    type: "stat",
+    options: {
+      reduceOptions: { calcs: ["last"] },
+      colorMode: common.BigValueColorMode.Value,
+      graphMode: common.BigValueGraphMode.Area,
+      textMode: common.BigValueTextMode.Value,
+      justifyMode: common.BigValueJustifyMode.Center,
+      text: { valueSize: 34 },
+    } satisfies Partial<stat.Options>,
+    defaults: {
+      min: 0,
+      ...(panel.unit === "percentunit" ? { max: 1 } : {}),
+      ...(panel.steps === undefined ? { color: fixed(panel.tint ?? "blue") }
+        : { color: { mode: FieldColorModeId.Thresholds }, thresholds: thresholds(panel.steps) }),
+      mappings: [{ type: MappingType.SpecialValue, options: { match: SpecialValueMatch.NullAndNan, result: { text: panel.empty, color: gray } } }],
+    },
+  };
 }
 
-const link = (panel: Panel, value: string): DashboardLink => ({
-  title: "Look closer",
-  url: place(panel.opens?.uid ?? "", panel.opens?.label ?? "", value),
-  targetBlank: false,
-} as DashboardLink);
-
-function columns(panel: Panel): PanelBuilder {
-  const names = panel.queries.map(({ legend }, i) => [`Value #${letter(i)}`, legend]);
-  // A single query has no letter.
-  if (panel.queries.length === 1) names.push(["Value", panel.queries[0]?.legend ?? ""]);
-  const made = new table.PanelBuilder()
-    .withTransformation({ id: "merge", options: {} })
-    .withTransformation({ id: "organize", options: { excludeByName: { Time: true }, renameByName: Object.fromEntries(names) } });
-  for (const { legend, unit } of panel.queries) {
-    if (unit !== undefined) made.overrideByName(legend, [{ id: "unit", value: unit }]);
-  }
-  if (panel.opens !== undefined) {
-    const links: DynamicConfigValue = { id: "links", value: [link(panel, "${__value.text}")] };
-    made.overrideByName(panel.key ?? "", [links]);
-  }
-  return made;
+function tiles(panel: Panel): Visualization {
+  const hasNames = panel.queries.some((each) => each.legend.includes("{{"));
+  return {
+    type: "stat",
+    options: {
+      reduceOptions: { calcs: ["last"] },
+      colorMode: common.BigValueColorMode.Background,
+      graphMode: common.BigValueGraphMode.None,
+      textMode: hasNames ? common.BigValueTextMode.ValueAndName : common.BigValueTextMode.Value,
+      justifyMode: common.BigValueJustifyMode.Center,
+      orientation: common.VizOrientation.Vertical,
+      text: hasNames ? { titleSize: 20, valueSize: 20 } : { valueSize: 34 },
+    } satisfies Partial<stat.Options>,
+    defaults: { color: fixed(gray), mappings: [stateMapping(panel.states ?? [])], ...seriesLinks(panel) },
+  };
 }
 
-function build(panel: Panel): PanelBuilder {
-  const isTable = panel.kind === "table";
-  const made = { lines, states: timeline, table: columns }[panel.kind](panel);
-  made.id(panel.id).title(panel.title).description(panel.help).unit(panel.unit).datasource(source).height(8)
-    .span(isTable && panel.queries.length > 1 ? 24 : 8);
-  panel.queries.forEach(({ expr, legend }, i) => {
-    const query = new DataqueryBuilder().refId(letter(i)).expr(expr).datasource(source).legendFormat(legend);
-    made.withTarget(isTable ? query.instant().format(PromQueryFormat.Table) : query.range());
+function timeline(panel: Panel): Visualization {
+  return {
+    type: "state-timeline",
+    options: {
+      mergeValues: true,
+      showValue: common.VisibilityMode.Auto,
+      rowHeight: 0.8,
+      legend: { showLegend: false, displayMode: common.LegendDisplayMode.List, placement: common.LegendPlacement.Bottom, calcs: [] },
+    } satisfies Partial<statetimeline.Options>,
+    // With the default color mode, thresholds, Grafana would ignore the mappings.
+    defaults: { color: fixed(gray), mappings: [stateMapping(panel.states ?? [])], custom: { fillOpacity: 80, lineWidth: 0 } },
+  };
+}
+
+const coloredText = { type: common.TableCellDisplayMode.ColorText };
+
+const labelColumn = ({ title, width, texts, opens }: LabelColumn) => override(byName(title), {
+  "custom.width": width,
+  "mappings": texts && [mapping(Object.entries(texts))],
+  "custom.cellOptions": Object.values(texts ?? {}).some((each) => colors.has(each)) ? coloredText : undefined,
+  "links": opens && [link(opens, "${__value.raw}")],
+});
+
+const valueColumn = ({ legend, unit, steps, states }: Query) => override(byName(legend), {
+  unit,
+  "decimals": unit === "percentunit" || unit === "reqps" ? 1 : undefined,
+  "custom.width": unit === "dateTimeAsIso" ? 170 : undefined,
+  "thresholds": steps && thresholds(steps),
+  "mappings": states && [stateMapping(states)],
+  "custom.cellOptions": (steps ?? states) && coloredText,
+});
+
+function columns(panel: Panel): Visualization {
+  const labels = panel.columns ?? [];
+  const titles: [string, string][] = [
+    ...labels.map(({ label, title }): [string, string] => [label, title]),
+    // Grafana omits the letter if only one query has a result.
+    ["Value", panel.queries[0]?.legend ?? ""],
+    ...panel.queries.map(({ legend }, i): [string, string] => [`Value #${letter(i)}`, legend]),
+  ];
+  return {
+    type: "table",
+    options: {
+      showHeader: true,
+      cellHeight: common.TableCellHeight.Sm,
+      sortBy: panel.sortBy === undefined ? [] : [{ displayName: panel.sortBy.title, desc: panel.sortBy.descending }],
+    } satisfies Partial<table.Options>,
+    defaults: { color: { mode: FieldColorModeId.Thresholds }, thresholds: thresholds([{ color: "text" }]), custom: { align: "left", minWidth: 80 } },
+    overrides: [
+      // Otherwise each empty cell would show the text of the empty panel.
+      override({ id: "byRegexp", options: ".*" }, { noValue: "-" }),
+      ...labels.map(labelColumn),
+      ...panel.queries.map(valueColumn),
+    ].filter((each) => each.properties.length > 0),
+    transformations: [
+      { id: "merge", options: {} },
+      { id: "organize", options: {
+        excludeByName: { Time: true },
+        indexByName: Object.fromEntries(titles.map(([name], i) => [name, i])),
+        renameByName: Object.fromEntries(titles),
+      } },
+    ],
+  };
+}
+
+function convert(panel: Panel, x: number, y: number) {
+  const { type, options, defaults, overrides = [], transformations } = { lines: graph, bars: graph, figure, tiles, timeline, table: columns }[panel.kind](panel);
+  const target = ({ expr, legend }: Query, i: number) => ({
+    refId: letter(i),
+    expr,
+    ...(panel.kind === "table" ? { format: "table" } : { legendFormat: legend }),
+    ...(panel.kind === "table" || panel.kind === "tiles" ? { instant: true, range: false } : { range: true }),
   });
-  return made;
+  return {
+    id: panel.id,
+    type,
+    title: panel.title,
+    description: panel.help,
+    gridPos: { x, y, w: panel.width, h: panel.height },
+    datasource: source,
+    targets: panel.queries.map(target),
+    options,
+    fieldConfig: { defaults: { unit: panel.unit, decimals: panel.decimals, noValue: panel.empty, ...defaults }, overrides },
+    transformations,
+  };
 }
 
-function choice({ name, title, from, label, single }: Choice): QueryVariableBuilder {
+/** Places the panels from left to right, and begins a new line when one is full. Returns them with the first free `y`. */
+function layOut(panels: Panel[], top: number) {
+  let [x, y, bottom] = [0, top, top];
+  const placed = panels.map((panel) => {
+    if (x + panel.width > 24) [x, y] = [0, bottom];
+    bottom = Math.max(bottom, y + panel.height);
+    x += panel.width;
+    return convert(panel, x - panel.width, y);
+  });
+  return { placed, bottom };
+}
+
+function variable({ name, title, from, label, single }: Variable): QueryVariableBuilder {
   const made = new QueryVariableBuilder(name).label(title).datasource(source).query(`label_values(${from}, ${label})`)
     .refresh(VariableRefresh.OnTimeRangeChanged).sort(VariableSort.AlphabeticalAsc);
   if (single === true) return made;
   return made.multi(true).includeAll(true).allValue(".*").current({ text: "All", value: "$__all" });
 }
 
-// What was changed, over every graph. Purges are off until somebody switches them on: a busy site has them all the time.
-// Prometheus is asked for every minute (`step`). The windows are longer, as what happens between the last sample of one and the first
-// of the next is in neither.
+// Changes, as vertical lines over every graph. Purges are off by default: a busy site has them all the time.
+// The windows are longer than the step of a minute, so that no event falls between two of them.
 const changes = [
   { name: "Configuration", color: "blue", on: true, title: "Roll-out: {{step}}",
     expr: "sum by (step) (increase(meridian_control_rollout_steps_total[90s])) > 0" },
   { name: "Verdicts", color: "orange", on: true, title: "A region is {{state}}",
     expr: "sum by (state) (increase(meridian_control_verdicts_total[90s])) > 0" },
-  { name: "Starts", color: "green", on: true, title: "{{instance}} has started",
-    // Also of a program that was gone for long, which has no older sample in any window.
+  { name: "Starts", color: gray, on: true, title: "{{job}} has started",
+    // Unlike changes(), this also finds a program that was down for longer than any window.
     expr: 'time() - process_start_time_seconds{job=~"meridian.*"} < 90' },
   { name: "Purges", color: "purple", on: false, title: "Purges",
     expr: "max(increase(meridian_edge_purges_applied_total[90s])) > 0" },
 ];
 
-function annotation({ name, color, on, title, expr }: (typeof changes)[number]): AnnotationQuery {
+function annotation({ name, color, on, title, expr }: (typeof changes)[number]): grafana.AnnotationQuery {
   const made = new AnnotationQueryBuilder().name(name).datasource(source).enable(on).iconColor(color).expr(expr).build();
-  // What Grafana's source for Prometheus reads besides.
-  return inSight(Object.assign(made, { step: "60s", titleFormat: title }));
+  // Grafana's Prometheus data source reads these members too.
+  return inSight(Object.assign(made, { step: "60s", titleFormat: title, tagKeys: "edge,region" }));
 }
 
 // The builders hide switches and links in a menu.
@@ -123,28 +255,25 @@ function inSight<T extends { placement?: string }>(made: T): T {
   return made;
 }
 
-function row({ title, panels }: Row, id: number): RowBuilder {
-  const made = new RowBuilder(title).id(id).collapsed(true);
-  for (const panel of panels) made.withPanel(build(panel));
-  return made;
-}
-
-export function dashboard(board: Board): Dashboard {
+export function dashboard(board: Board): object {
   const made = new DashboardBuilder(board.title)
     .uid(board.uid)
     .description(board.help)
     .tags([tag])
-    .time({ from: "now-3h", to: "now" })
-    .refresh("1m")
+    .time({ from: "now-1h", to: "now" })
+    .refresh("30s")
     .timezone("browser")
     .tooltip(DashboardCursorSync.Crosshair)
     .link({ build: () => inSight(new DashboardLinkBuilder("Meridian").type(DashboardLinkType.Dashboards).tags([tag]).asDropdown(true)
       .keepTime(true).includeVars(true).build()) })
     .withVariable(new DatasourceVariableBuilder("datasource").label("Data source").type("prometheus"));
-  for (const each of board.choices) made.withVariable(choice(each));
+  for (const each of board.variables) made.withVariable(variable(each));
   for (const each of changes) made.annotation({ build: () => annotation(each) });
-  made.withRow(new RowBuilder(board.first.title).id(1000).collapsed(false));
-  for (const panel of board.first.panels) made.withPanel(build(panel));
-  board.rows.forEach((each, i) => made.withRow(row(each, 1001 + i)));
-  return made.build();
+  const { placed, bottom } = layOut(board.top, 0);
+  const rows = board.rows.map(({ title, panels }, i) =>
+    ({ id: 1001 + i, type: "row", title, collapsed: true, gridPos: { x: 0, y: bottom + i, w: 24, h: 1 }, panels: layOut(panels, bottom + i + 1).placed }));
+  return { ...made.build(), panels: [...placed, ...rows] };
 }
+
+/** Compact JSON, because all dashboards must fit into one ConfigMap. Each panel begins a line, so that diffs stay readable. */
+export const serialize = (made: object) => `${JSON.stringify(made).replaceAll(/\{"id":\d+,"type"/g, "\n$&")}\n`;

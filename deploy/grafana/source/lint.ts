@@ -1,94 +1,39 @@
-// What Grafana would show as an empty panel, or not at all, and says nothing about.
+// Finds mistakes that Grafana would not report: it would show an empty panel, or none.
 
-import { units } from "./units.js";
+import { expressionsOf, panelsOf, queryVariablesOf } from "./dashboard_json.js";
+import type { Dashboard, Panel } from "./dashboard_json.js";
 import { readExpression } from "./expression.js";
+import { lintDisplay } from "./lint_display.js";
 import type { Metrics } from "./metrics.js";
+import { units } from "./units.js";
 
-/** The parts of a dashboard that are looked at. */
-export interface Dashboard {
-  uid?: string | null;
-  title?: string;
-  panels?: Panel[];
-  templating?: { list?: Variable[] };
-  annotations?: { list?: Annotation[] };
-}
-
-export interface Panel {
-  type: string;
-  id?: number;
-  title?: string;
-  description?: string;
-  collapsed?: boolean;
-  datasource?: { uid?: string } | null;
-  targets?: { expr?: string; datasource?: { uid?: string } | null }[];
-  panels?: Panel[];
-  fieldConfig?: { defaults?: { unit?: string; links?: unknown }; overrides?: { properties?: { id?: string; value?: unknown }[] }[] };
-}
-
-interface Variable {
-  name?: string;
-  type?: string;
-  query?: unknown;
-  datasource?: { uid?: string } | null;
-}
-
-interface Annotation {
-  name?: string;
-  enable?: boolean;
-  expr?: string;
-  datasource?: { uid?: string } | null;
-}
-
-/** As Grafana reads it from its file. */
-export const asRead = (dashboard: object) => JSON.parse(JSON.stringify(dashboard)) as Dashboard;
-
-const kinds = new Set(["timeseries", "state-timeline", "table"]);
-const mostQueries = 12;
+const kinds = new Set(["timeseries", "stat", "state-timeline", "table"]);
+const mostQueries = 24;
+// `kubectl apply` copies an object into an annotation of at most 256 KiB. The rest is a margin for the ConfigMap's other members.
+const mostBytes = 240 * 1024;
 const chosen = "${datasource}";
 
-export const panelsOf = (dashboard: Dashboard): Panel[] =>
-  (dashboard.panels ?? []).flatMap((each) => (each.type === "row" ? each.panels ?? [] : [each]));
-
-/** Every expression of the dashboard, with the place that it is in. */
-export function expressionsOf(dashboard: Dashboard): { at: string; expr: string }[] {
-  const ofPanels = panelsOf(dashboard).flatMap((panel) =>
-    (panel.targets ?? []).map((target) => ({ at: `"${panel.title}"`, expr: target.expr ?? "" })));
-  const ofAnnotations = (dashboard.annotations?.list ?? []).map((each) => ({ at: `annotation ${each.name}`, expr: each.expr ?? "" }));
-  const ofVariables = (dashboard.templating?.list ?? []).filter((each) => each.type === "query").map((each) => {
-    // label_values(SELECTOR, LABEL) is Grafana's own.
-    const [, selector = "", label = ""] = /^label_values\((.*), (\w+)\)$/.exec(String(each.query)) ?? [];
-    return { at: `variable ${each.name}`, expr: `count by (${label}) (${selector})` };
-  });
-  return [...ofPanels, ...ofAnnotations, ...ofVariables];
-}
-
-function lintPanel(panel: Panel): string[] {
+function lintPanel(panel: Panel, metrics: Metrics): string[] {
   const wrong: string[] = [];
   if (!kinds.has(panel.type)) wrong.push(`the kind ${panel.type} is not one of ${[...kinds].join(", ")}`);
-  if (panel.title === undefined || panel.title === "") wrong.push("has no title");
-  if (panel.description === undefined || panel.description === "") wrong.push("does not say what to do");
-  if ((panel.targets ?? []).length === 0) wrong.push("asks nothing");
-  const own = (panel.fieldConfig?.overrides ?? []).flatMap((each) => each.properties ?? []).filter((each) => each.id === "unit");
+  if (!panel.title) wrong.push("has no title");
+  if (!panel.description) wrong.push("does not say what to do");
+  if ((panel.targets ?? []).length === 0) wrong.push("has no query");
+  const own = (panel.fieldConfig?.overrides ?? []).flatMap((each) => each.properties).filter((each) => each.id === "unit");
   for (const unit of [panel.fieldConfig?.defaults?.unit, ...own.map((each) => each.value)]) {
     if (typeof unit !== "string" || !units.has(unit)) wrong.push(`Grafana has no unit ${unit}`);
   }
-  for (const each of [panel, ...(panel.targets ?? [])]) {
+  for (const each of [panel, ...(panel.targets ?? []).filter((target) => target.datasource !== undefined)]) {
     if (each.datasource?.uid !== chosen) wrong.push(`has the fixed data source ${each.datasource?.uid}`);
   }
-  return wrong.map((each) => `"${panel.title}": ${each}`);
+  return [...wrong, ...lintDisplay(panel, metrics)].map((each) => `"${panel.title}": ${each}`);
 }
 
-/** What opens with the dashboard: nothing else may ask Prometheus. */
-function lintFirstRow(dashboard: Dashboard): string[] {
-  const wrong: string[] = [];
-  const [first, ...others] = (dashboard.panels ?? []).filter((each) => each.type === "row");
-  if (first === undefined || first.collapsed === true) wrong.push("the first row is not open");
-  for (const row of others) {
-    if (row.collapsed !== true) wrong.push(`the row "${row.title}" is not closed`);
-  }
+/** Bounds the load on Prometheus while the dashboard is open. */
+function lintQueryCount(dashboard: Dashboard): string[] {
+  const wrong = (dashboard.panels ?? []).filter((each) => each.type === "row" && each.collapsed !== true).map((row) => `the row "${row.title}" is not closed`);
   const asked = (dashboard.panels ?? []).flatMap((each) => each.targets ?? []).length +
-    (dashboard.annotations?.list ?? []).filter((each) => each.enable === true).length +
-    (dashboard.templating?.list ?? []).filter((each) => each.type === "query").length;
+    (dashboard.annotations?.list ?? []).filter((each) => each.enable === true).length + queryVariablesOf(dashboard).length;
   if (asked > mostQueries) wrong.push(`it opens with ${asked} queries, and ${mostQueries} are allowed`);
   return wrong;
 }
@@ -102,18 +47,59 @@ function lintNumbers(dashboard: Dashboard): string[] {
   });
 }
 
+function lintVariables(dashboard: Dashboard, all: Dashboard[]): string[] {
+  const wrong: string[] = [];
+  const variables = queryVariablesOf(dashboard);
+  for (const { name, selector, label, allValue } of variables) {
+    // The links between dashboards carry all variables along.
+    const differs = (other: Dashboard) => queryVariablesOf(other).some((each) => each.name === name && (each.selector !== selector || each.label !== label));
+    for (const other of all.filter(differs)) wrong.push(`the variable ${name} means something else in ${other.uid}`);
+    if (label === "instance" && selector.startsWith("meridian_edge_")) wrong.push(`the variable ${name} lists edges by address, not by name`);
+    if (allValue !== undefined) continue;
+    // The dashboard is about one value of this variable.
+    for (const panel of panelsOf(dashboard).filter((each) => each.targets?.some((target) => !target.expr?.includes(`"$${name}"`)))) {
+      wrong.push(`"${panel.title}": ignores the variable ${name}`);
+    }
+  }
+  for (const { at, expr } of expressionsOf(dashboard)) {
+    for (const [, name] of expr.matchAll(/\$([a-z]\w*)/g)) {
+      if (!variables.some((each) => each.name === name)) wrong.push(`${at}: the dashboard has no variable ${name}`);
+    }
+  }
+  return wrong;
+}
+
+/** Checks each link to a dashboard within `text`. */
+export function lintLinks(text: string, all: Dashboard[]): string[] {
+  return [...text.matchAll(/["']\/d\/([\w-]+)([^"]*)/g)].flatMap(([, uid, parameters = ""]) => {
+    const target = all.find((each) => each.uid === uid);
+    if (target === undefined) return [`a link leads to the dashboard ${uid}, which is not there`];
+    return [...parameters.matchAll(/[?&]var-(\w+)/g)].filter(([, name]) => !target.templating?.list?.some((each) => each.name === name))
+      .map(([, name]) => `a link sets the variable ${name}, which ${uid} does not have`);
+  });
+}
+
+/** `files`: the text of each dashboard, by its file name. */
+export function lintSize(files: Map<string, string>): string[] {
+  // kubectl writes these three characters as \uXXXX.
+  const bytes = Buffer.byteLength(JSON.stringify(Object.fromEntries(files)).replaceAll(/[<>&]/g, "\\u0000"));
+  return bytes > mostBytes ? [`the dashboards take ${bytes} bytes in a ConfigMap's annotation, and ${mostBytes} are allowed`] : [];
+}
+
 /** `all`: the dashboards that links may lead to. */
 export function lint(dashboard: Dashboard, all: Dashboard[], metrics: Metrics): string[] {
-  const wrong = [...lintFirstRow(dashboard), ...lintNumbers(dashboard), ...panelsOf(dashboard).flatMap(lintPanel)];
+  const wrong = [
+    ...lintQueryCount(dashboard),
+    ...lintNumbers(dashboard),
+    ...lintVariables(dashboard, all),
+    ...lintLinks(JSON.stringify(dashboard), all),
+    ...panelsOf(dashboard).flatMap((each) => lintPanel(each, metrics)),
+  ];
   for (const { at, expr } of expressionsOf(dashboard)) {
     wrong.push(...readExpression(expr, metrics).wrong.map((each) => `${at}: ${each}`));
   }
-  for (const each of [...(dashboard.annotations?.list ?? []), ...(dashboard.templating?.list ?? [])]) {
-    const isFixed = each.datasource?.uid !== chosen;
-    if (isFixed && (each as Variable).type !== "datasource") wrong.push(`${each.name}: has the fixed data source ${each.datasource?.uid}`);
-  }
-  for (const [, uid] of JSON.stringify(dashboard).matchAll(/"\/d\/([\w-]+)/g)) {
-    if (!all.some((each) => each.uid === uid)) wrong.push(`a link leads to the dashboard ${uid}, which is not there`);
+  for (const each of [...(dashboard.annotations?.list ?? []), ...(dashboard.templating?.list ?? []).filter((variable) => variable.type !== "datasource")]) {
+    if (each.datasource?.uid !== chosen) wrong.push(`${each.name}: has the fixed data source ${each.datasource?.uid}`);
   }
   return wrong.map((each) => `${dashboard.uid}: ${each}`);
 }

@@ -1,45 +1,46 @@
-// node main.js FOLDER OF THE SOURCES [--check]
-// Lints the dashboards and writes them to deploy/grafana/dashboards; with --check it says instead which files there differ.
+// node main.js [--check], in the root of the sources.
+// Lints and writes the dashboards, and the alerts for the catalogue of problems. With --check it reports the files that differ instead.
 
-import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { lintAlerts, lintProblems, lintUse } from "./alerts.js";
 import { boards } from "./boards.js";
-import { dashboard } from "./grafana.js";
-import { lintAlerts, lintUse } from "./alerts.js";
-import { asRead, lint } from "./lint.js";
+import { asRead } from "./dashboard_json.js";
+import { dashboard, serialize } from "./grafana.js";
+import { lint, lintSize } from "./lint.js";
 import { readMetrics } from "./metrics.js";
+import { withProblemRules } from "./problem_rules.js";
+import { problemKinds } from "./problems.js";
 import { unused } from "./unused.js";
 
-const [, , root = ".", mode] = process.argv;
-const folder = join(root, "deploy/grafana/dashboards");
-const read = (path: string) => readFileSync(join(root, path), "utf8");
+const folder = "deploy/grafana/dashboards";
+const edgeRulesFile = "deploy/prometheus/edges.yaml";
+const read = (path: string) => readFileSync(path, "utf8");
 
-const metrics = readMetrics(read("docs/reference/metrics.md"));
-const alerts = ["edges", "fleet"].map((name) => read(`deploy/prometheus/${name}.yaml`)).join("\n");
-const runbooks = ["edges", "fleet"].map((name) => read(`docs/runbooks/${name}.md`)).join("\n");
+const metrics = readMetrics(read("lib/stats/metrics.def"), read("lib/stats/labels.def"));
+const runbookPages = new Map(["edges.md", "fleet.md"].map((name) => [name, read(`docs/runbooks/${name}`)]));
+const runbooks = [...runbookPages.values()].join("\n");
+const edgeRules = withProblemRules(read(edgeRulesFile), problemKinds, runbookPages);
+const rules = `${edgeRules}\n${read("deploy/prometheus/fleet.yaml")}`;
 const made = boards.map((each) => asRead(dashboard(each)));
+const dashboardFiles = new Map(made.map((each) => [`${folder}/${each.uid}.json`, serialize(each)]));
 const wrong = [
   ...made.flatMap((each) => lint(each, made, metrics)),
-  ...lintAlerts(alerts, runbooks, made, metrics),
-  ...lintUse(alerts, made, metrics, unused),
+  ...lintSize(dashboardFiles),
+  ...lintProblems(problemKinds, rules, runbooks),
+  ...lintAlerts(rules, runbooks, made, metrics),
+  ...lintUse(rules, made, metrics, unused),
 ];
-const texts = new Map(made.map((each) => [`${each.uid}.json`, `${JSON.stringify(each, null, 1)}\n`]));
-const old = readdirSync(folder).filter((name) => !texts.has(name));
+const files = new Map([...dashboardFiles, [edgeRulesFile, edgeRules]]);
+const obsolete = readdirSync(folder).map((name) => `${folder}/${name}`).filter((path) => !files.has(path));
 
-if (mode === "--check") {
-  for (const name of old) wrong.push(`${name}: no source makes it; run deploy/grafana/build`);
-  for (const [name, text] of texts) {
-    let there = "";
-    try {
-      there = readFileSync(join(folder, name), "utf8");
-    } catch {
-      // It counts as different.
-    }
-    if (there !== text) wrong.push(`${name}: differs from what its source makes; run deploy/grafana/build`);
+if (process.argv[2] === "--check") {
+  for (const path of obsolete) wrong.push(`${path}: no source makes it; run deploy/grafana/build`);
+  for (const [path, text] of files) {
+    if (!existsSync(path) || read(path) !== text) wrong.push(`${path}: differs from what its source makes; run deploy/grafana/build`);
   }
 } else if (wrong.length === 0) {
-  for (const name of old) rmSync(join(folder, name));
-  for (const [name, text] of texts) writeFileSync(join(folder, name), text);
+  for (const path of obsolete) rmSync(path);
+  for (const [path, text] of files) writeFileSync(path, text);
 }
 for (const each of wrong) console.error(each);
 process.exitCode = wrong.length === 0 ? 0 : 1;

@@ -1,54 +1,52 @@
-// Which metrics there are, from the table that Meridian makes of its sources: docs/reference/metrics.md.
+// The metrics that exist, from lib/stats/metrics.def and lib/stats/labels.def.
+
+import { problemKinds } from "./problems.js";
+import { readTable } from "./tables.js";
 
 export interface Metric {
   name: string;
-  type: string;
-  /** The values that a label can have, where the table lists them all. */
+  /** The values that a label can have, where the tables list them all. */
   labels: Map<string, Set<string> | undefined>;
 }
 
-/** By the names that series have: of a histogram there are three. */
 export interface Metrics {
+  /** By the name of the series: a histogram has three. */
   series: Map<string, Metric>;
   names: Set<string>;
 }
 
-// What Prometheus adds to the series of each program. Only edges have a region and a name there.
+type Label = [string, Set<string> | undefined];
+
+// The labels that Prometheus adds to each series. Only edges have a region and a name there.
 const ofTargets = ["instance", "job", "region", "edge"];
 
-const ofPrometheus: [string, string[]][] = [
-  ["up", []],
-  ["ALERTS", ["alertname", "alertstate", "severity"]],
-];
+const ofAlerts = ["alertname", "alertstate", "severity", "site"];
+const ofPrometheus: Record<string, string[]> = { up: [], ALERTS: ofAlerts, ALERTS_FOR_STATE: ofAlerts };
 
-function valuesOf(label: string, meaning: string): Set<string> | undefined {
-  const list = new RegExp(`\`${label}\` is ((?:\`[^\`]+\`(?:, | or )?)+)\\.`).exec(meaning)?.[1];
-  return list === undefined ? undefined : new Set([...list.matchAll(/`([^`]+)`/g)].map((each) => each[1] ?? ""));
-}
+const open = (label: string): Label => [label, undefined];
+const withTargets = (labels: Label[]) => new Map([...ofTargets.map(open), ...labels]);
 
-const withTargets = (labels: [string, Set<string> | undefined][]) =>
-  new Map<string, Set<string> | undefined>([...ofTargets.map((each): [string, undefined] => [each, undefined]), ...labels]);
-
-export function readMetrics(table: string): Metrics {
+export function readMetrics(metricsDef: string, labelsDef: string): Metrics {
+  const types = new Map(readTable(labelsDef).map(({ macro, args: [type = "", label = "", values = ""] }): [string, Label] =>
+    [type, [label, macro === "LABELS" ? new Set([...values.matchAll(/,([^)]+)\)/g)].map((each) => each[1] ?? "")) : undefined]]));
   const series = new Map<string, Metric>();
   const names = new Set<string>();
-  for (const [, name = "", type = "", labels = "", meaning = ""] of table.matchAll(/^\| `(\w+)` \| (\w+) \| (.*?) \| (.*) \|$/gm)) {
-    // Where a metric of an edge has such a label itself, Prometheus gives that another name.
-    const nameOf = (label: string) =>
-      (name.startsWith("meridian_edge_") && ofTargets.includes(label) ? `exported_${label}` : label);
-    const own = [...labels.matchAll(/`(\w+)`/g)].map((each): [string, Set<string> | undefined] =>
-      [nameOf(each[1] ?? ""), valuesOf(each[1] ?? "", meaning)]);
-    const metric = { name, type, labels: withTargets(own) };
+  for (const { macro, args } of readTable(metricsDef)) {
+    const name = args[macro === "SOURCED" ? 3 : 2] ?? "";
+    const declared = [...(args.at(-2) ?? "").matchAll(/\w+/g)].map((each) => each[0]);
+    const own = (macro.startsWith("SOURCED") ? declared.map(open) : declared.slice(1).map((type) => types.get(type) ?? open(type)))
+      // Prometheus renames a label that the target has too.
+      .map(([label, values]): Label => [name.startsWith("meridian_edge_") && ofTargets.includes(label) ? `exported_${label}` : label, values])
+      .map(([label, values]): Label => [label, name.includes("_problem_") && label === "kind" ? new Set(problemKinds.map((each) => each.name)) : values]);
+    const metric = { name, labels: withTargets(own) };
     names.add(name);
-    if (type !== "histogram") {
+    if (!macro.endsWith("HISTOGRAM")) {
       series.set(name, metric);
       continue;
     }
     for (const part of ["_sum", "_count"]) series.set(name + part, metric);
-    series.set(`${name}_bucket`, { ...metric, labels: withTargets([...own, ["le", undefined]]) });
+    series.set(`${name}_bucket`, { name, labels: withTargets([...own, open("le")]) });
   }
-  for (const [name, labels] of ofPrometheus) {
-    series.set(name, { name, type: "gauge", labels: withTargets(labels.map((each) => [each, undefined])) });
-  }
+  for (const [name, labels] of Object.entries(ofPrometheus)) series.set(name, { name, labels: withTargets(labels.map(open)) });
   return { series, names };
 }

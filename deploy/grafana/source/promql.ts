@@ -1,4 +1,4 @@
-// Expressions over the series that a dashboard's choices select.
+// Expressions over the series that a dashboard's variables select.
 
 const by = (labels: string) => (labels === "" ? "" : ` by (${labels}) `);
 
@@ -12,6 +12,8 @@ export interface Series {
   min(metric: string, labels: string, where?: string): string;
   /** Of a histogram, by these labels. */
   quantile(quantile: number, metric: string, labels: string, where?: string): string;
+  /** The share of a counter's growth that matches `part`. A series that has not occurred yet counts as 0. */
+  share(metric: string, labels: string, part: string, where?: string): string;
   /** The number of a state for a timeline: 0 for the first one. The metric has a series of 1 or 0 for each state. */
   state(metric: string, labels: string, states: string[], where?: string): string;
 }
@@ -33,6 +35,10 @@ export function series(chosen: string): Series {
     min: fold("min"),
     quantile: (quantile, metric, labels, where) =>
       `histogram_quantile(${quantile}, ${rate(`${metric}_bucket`, labels === "" ? "le" : `le, ${labels}`, where)})`,
+    share: (metric, labels, part, where = "") => {
+      const whole = rate(metric, labels, where);
+      return `(${rate(metric, labels, [where, part].filter((each) => each !== "").join(","))} or 0 * ${whole}) / (${whole} > 0)`;
+    },
     state: (metric, labels, states, where = "") =>
       states
         .slice(1)
@@ -43,3 +49,10 @@ export function series(chosen: string): Series {
         .join(" + "),
   };
 }
+
+/** Gives each series of `expr` the label `name`: the edge's name, or the address of a program that has none. */
+export const named = (expr: string) => `label_replace(label_join(${expr}, "name", " ", "edge", "instance"), "name", "$1", "name", " ?([^ ]+).*")`;
+
+/** For each value of `labels`, the number of the first condition that has a series with this value. */
+export const firstOf = (labels: string, conditions: [number, string][]) =>
+  conditions.map(([number, condition]) => `${number} * group${by(labels)}(${condition})`).join(" or ");

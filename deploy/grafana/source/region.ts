@@ -1,197 +1,144 @@
-import { lines, query, timeline } from "./board.js";
+import { events, lines, query, table, timeline } from "./board.js";
 import type { Board } from "./board.js";
 import { series } from "./promql.js";
+import { cached, edgeVariable, errorSteps, expirySteps, loadSteps, noControlPlane, noRequests, proxied, regionVariable, toEdge } from "./shared.js";
 
-const edge = series('region=~"$region",instance=~"$instance"');
-const program = series('job=~"meridian-edge.*",region=~"$region",instance=~"$instance"');
+const edge = series('region=~"$region",edge=~"$edge"');
+const program = series('job=~"meridian-edge.*",region=~"$region",edge=~"$edge"');
+const requests = "meridian_edge_requests_total";
 
 export const region: Board = {
   uid: "meridian-region",
   title: "Meridian: region and edge",
-  help: "The activity of one region, and of each of its edges.",
-  choices: [
-    { name: "region", title: "Region", from: "meridian_edge_workers", label: "region" },
-    { name: "instance", title: "Edge", from: 'meridian_edge_workers{region=~"$region"}', label: "instance" },
+  help: "Is an edge overloaded, isolated or broken?",
+  variables: [regionVariable, edgeVariable],
+  top: [
+    table(7, "Edges", {
+      help: "The edges at this moment. `alone`: the edge reaches no control node, and serves from its last state. Click an edge to see only that one.",
+      empty: "Prometheus has no such edge",
+      columns: [{ label: "edge", title: "Edge", opens: toEdge }, { label: "region", title: "Region" }],
+      sortBy: { title: "Edge", descending: false },
+      queries: [
+        query("State", program.min("up", "edge, region"), { states: ["down", "up"] }),
+        query("Control plane", edge.min("meridian_edge_control_up", "edge, region"), { states: ["alone", "connected"] }),
+        query("Requests", edge.rate(requests, "edge, region"), { unit: "reqps" }),
+        query("5xx", edge.share(requests, "edge, region", 'status="5xx"'), { unit: "percentunit", steps: errorSteps }),
+        query("Hit ratio", edge.share(requests, "edge, region", cached, proxied), { unit: "percentunit" }),
+        query("Busiest worker", edge.max("meridian_edge_worker_busy_ratio", "edge, region"), { unit: "percentunit", steps: loadSteps }),
+        query("Connections", edge.sum("meridian_edge_connections", "edge, region")),
+        query("Memory", program.sum("process_resident_memory_bytes", "edge, region"), { unit: "bytes" }),
+      ] }),
+    lines(4, "Requests", {
+      help: "Requests of clients. An edge that gets none is not in DNS, or its address is not announced.",
+      empty: noRequests, unit: "reqps", queries: [query("{{edge}}", edge.rate(requests, "edge"))] }),
+    events(1, "Share of 5xx", {
+      help: "Server errors to clients, the origins' own included. One edge above the others: stop it, and its clients go to the next. All at once: " +
+        "see the open problems, and `meridian config history`.",
+      empty: "No 5xx in this period", unit: "percentunit", softMax: 0.01, stacked: false, tint: "red",
+      queries: [query("{{edge}}", edge.share(requests, "edge", 'status="5xx"'))] }),
+    lines(8, "Hit ratio", {
+      help: "One edge far below its neighbours has just started, has too little memory, or has a wrong clock.",
+      empty: noRequests, unit: "percentunit", softMax: 1, queries: [query("{{edge}}", edge.share(requests, "edge", cached, proxied))] }),
+    lines(2, "First byte of hits, p99", {
+      help: "Above the line at 25 ms, the edge is overloaded or its disk is slow.",
+      empty: "No hits in this period", unit: "s", limit: 0.025,
+      queries: [query("{{edge}}", edge.quantile(0.99, "meridian_edge_first_byte_seconds", "edge", 'result="hit"'))] }),
+    lines(3, "Busiest worker", {
+      help: "The CPU use of the edge's busiest worker. Above the line: add edges or workers, or lower the region's `capacity`.",
+      empty: "Prometheus reaches no such edge", unit: "percentunit", limit: 0.9, softMax: 1,
+      queries: [query("{{edge}}", edge.max("meridian_edge_worker_busy_ratio", "edge"))] }),
+    lines(13, "TLS handshakes", {
+      help: "Many `failed`: a host has no valid certificate, or clients lack TLS 1.2. A `full` handshake costs more CPU than a `resumed` one.",
+      empty: "No listener has TLS", unit: "ops", stacked: true, names: ["full", "resumed", "failed"],
+      queries: [query("{{result}}", edge.rate("meridian_edge_tls_handshakes_total", "result"))] }),
   ],
-  first: {
-    title: "Are users hurt?",
-    panels: [
-      lines(1, "Requests that edges fail", "percentunit",
-        "One edge above the others: take it out (`systemctl stop meridian-edge`), and its clients go to the next. All at once: " +
-        "look for a change (`meridian config history`).",
-        [query("{{edge}} {{instance}}",
-          `${edge.rate("meridian_edge_error_answers_total", "edge, instance", 'side="edge"')} / ` +
-          edge.rate("meridian_edge_requests_total", "edge, instance"))],
-        { limit: 0.0005 }),
-      lines(2, "First byte of hits, 99 % are faster", "s",
-        "Above 25 ms, the line: see the busiest worker, and below under \"Is an edge full?\".",
-        [query("{{edge}} {{instance}}", edge.quantile(0.99, "meridian_edge_first_byte_seconds", "edge, instance", 'result="hit"'))], { limit: 0.025 }),
-      lines(3, "Busiest worker", "percentunit",
-        "The share of its time that the busiest worker of an edge works. Near 100 %: add edges, or lower the region's `capacity`.",
-        [query("{{edge}} {{instance}}", edge.max("meridian_edge_worker_busy_ratio", "edge, instance"))], { limit: 0.9 }),
-      lines(4, "Requests of clients", "reqps", "An edge that gets none is not in DNS, or its address is not announced.",
-        [query("{{edge}} {{instance}}", edge.rate("meridian_edge_requests_total", "edge, instance"))]),
-      lines(5, "Responses by status", "reqps",
-        "`5xx`: the panel \"Errors, by whose fault\" of the fleet says whose. `aborted`: the client got a part only.",
-        [query("{{status}}", edge.rate("meridian_edge_requests_total", "status"))], { stacked: true }),
-      lines(6, "No word from the control plane", "s",
-        "Edges get an event every few seconds. An edge without events keeps serving, and may serve purged content: `curl http://EDGE/readyz` says why.",
-        [
-          query("{{edge}} {{instance}}", edge.max("meridian_edge_control_silence_seconds", "edge, instance")),
-          // One that has reached no node since it started has no silence to tell of.
-          query("{{edge}} {{instance}} since its start",
-            `time() - ${program.max("process_start_time_seconds", "edge, instance")} ` +
-            `and on (instance) ${edge.of("meridian_edge_control_streams_total", 'event="failed"')} > 0 ` +
-            `unless on (instance) ${edge.of("meridian_edge_control_silence_seconds")}`),
-        ], { limit: 300 }),
-    ],
-  },
   rows: [
     {
-      title: "Is an edge full?",
+      title: "Capacity and refusals",
       panels: [
-        lines(10, "Limits that were reached", "ops",
-          "How often a limit of the configuration was reached, by its key. `connections`, `fills`, `served_at_once` and `reserve` turn users " +
-          "away: raise them if you want to serve the load.",
-          [query("{{edge}} {{instance}} {{limit}}", edge.rate("meridian_edge_limit_reached_total", "edge, instance, limit"))]),
-        lines(11, "Connections", "short", "Open connections of clients, with upgraded ones (WebSocket).",
-          [
-            query("{{transport}}", edge.sum("meridian_edge_connections", "transport")),
-            query("upgraded", edge.sum("meridian_edge_tunnels", "")),
-          ]),
-        lines(12, "New connections", "ops", "`refused`: raise `limits.connections`, or `LimitNOFILE` of the service.",
-          [
-            query("{{transport}}", edge.rate("meridian_edge_connections_accepted_total", "transport")),
-            query("refused", edge.rate("meridian_edge_connections_refused_total", "")),
-          ]),
-        lines(13, "TLS handshakes", "ops",
-          "Many that fail: an expired certificate, or clients without TLS 1.2. Few that are resumed cost processor time.",
-          [query("{{result}}", edge.rate("meridian_edge_tls_handshakes_total", "result"))]),
-        lines(14, "Processors in use", "short", "An edge that uses as many cores as it has workers is full.",
-          [
-            query("{{edge}} {{instance}}", program.rate("process_cpu_seconds_total", "edge, instance")),
-            query("workers of {{edge}} {{instance}}", edge.max("meridian_edge_workers", "edge, instance")),
-          ]),
-        lines(15, "Memory", "bytes", "Resident memory. If it nears what the machine or the service has, lower `cache.ram`.",
-          [query("{{edge}} {{instance}}", program.sum("process_resident_memory_bytes", "edge, instance"))]),
-        lines(16, "File descriptors in use", "percentunit", "Above 80 %: raise `LimitNOFILE` of the service.",
-          [query("{{edge}} {{instance}}", `${program.sum("process_open_fds", "edge, instance")} / ${program.sum("process_max_fds", "edge, instance")}`)],
-          { limit: 0.8 }),
-        lines(17, "Certificates of listeners", "s", "Time until each expires. Renew it, then `systemctl reload meridian-edge`.",
-          [query("{{edge}} {{instance}} {{listener}}", edge.min("meridian_edge_certificate_left_seconds", "edge, instance, listener"))]),
-        lines(18, "Certificates by ACME", "short", "Hosts by the state of their certificate. `meridian certificates` names them, with the last error.",
-          [query("{{hosts}} {{state}}", edge.max("meridian_edge_acme_certificates", "hosts, state"))]),
-      ],
-    },
-    {
-      title: "Does it refuse requests?",
-      panels: [
-        lines(70, "Refused for overload", "reqps", "The edge gets more than it can take. docs/operate/capacity.md explains the words.",
-          [query("{{edge}} {{instance}} {{shed}} ({{cause}})", edge.rate("meridian_edge_overload_shed_total", "edge, instance, shed, cause"))]),
-        lines(71, "Overloaded workers", "short", "A worker first offers fewer streams, then refuses misses, and last hits.",
-          [query("{{step}}", edge.sum("meridian_edge_overloaded_workers", "step"))]),
-        lines(72, "Lag of the busiest worker", "s", "If the lag stays above `overload.lag`, the edge sheds load: add edges or workers.",
-          [query("{{edge}} {{instance}}", edge.max("meridian_edge_loop_lag_seconds", "edge, instance"))], { limit: 0.05 }),
-        lines(73, "Memory and descriptors in use", "percentunit", "From 90 % the edge sheds load: lower `cache.ram`, or raise `LimitNOFILE`.",
-          [query("{{edge}} {{instance}} {{resource}}", edge.max("meridian_edge_resource_used_ratio", "edge, instance, resource"))], { limit: 0.9 }),
-        lines(74, "Requests beyond rate limits", "reqps", "`meridian top --by client --status 429` shows who is refused.",
-          [query("{{outcome}}", edge.rate("meridian_edge_rate_limited_total", "outcome"))]),
-        lines(75, "Share of limits across the region", "percentunit",
-          "Below 100 %, edges do not get each other's counts, and clients get less than their limit. Drain or remove a dead edge.",
-          [query("{{edge}} {{instance}}", edge.min("meridian_edge_rate_limit_share_ratio", "edge, instance"))]),
-      ],
-    },
-    {
-      title: "What do clients ask for?",
-      panels: [
-        lines(20, "Requests by result", "reqps", "What the cache did. docs/reference/access-log.md explains the words.",
-          [query("{{result}}", edge.rate("meridian_edge_requests_total", "result"))], { stacked: true }),
-        lines(21, "Requests by tier", "reqps", "Where the body came from.",
-          [query("{{tier}}", edge.rate("meridian_edge_served_total", "tier"))], { stacked: true }),
-        lines(22, "Whole responses, 99 % are faster", "s", "The time includes the client's own connection: slow clients are not the edge's fault.",
-          [query("{{result}}", edge.quantile(0.99, "meridian_edge_request_duration_seconds", "result"))]),
-        lines(23, "Refused requests", "reqps",
-          "Malformed, too large or too slow. docs/reference/reasons.md explains the words. Many of one kind are a broken client, or an attack.",
-          [
-            query("{{reason}}", edge.rate("meridian_edge_bad_requests_total", "reason")),
+        lines(16, "Memory and file descriptors in use", {
+          help: "Above the line the edge sheds load: lower `cache.ram`, or raise `LimitNOFILE` of the service.",
+          empty: "Prometheus reaches no such edge", unit: "percentunit", limit: 0.9, softMax: 1, width: 6,
+          queries: [
+            query("{{edge}} memory", edge.max("meridian_edge_resource_used_ratio", "edge", 'resource="memory"')),
+            query("{{edge}} descriptors", `max by (edge) (${program.of("process_open_fds")} / ${program.of("process_max_fds")})`),
+          ] }),
+        events(10, "Limits reached", {
+          help: "By the key of the configuration. `connections`, `fills`, `served_at_once` and `reserve` reject users: raise them to serve the load.",
+          empty: "No limit was reached", unit: "ops", width: 6,
+          queries: [query("{{edge}} {{limit}}", edge.rate("meridian_edge_limit_reached_total", "edge, limit", 'limit!="idle_timeout"'))] }),
+        events(70, "Shed for overload", {
+          help: "The edge gets more than it can serve, and refuses some requests. See docs/operate/capacity.md.",
+          empty: "No overload in this period", unit: "reqps", width: 6, tint: "red",
+          queries: [query("{{edge}} {{cause}}", edge.rate("meridian_edge_overload_shed_total", "edge, cause"))] }),
+        events(23, "Rejected requests", {
+          help: "Mostly bots. Many of one kind are a broken client or an attack: docs/reference/reasons.md explains each, and `meridian top` shows who sends them.",
+          empty: "No request was rejected", unit: "reqps", width: 6, tint: "purple",
+          queries: [
             query("unknown host", edge.rate("meridian_edge_unknown_host_total", "")),
-            query("has been here before (loop)", edge.rate("meridian_edge_loops_total", "")),
-          ]),
-        lines(24, "Versions of HTTP", "reqps", "For information.",
-          [query("HTTP/{{version}} {{transport}}", edge.rate("meridian_edge_requests_by_version_total", "version, transport"))]),
-        lines(25, "Received from clients", "Bps", "Requests with their bodies. A jump is an upload, or an attack.",
-          [query("{{edge}} {{instance}}", edge.rate("meridian_edge_client_received_bytes_total", "edge, instance"))]),
-        lines(28, "Calls of gRPC", "reqps", "`unavailable`: the origin fails, or `upstream.connections` is too low. docs/serve/protocols.md explains the codes.",
-          [query("{{code}}", edge.rate("meridian_edge_grpc_calls_total", "code"))], { stacked: true }),
-        lines(29, "Early hints", "reqps", "None from the edge: the pages are hits, or name no links. See docs/serve/protocols.md.",
-          [query("from the {{source}}", edge.rate("meridian_edge_early_hints_total", "source"))]),
+            query("malformed: {{reason}}", edge.rate("meridian_edge_bad_requests_total", "reason")),
+            query("access: {{reason}}", edge.rate("meridian_edge_access_refused_total", "reason")),
+            query("rate limit: {{outcome}}", edge.rate("meridian_edge_rate_limited_total", "outcome")),
+            query("loop", edge.rate("meridian_edge_loops_total", "")),
+          ] }),
       ],
     },
     {
-      title: "Does it work with its neighbours?",
+      title: "Certificates and GeoIP data",
       panels: [
-        lines(30, "Requests to other edges", "reqps",
-          "`failed` or `refused` for one edge: see it below. docs/internals/peer-protocol.md explains the outcomes.",
-          [
-            query("{{outcome}}", edge.rate("meridian_edge_peer_requests_total", "outcome")),
-            query("damaged body", edge.rate("meridian_edge_peer_digest_failures_total", "")),
-          ]),
-        lines(31, "Edges that others do not ask", "short", "How many edges have opened the breaker for this one. Look at it first.",
-          [query("{{exported_edge}}", edge.sum("meridian_edge_peer_breaker", "exported_edge", 'state="open"'))]),
-        lines(32, "Requests of other edges", "reqps", "Requests served for other edges, by the role that this edge has for the key.",
-          [
-            query("{{role}}", edge.rate("meridian_edge_peer_served_total", "role")),
-            query("refused: {{reason}}", edge.rate("meridian_edge_peer_refused_total", "reason")),
-            query("waited for a purge", edge.rate("meridian_edge_peer_waited_total", "")),
-          ]),
-        lines(33, "First sign of other edges, 99 % are faster", "s", "The time should be near the round-trip time between the edges.",
-          [query("{{role}}", edge.quantile(0.99, "meridian_edge_peer_first_sign_seconds", "role"))]),
-        lines(34, "Second requests", "ops", "Sent because the first edge was slow. Many: find the slow one by its load.",
-          [
-            query("{{outcome}}", edge.rate("meridian_edge_peer_hedges_total", "outcome")),
-            query("passed over: {{reason}}", edge.rate("meridian_edge_peer_passed_over_total", "reason")),
-          ]),
-        lines(35, "Traffic between edges", "Bps", "Compare it with the bandwidth of the links between regions.",
-          [
-            query("sent", edge.rate("meridian_edge_peer_served_bytes_total", "")),
-            query("received", edge.rate("meridian_edge_peer_received_bytes_total", "")),
-          ]),
-      ],
-    },
-    {
-      title: "Does it hear the control plane?",
-      panels: [
-        timeline(40, "Connection", "`alone`: the edge serves from its last state. `curl http://EDGE/readyz` names the nodes that it has tried.",
-          [{ name: "alone", color: "red" }, { name: "connected", color: "green" }],
-          [query("{{edge}} {{instance}}", edge.max("meridian_edge_control_up", "edge, instance"))]),
-        timeline(41, "Trust in the cache",
-          "`asks origins`: purges may be missing, so the edge asks the origin before it uses anything stored. This state ends by itself.",
-          [{ name: "whole", color: "green" }, { name: "asks origins", color: "orange" }],
-          [query("{{edge}} {{instance}}", edge.max("meridian_edge_control_distrust", "edge, instance"))]),
-        lines(42, "Failed writes to the journal", "ops", "The edge acknowledges no purge until one succeeds: `df -h /var/lib/meridian`.",
-          [query("{{edge}} {{instance}}", edge.rate("meridian_edge_control_journal_failures_total", "edge, instance"))]),
-        lines(43, "Event streams", "ops", "Many that end or fail: the network to the nodes is bad, or a proxy cuts connections.",
-          [query("{{event}}", edge.rate("meridian_edge_control_streams_total", "event"))]),
-        lines(44, "Reports", "ops", "`failed`: the node refused it, or was not there.",
-          [query("{{result}}", edge.rate("meridian_edge_control_reports_total", "result"))]),
-      ],
-    },
-    {
-      title: "Does it lose logs, traces or data?",
-      panels: [
-        lines(50, "Lines of the access log", "ops", "`lost`: the disk is full or too slow.",
-          [
-            query("written", edge.rate("meridian_edge_log_lines_total", "")),
-            query("lost", edge.rate("meridian_edge_log_lines_dropped_total", "")),
-          ]),
-        lines(54, "Spans of traces", "ops", "`lost`: the collector has refused them, or has not answered: docs/operate/tracing.md.",
-          [query("{{result}}", edge.rate("meridian_edge_spans_total", "result"))]),
-        lines(52, "Age of geo data", "s", "Fetch the database again when it is months old: docs/operate/geoip.md.",
+        table(17, "Certificates of listeners", {
+          help: "The certificate that expires first at each listener. Renew it, then run `systemctl reload meridian-edge`.",
+          empty: "No listener has a certificate file", height: 7, width: 8, sortBy: { title: "Expires in", descending: false },
+          columns: [{ label: "edge", title: "Edge" }, { label: "listener", title: "Listener" }],
+          queries: [query("Expires in", edge.min("meridian_edge_certificate_left_seconds", "edge, listener"), { unit: "s", steps: expirySteps })] }),
+        lines(18, "Certificates by ACME", {
+          help: "Hosts by the state of their certificate. `meridian certificates` names them, with the last error.",
+          empty: "`acme` is not configured", height: 7, stacked: true, decimals: 0, names: ["valid", "failing", "ending", "missing"],
+          queries: [query("{{state}}", `max by (state) (${edge.sum("meridian_edge_acme_certificates", "instance, state")})`)] }),
+        table(52, "GeoIP files", {
+          help: "Replace a file that is months old, for example with `meridian geo fetch`.",
+          empty: "`geo.databases` is not configured", height: 7, width: 8, sortBy: { title: "Age", descending: true },
+          columns: [{ label: "edge", title: "Edge" }, { label: "file", title: "File" }],
           // 0: the file was never read.
-          [query("{{file}}", `time() - min by (file) (${edge.of("meridian_edge_geo_built_timestamp_seconds")} > 0)`)]),
-        timeline(53, "Geo files", "`unreadable`: `meridian geo status http://EDGE` says why. The older data stay in use.",
-          [{ name: "unreadable", color: "red" }, { name: "in use", color: "green" }],
-          [query("{{edge}} {{instance}} {{file}}", edge.min("meridian_edge_geo_file_current", "edge, instance, file"))]),
+          queries: [query("Age", `time() - min by (edge, file) (${edge.of("meridian_edge_geo_built_timestamp_seconds")} > 0)`,
+            { unit: "s", steps: [{ color: "text" }, { from: 90 * 86400, color: "yellow" }] })] }),
+      ],
+    },
+    {
+      title: "Peers, control plane and faults",
+      panels: [
+        lines(30, "Requests to other edges", {
+          help: "By outcome, which docs/internals/peer-protocol.md explains. After a failure the edge asks another edge or the origin.",
+          empty: "Prometheus reaches no such edge", unit: "reqps", stacked: true, softMax: 1, width: 6,
+          names: ["answered", "refused", "unproven", "outdated", "failed", "outrun", "abandoned", "absent"],
+          queries: [query("{{outcome}}", edge.rate("meridian_edge_peer_requests_total", "outcome"))] }),
+        lines(6, "Silence of the control plane", {
+          help: "Edges get an event every few seconds. An edge above the line may serve purged content: `curl http://EDGE/readyz` says why.",
+          empty: noControlPlane, unit: "s", limit: 240, width: 6,
+          // An edge that has reached no node since its start has no such metric.
+          queries: [query("{{edge}}", `max by (edge) (${edge.of("meridian_edge_control_silence_seconds")} or on (instance) ` +
+            `(time() - ${program.of("process_start_time_seconds")} and on (instance) ${edge.of("meridian_edge_control_streams_total", 'event="failed"')} > 0))`)] }),
+        timeline(41, "Faults", {
+          help: "The edge works around these faults. `curl http://EDGE/readyz` and the edge's journal have the details.",
+          empty: "No faults in this period", width: 6, states: ["fault"],
+          queries: ([
+            ["{{edge}} may lack purges", `${edge.of("meridian_edge_control_distrust")} == 1`],
+            ["{{edge}} stale origin addresses", `${edge.of("meridian_edge_names_out_of_date_seconds")} > 0`],
+            ["{{edge}} unreadable keys", `${edge.of("meridian_edge_access_sources_failing")} > 0`],
+            ["{{edge}} unreadable GeoIP file", `${edge.of("meridian_edge_geo_file_current")} == 0`],
+          ] as const).map(([legend, condition]) => query(legend, `0 * group by (edge) (${condition})`)).concat(
+            query("peers avoid {{exported_edge}}", `0 * group by (exported_edge) (${edge.of("meridian_edge_peer_breaker", 'state="open"')} == 1)`)) }),
+        events(50, "Failed writes and lookups", {
+          help: "`journal`: the edge acknowledges no purges; check its disk. `access log`, `messages`: the disk or the reader is too slow. `spans`: the " +
+            "collector does not accept them. `DNS`: lookups of origins' names.",
+          empty: "None in this period", unit: "ops", width: 6,
+          queries: [
+            query("{{edge}} journal", edge.rate("meridian_edge_control_journal_failures_total", "edge")),
+            query("{{edge}} access log", edge.rate("meridian_edge_log_lines_dropped_total", "edge")),
+            query("{{edge}} messages", program.rate("meridian_log_messages_dropped_total", "edge")),
+            query("{{edge}} spans", edge.rate("meridian_edge_spans_total", "edge", 'result="lost"')),
+            query("{{edge}} DNS: {{reason}}", edge.rate("meridian_edge_name_lookup_failures_total", "edge, reason")),
+          ] }),
       ],
     },
   ],

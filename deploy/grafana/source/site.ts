@@ -1,116 +1,109 @@
-import { lines, query, timeline } from "./board.js";
+import { events, figure, lines, query, table } from "./board.js";
 import type { Board } from "./board.js";
+import { anyProblem, edgeProblem, fleetProblem, problemLabels } from "./problems.js";
 import { series } from "./promql.js";
+import { availabilitySteps, cached, errorSteps, expirySteps, missReasons, noRequests, problemTable, proxied, regionVariable, statuses } from "./shared.js";
 
 const site = series('region=~"$region",site="$site"');
-const all = series('region=~"$region"');
-const cached = 'result=~"hit|stale|revalidated|collapsed"';
+const requests = "meridian_edge_site_requests_total";
+const originRequests = "meridian_edge_origin_requests_total";
+const originFailures = "meridian_edge_origin_failures_total";
+const noOriginRequests = "No requests to its origins in this period";
 
-// Edges have no series for what has not occurred yet: that is a share of 0, and not an empty panel.
-const share = (where: string) => {
-  const requests = site.rate("meridian_edge_site_requests_total", "site");
-  return `(${site.rate("meridian_edge_site_requests_total", "site", where)} or 0 * ${requests}) / ${requests}`;
-};
+// The 421 for a lost host belongs to no site, but the problem names the site that had the host.
+const lostHosts = `${series('region=~"$region"').rate("meridian_edge_unknown_host_total", "")} and on () ${anyProblem('kind="host-not-served",site="$site"')}`;
+const orZero = (expr: string) => `(${expr} or vector(0))`;
+
+// A control node lists an origin that several sites share without a site. The edges name each site.
+const ofFleet = `min by (${problemLabels}) (${fleetProblem}{site="$site"} or ${fleetProblem}{kind="name-servers-dead"})`;
+const problems = `${ofFleet} or on (kind, subject) min by (kind, severity, site, subject, cause) (${edgeProblem}{site="$site"} ` +
+  `unless on () meridian_control_fleet_status or ${edgeProblem}{site="$site"} and on (kind, subject) ${fleetProblem}{site=""})`;
 
 export const sites: Board = {
   uid: "meridian-site",
   title: "Meridian: site and origins",
-  help: "The responses that the users of a site get, and how its origins answer.",
-  choices: [
-    { name: "site", title: "Site", from: "meridian_edge_site_requests_total", label: "site", single: true },
-    { name: "region", title: "Region", from: "meridian_edge_workers", label: "region" },
+  help: "What do the users of one site get, and how do its origins answer?",
+  variables: [{ name: "site", title: "Site", from: requests, label: "site", single: true }, regionVariable],
+  top: [
+    figure(2, "Successful responses", {
+      help: "The share of the site's requests that got no 5xx, and no 421 for a lost host. Users who fail at DNS or in the handshake send no " +
+        "request: see the open problems.",
+      empty: "No requests", unit: "percentunit", width: 5, decimals: 2, steps: availabilitySteps,
+      queries: [query("successful", `${orZero(site.rate(requests, "", 'status!="5xx"'))} / (${orZero(site.rate(requests, ""))} + ${orZero(lostHosts)} > 0)`)] }),
+    figure(40, "Requests", {
+      help: "Requests of clients for the site.", empty: "No requests", unit: "reqps", width: 5, queries: [query("requests", site.rate(requests, ""))] }),
+    figure(5, "Bandwidth", {
+      help: "Sent to the site's clients, with headers.", empty: "No requests", unit: "bps", width: 5, decimals: 1,
+      queries: [query("sent", `8 * ${site.rate("meridian_edge_site_sent_bytes_total", "")}`)] }),
+    figure(4, "Hit ratio", {
+      help: "The share of requests whose body came from a cache. A fall after a purge ends by itself; otherwise see the reasons for misses.",
+      empty: "No requests", unit: "percentunit", width: 5, decimals: 1, queries: [query("hit ratio", site.share(requests, "", cached, proxied))] }),
+    figure(41, "Requests to origins", {
+      help: "The load on the site's origins, with retries.", empty: "No requests", unit: "reqps", queries: [query("requests", site.rate(originRequests, ""))] }),
+    { ...problemTable(42, problems, "This site has no open problems"), height: 4 },
+    lines(1, "Responses by status", {
+      help: "`5xx`: the next panel says whose fault they are. `4xx` includes bots and missing pages. `aborted`: the response was cut off.",
+      empty: noRequests, unit: "reqps", stacked: true, names: statuses,
+      queries: [query("{{status}}", site.rate(requests, "status")), query("lost host (421)", lostHosts)] }),
+    events(7, "Server errors by side", {
+      help: "`origin errors`: the app's own 5xx, or no answer from it. `edge errors`: the edge's fault, such as overload.",
+      empty: "No server errors in this period", unit: "reqps",
+      queries: [
+        query("origin errors", site.rate("meridian_edge_site_errors_total", "", 'side="origin"')),
+        query("edge errors", site.rate("meridian_edge_site_errors_total", "", 'side="edge"')),
+        // Edges of earlier releases do not count errors by side.
+        query("5xx", `${site.rate(requests, "", 'status="5xx"')} unless on () ${site.of("meridian_edge_site_errors_total")}`),
+      ] }),
+    lines(3, "First byte, p95", {
+      help: "`from cache` should stay below 25 ms. `from origin` is the app's own speed: the row of origins shows which phase takes the time.",
+      empty: noRequests, unit: "s", softMax: 0.1, names: ["from cache", "from origin"],
+      queries: [query("from {{from}}", site.quantile(0.95, "meridian_edge_site_first_byte_seconds", "from"))] }),
+    lines(9, "Requests by cache result", {
+      help: "Green came from a cache. `hit-for-miss`: recent responses could not be shared, for example because of Set-Cookie.",
+      empty: noRequests, unit: "reqps", stacked: true, width: 12,
+      names: ["hit", "miss", "stale", "revalidated", "collapsed", "pass", "hit-for-miss", "tunnel", "local"],
+      queries: [query("{{result}}", site.rate(requests, "result"))] }),
+    lines(8, "Reasons for misses", {
+      help: "docs/reference/reasons.md explains each reason, and `meridian explain URL` names the header field behind it.",
+      empty: "No misses in this period, or edges of an earlier release", unit: "reqps", stacked: true, width: 12, names: missReasons, tint: "purple",
+      queries: [query("{{reason}}", site.rate("meridian_edge_site_misses_total", "reason"))] }),
   ],
-  first: {
-    title: "Are its users hurt?",
-    panels: [
-      lines(1, "Responses by status", "reqps",
-        "`5xx`: see the origins below. `4xx` alone is what users or robots ask for. `aborted`: the response was cut off.",
-        [query("{{status}}", site.rate("meridian_edge_site_requests_total", "status"))], { stacked: true }),
-      lines(2, "Share of 5xx", "percentunit", "Open the row of the origins: the edge sends what they send.",
-        [query("{{site}}", share('status="5xx"'))]),
-      lines(3, "First byte, 95 % are faster", "s",
-        "`cache` should stay below 25 ms. `origin` is the site's own speed: see which phase takes the time.",
-        [query("{{site}} from {{from}}", site.quantile(0.95, "meridian_edge_site_first_byte_seconds", "site, from"))]),
-      lines(4, "Answered from the cache", "percentunit",
-        "A fall after a purge or a release is usual, and ends by itself. If not, docs/reference/reasons.md explains `Cache-Status`.",
-        [query("{{site}}", share(cached))]),
-      lines(5, "Sent to clients", "bps", "The traffic that the site causes.",
-        [query("{{site}}", `8 * ${site.rate("meridian_edge_site_sent_bytes_total", "site")}`)]),
-      lines(6, "Requests that its origins fail", "percentunit",
-        "One origin: the others carry its load. All of them: users get stored pages, and errors for the rest, so tell the owner of the site.",
-        [query("{{target}}",
-          `${site.rate("meridian_edge_origin_failures_total", "target")} / ${site.rate("meridian_edge_origin_requests_total", "target")}`)]),
-    ],
-  },
   rows: [
     {
-      title: "Are its origins slow?",
+      title: "Origins",
       panels: [
-        lines(10, "Time by phase, 95 % are faster", "s",
-          "`wait`: for a free connection, so raise `connections` of the origin or make it faster. `connect` and `tls`: the way there. " +
-          "`first-byte`: the origin itself.",
-          [query("{{site}} {{phase}}", site.quantile(0.95, "meridian_edge_origin_phase_seconds", "site, phase"))]),
-        lines(11, "First byte of all origins", "s", "With waiting and connecting, of all sites.",
-          [
-            query("99 % are faster", all.quantile(0.99, "meridian_edge_origin_first_byte_seconds", "")),
-            query("half are faster", all.quantile(0.5, "meridian_edge_origin_first_byte_seconds", "")),
-          ]),
-        lines(12, "Requests at the origin", "short", "`waiting` above 0 for long: the origin cannot keep up with its requests.",
-          [
-            query("{{target}} running", site.sum("meridian_edge_origin_running", "target")),
-            query("{{target}} waiting", site.sum("meridian_edge_origin_waiting", "target")),
-          ]),
-      ],
-    },
-    {
-      title: "Do its origins fail?",
-      panels: [
-        lines(20, "Requests to origins", "reqps", "If the rate is twice yesterday's, something is not cached any more, or was purged.",
-          [query("{{target}}", site.rate("meridian_edge_origin_requests_total", "target"))]),
-        lines(21, "Failed requests", "reqps", "No connection, a timeout or a broken response. `curl http://EDGE/readyz` says which.",
-          [
-            query("{{target}} failed", site.rate("meridian_edge_origin_failures_total", "target")),
-            query("{{target}} retries", site.rate("meridian_edge_origin_retries_total", "target")),
-            query("{{target}} not sent", site.rate("meridian_edge_origin_refused_total", "target")),
-          ]),
-        lines(22, "Edges that do not ask an origin", "short",
-          "These edges have opened the origin's breaker or ejected it, because of its errors. They try it again by themselves.",
-          [
-            query("{{target}} breaker open", site.sum("meridian_edge_origin_breaker", "target", 'state="open"')),
-            query("{{target}} out of use", site.sum("meridian_edge_origin_ejected", "target")),
-          ]),
-        timeline(23, "Health checks", "`down`: no edge that checks it gets a good answer. Only for sites with `health_check`.",
-          [{ name: "up", color: "green" }, { name: "down", color: "red" }],
-          [query("{{site}} {{target}}", site.min("meridian_edge_origin_health", "site, target", 'state="down"'))]),
-        lines(24, "Probes", "ops", "The requests that health checks send to the origin.",
-          [query("{{target}} {{result}}", site.rate("meridian_edge_origin_probes_total", "target, result"))]),
-        lines(25, "Connections to origins", "ops", "Many new ones for few requests: the origin closes them, so let it keep them open longer.",
-          [
-            query("{{target}} new", site.rate("meridian_edge_origin_connects_total", "target")),
-            query("{{target}} used again", site.rate("meridian_edge_origin_reuses_total", "target")),
-          ]),
-        lines(26, "Oddities", "ops",
-          "`forbidden`: the name leads to an address that `allow_origins` excludes. `bad header lines`: the origin sends invalid " +
-          "fields, which are left out. `broken off`: slow clients held connections that others waited for.",
-          [
-            query("{{target}} forbidden", site.rate("meridian_edge_origin_forbidden_total", "target")),
-            query("{{target}} bad header lines", site.rate("meridian_edge_origin_lines_dropped_total", "target")),
-            query("{{target}} broken off", site.rate("meridian_edge_origin_yielded_total", "target")),
-          ]),
-        lines(27, "Names that are out of date", "s",
-          "How long name servers have confirmed no address for an origin's name. Try `getent hosts NAME` on the edge.",
-          [query("{{instance}}", all.max("meridian_edge_names_out_of_date_seconds", "instance"))]),
-        lines(28, "Failed questions to name servers", "ops", "`gone`: the name does not exist. `silent`: check /etc/resolv.conf of the edge.",
-          [query("{{reason}}", all.rate("meridian_edge_name_lookup_failures_total", "reason"))]),
-      ],
-    },
-    {
-      title: "Which site is it?",
-      panels: [
-        lines(30, "Most 5xx", "reqps", "The ten sites with the most. Choose one at the top.",
-          [query("{{site}}", `topk(10, ${all.rate("meridian_edge_site_requests_total", "site", 'status="5xx"')})`)]),
-        lines(31, "Most requests", "reqps", "The ten busiest. `other`: all sites beyond `metrics.sites`.",
-          [query("{{site}}", `topk(10, ${all.rate("meridian_edge_site_requests_total", "site")})`)]),
+        table(22, "Origins", {
+          help: "The origins at this moment. `Failed`: no connection, a timeout or a broken response. `Edges that avoid it`: their breaker is open, or " +
+            "they have ejected the origin. `Health check` needs `health_check`.",
+          empty: "No edge has this site", height: 4, columns: [{ label: "target", title: "Origin", width: 345 }],
+          queries: [
+            query("Requests", site.rate(originRequests, "target"), { unit: "reqps" }),
+            query("Failed", `${site.rate(originFailures, "target")} / (${site.rate(originRequests, "target")} > 0)`, { unit: "percentunit", steps: errorSteps }),
+            query("Edges that avoid it",
+              `sum by (target) (max by (target, instance) (${site.of("meridian_edge_origin_breaker", 'state="open"')} or ${site.of("meridian_edge_origin_ejected")}))`,
+              { steps: [{ color: "text" }, { from: 1, color: "red" }] }),
+            query("Health check", `ceil(${site.min("meridian_edge_origin_health", "target", 'state="down"')})`, { states: ["up", "down"] }),
+            query("Certificate expires in", `${site.min("meridian_edge_origin_certificate_expiry_timestamp_seconds", "target")} - time()`,
+              { unit: "s", steps: expirySteps }),
+          ] }),
+        events(6, "Failed requests to origins", {
+          help: "For each origin: no connection, a timeout or a broken response. `5xx`: the share of forwarded requests that ended in a server error, " +
+            "the app's own included.",
+          empty: "No request to its origins has failed", unit: "percentunit", softMax: 1, stacked: false,
+          queries: [
+            query("5xx", site.share(requests, "", 'status="5xx"', 'result=~"miss|pass|hit-for-miss"')),
+            query("{{target}}", `${site.rate(originFailures, "target")} / ${site.rate(originRequests, "target")}`),
+          ] }),
+        lines(10, "Mean time by phase", {
+          help: "`wait`: for a free connection. `connect` and `tls`: the network. `first-byte`: the app. The graph has a gap while most requests fail, " +
+            "because a failed handshake would look like a slow connection.",
+          empty: "No request to its origins has succeeded", unit: "s", softMax: 0.1, names: ["wait", "connect", "tls", "first-byte"],
+          queries: [query("{{phase}}", `${site.rate("meridian_edge_origin_phase_seconds_sum", "phase")} / ` +
+            `(${site.rate("meridian_edge_origin_phase_seconds_count", "phase")} > 0) unless on () ${site.rate(originFailures, "")} > ${site.rate(originRequests, "")} / 2`)] }),
+        lines(12, "Concurrent requests", {
+          help: "Requests that keep `waiting` mean that the origins cannot keep up: make the app faster, or raise the origin's `connections`.",
+          empty: noOriginRequests, softMax: 5, stacked: true, decimals: 0,
+          queries: [query("running", site.sum("meridian_edge_origin_running", "")), query("waiting", site.sum("meridian_edge_origin_waiting", ""))] }),
       ],
     },
   ],

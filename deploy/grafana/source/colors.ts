@@ -1,0 +1,35 @@
+// The color of each series and state, by its name, on all dashboards. Green is good, yellow and orange need attention, and red means that
+// users are affected. Blue, purple and gray carry no judgement.
+
+export const gray = "#8e8e9e";
+const teal = "#3cc8c8";
+const pink = "#e08ad6";
+const sand = "#b8a58c";
+
+const namesByColor: Record<string, string[]> = {
+  "green": ["2xx", "hit", "ram", "hit ratio", "up", "ok", "All is well", "passed", "answered", "valid", "done", "leader", "connected", "resumed",
+    "stored", "not-modified"],
+  "dark-green": ["revalidated", "ssd", "ready", "full"],
+  "super-light-green": ["collapsed", "memcached"],
+  [teal]: ["stale", "peer", "origin offload", "tls", "vary-miss", "no-store", "no-data"],
+  "blue": ["3xx", "miss", "uri-miss", "draining", "running", "recovering", "median", "from cache", "connect", "replaced", "notice", "stage", "private"],
+  "super-light-blue": ["shield", "1xx", "tunnel", "purged", "soft-purged", "not-stored", "status"],
+  "purple": ["pass", "origin", "99th percentile", "from origin", "first-byte", "bypass", "method", "no-lifetime"],
+  [pink]: ["hit-for-miss", "wait", "set-cookie", "waiting"],
+  [sand]: ["4xx", "client errors", "no-such-name"],
+  [gray]: ["local", "none", "Unknown", "unknown", "aborted", "abandoned", "cancelled", "outrun", "absent", "ignored"],
+  "yellow": ["ticket", "warning", "Warning", "edges missing", "late", "failing", "served-stale", "alone", "shed", "outdated", "rollback"],
+  "orange": ["degraded", "read-only", "halted", "halt", "ending", "fault", "refused", "rejected", "unproven", "malformed", "lost host (421)", "ejected"],
+  "red": ["5xx", "failed", "dead", "down", "off", "missing", "broken", "critical", "Critical", "page", "unreachable", "not ready", "checks fail",
+    "origin errors", "unready", "left out"],
+  "dark-red": ["edge errors", "silent"],
+  "super-light-red": ["outside checks"],
+};
+
+export const colors = new Map(Object.entries(namesByColor).flatMap(([color, names]) => names.map((name) => [name, color] as const)));
+
+export function colorOf(name: string): string {
+  const color = colors.get(name);
+  if (color === undefined) throw new Error(`colors.ts has no color for "${name}"`);
+  return color;
+}
