@@ -13,7 +13,7 @@ CheckedPathRequest::CheckedPathRequest(RequestPool& pool, http::Exchange& check,
     : pool_(pool),
       loop_(check.loop()),
       address_(check.local_address()),
-      started_ms_(loop_.now_ms()),
+      started_us_(loop_.now_us()),
       host_(config::host_of_checked_path(site)),
       text_("GET " + site.outside_check.path + " HTTP/1.1\r\nHost: " + host_ +
             "\r\nUser-Agent: meridian-check\r\nAccept: */*\r\n\r\n"),

@@ -52,12 +52,12 @@ class CheckedPathRequest final : private http::Exchange {
   Tunnel upgrade(const http::OutgoingResponseHead&) override { return {}; }
   std::uint64_t bytes_sent() const override { return 0; }
   std::uint64_t body_bytes_sent() const override { return 0; }
-  std::int64_t started_ms() const override { return started_ms_; }
+  std::int64_t started_us() const override { return started_us_; }
 
   RequestPool& pool_;
   EventLoop& loop_;
   const SocketAddress address_;
-  const std::int64_t started_ms_;
+  const std::int64_t started_us_;
   const std::string host_;
   const std::string text_;  // backing storage for `head_`
   Done done_;
