@@ -1,15 +1,9 @@
 #include "config/certificate_expiry.h"
 
-#include <algorithm>
-
 #include "lib/http/date.h"
 
 namespace meridian::config {
 namespace {
-
-constexpr std::int64_t kDayMs = 86'400'000;
-constexpr std::int64_t kSoonMs = 14 * kDayMs;
-constexpr std::int64_t kPartOfLife = 5;
 
 std::string format_date(std::int64_t ms) {
   std::string date(http::kHttpDateBytes, '\0');
@@ -20,12 +14,11 @@ std::string format_date(std::int64_t ms) {
 }  // namespace
 
 std::string certificate_validity_warning(const ValidityPeriod& validity, std::int64_t now_ms) {
-  const std::int64_t life_ms = validity.not_after_ms - validity.not_before_ms;
   const std::int64_t left_ms = validity.not_after_ms - now_ms;
   if (left_ms <= 0) return "expired on " + format_date(validity.not_after_ms);
   if (now_ms < validity.not_before_ms)
     return "is not valid before " + format_date(validity.not_before_ms) + "; check the clock";
-  if (left_ms > std::min(kSoonMs, life_ms / kPartOfLife)) return {};
+  if (!validity.is_near_expiry(now_ms)) return {};
   return "expires on " + format_date(validity.not_after_ms);
 }
 

@@ -25,7 +25,7 @@ meridian_module(meridian_edge_access UNIT edge_hot DIR access
   COLD key_reloader auth_key_source key_source_watcher stored_key_sets
   LINK meridian_signing meridian_probe meridian_config meridian_http meridian_stats PkgConfig::LIBCRYPT)
 meridian_module(meridian_edge_sites UNIT edge_hot DIR sites
-  COLD failing_site_detector site site_file_cache site_metrics cache_key_scheme_history site_table
+  COLD failing_site_detector host_request_counter site site_file_cache site_metrics cache_key_scheme_history site_table
   LINK meridian_edge_access meridian_edge_limits meridian_edge_peers meridian_purge meridian_upstream
     meridian_config meridian_http)
 meridian_module(meridian_edge_store UNIT edge_hot DIR store
@@ -46,13 +46,15 @@ foreach(subject admission cache client forward peer purge response tunnel)
 endforeach()
 meridian_module(meridian_edge_origins UNIT edge_cold DIR origins LINK meridian_edge_sites)
 meridian_module(meridian_edge_listen UNIT edge_cold DIR listen LINK meridian_edge_sites meridian_edge_certificates)
+meridian_module(meridian_edge_problems UNIT edge_cold DIR problems
+  LINK meridian_edge_origins meridian_edge_certificates meridian_edge_store)
 meridian_module(meridian_edge_upgrade UNIT edge_cold DIR upgrade LINK meridian_edge_listen meridian_edge_store)
 meridian_module(meridian_edge_worker UNIT edge_cold DIR worker
   LINK meridian_edge_request meridian_edge_listen meridian_edge_health meridian_http2)
 meridian_module(meridian_edge_fleet UNIT edge_cold DIR fleet
   LINK meridian_edge_worker meridian_edge_announce meridian_wire)
 meridian_module(meridian_edge_server UNIT edge_cold DIR server
-  LINK meridian_edge_fleet meridian_edge_upgrade meridian_edge_origins)
+  LINK meridian_edge_fleet meridian_edge_upgrade meridian_edge_origins meridian_edge_problems)
 meridian_module(meridian_edge_admin UNIT edge_cold DIR admin LINK meridian_edge_server)
 meridian_module(meridian_edge UNIT edge_cold DIR . LINK meridian_edge_admin)
 add_executable(meridian-edge main.cc)

@@ -62,7 +62,7 @@ function(meridian_tests name)
   endforeach()
 endfunction()
 
-set(edge_folders access announce body control fill fleet health limits listen peers request server sites store telemetry upgrade worker)
+set(edge_folders access announce body control fill fleet health limits listen peers problems request server sites store telemetry upgrade worker)
 list(TRANSFORM edge_folders PREPEND edge/)
 meridian_tests(edge_test DIRS ${edge_folders} purge tiers tiers/memcached LINK meridian_edge)
 meridian_tests(control_plane_test DIRS control-plane health SOURCES control-plane/etcd_servers.cc control-plane/failing_vfs.cc

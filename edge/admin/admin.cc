@@ -68,7 +68,8 @@ bool AdminApi::is_authorized(const http::FieldList& fields) const {
 http::BufferedResponse AdminApi::handle_request(const http::RequestHead& head) {
   const std::string_view path = head.path.substr(0, head.path.find('?'));
   const bool reads = head.method == http::Method::kGet || head.method == http::Method::kHead;
-  if (path == "/metrics" || path == "/healthz" || path == "/readyz" || path == "/certificates") {
+  if (path == "/metrics" || path == "/healthz" || path == "/readyz" || path == "/status" ||
+      path == "/certificates") {
     if (!reads)
       return http::make_405_response(problem(405, "this path allows only GET and HEAD"), "GET, HEAD");
     if (path == "/metrics") return {.is_metrics = true};
@@ -80,7 +81,8 @@ http::BufferedResponse AdminApi::handle_request(const http::RequestHead& head) {
     const std::string_view status = ready                   ? "ready"
                                     : server_.is_draining() ? "draining"
                                                             : "waiting for the fleet's configuration";
-    return {ready ? 200 : 503, "application/json", readiness_json(server_, status) + "\n"};
+    return {ready || path == "/status" ? 200 : 503, "application/json",
+            readiness_json(server_, status) + "\n"};
   }
   if (!path.starts_with("/v1/")) return problem(404, "no such path: commands begin with /v1/");
   if (!is_authorized(head.fields)) {

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "edge/listen/listener_tls.h"
 #include "edge/origins/client_certificates.h"
+#include "edge/problems/problem_list.h"
 #include "lib/wire/json.h"
 #include "lib/wire/json_format.h"
 
@@ -24,21 +28,52 @@ std::string_view breaker_name(upstream::TargetStateSnapshot::Breaker breaker) {
   return "";
 }
 
-// Writes the origins that are failing their health checks.
-void write_down_origins(const SiteTable& sites, wire::JsonWriter& json) {
+// Writes the origins that requests cannot reach, and those that are failing their health checks.
+void write_down_origins(const SiteTable& sites, const std::vector<ProblemList::Entry>& problems,
+                        wire::JsonWriter& json) {
+  std::set<std::pair<std::string, std::string>> written;
+  const auto write = [&](const std::string& site, const std::string& url, const std::string& why,
+                         std::int64_t down_ms) {
+    if (!written.emplace(site, url).second) return;
+    json.begin_object();
+    json.key("down_s").integer(down_ms / 1000);
+    json.key("site").string(site);
+    json.key("trouble").string(why);
+    json.key("url").string(url);
+    json.end_object();
+  };
   json.begin_array();
   for (std::size_t i = 0; i < sites.size(); ++i) {
     if (!sites.at(i).config.health_check && !sites.at(i).rules) continue;
     for (const upstream::TargetStateSnapshot& target :
          sites.effective_sites().origin_states_by_url(sites.at(i))) {
-      if (target.health != upstream::TargetStateSnapshot::Health::kDown) continue;
-      json.begin_object();
-      json.key("down_s").integer(target.down_ms / 1000);
-      json.key("site").string(sites.at(i).config.name);
-      json.key("trouble").string(target.why_down);
-      json.key("url").string(target.url);
-      json.end_object();
+      if (target.health == upstream::TargetStateSnapshot::Health::kDown)
+        write(sites.at(i).config.name, target.url, target.why_down, target.down_ms);
     }
+  }
+  for (const ProblemList::Entry& each : problems) {
+    if (each.problem.is_origin_down)
+      write(each.problem.site, each.problem.subject, each.problem.cause,
+            system_clock().mono_ms() - each.since_ms);
+  }
+  json.end_array();
+}
+
+void write_edge_problems(const std::vector<ProblemList::Entry>& problems, wire::JsonWriter& json) {
+  json.begin_array();
+  for (const ProblemList::Entry& each : problems) {
+    const wire::ProblemDescription& description = wire::describe_problem(each.problem.kind);
+    json.begin_object();
+    json.key("cause").string(each.problem.cause);
+    json.key("kind").string(description.name);
+    json.key("next_step").string(description.next_step);
+    json.key("runbook").string(description.runbook);
+    json.key("severity").string(wire::name_of(description.severity));
+    json.key("since_ms").integer(each.since_wall_ms);
+    json.key("site").string(each.problem.site);
+    json.key("subject").string(each.problem.subject);
+    json.key("title").string(description.title);
+    json.end_object();
   }
   json.end_array();
 }
@@ -184,7 +219,9 @@ std::string readiness_json(const Server& server, std::string_view status) {
   write_fleet_status(server, json.key("fleet"));
   write_geo_status(server, json.key("geo"));
   write_failing_names(server, json.key("names"));
-  write_down_origins(server.sites(), json.key("origins_down"));
+  const std::vector<ProblemList::Entry> problems = server.problems().entries();
+  write_down_origins(server.sites(), problems, json.key("origins_down"));
+  write_edge_problems(problems, json.key("problems"));
   json.key("status").string(status);
   json.key("tiers").raw_json(cache_tier_stats_json(server.cache()));
   json.key("waits_for_restart").begin_array();

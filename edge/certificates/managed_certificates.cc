@@ -56,6 +56,11 @@ std::shared_ptr<const acme::Record> ManagedCertificates::find(std::string_view n
   return found == records_.end() ? nullptr : found->second;
 }
 
+bool ManagedCertificates::is_configured(const std::string& name) const {
+  const MutexLock lock(mutex_);
+  return settings_ != nullptr && settings_->names.contains(name);
+}
+
 ManagedCertificates::Records ManagedCertificates::all_records() const {
   const MutexLock lock(mutex_);
   return records_;

@@ -33,6 +33,8 @@ class ManagedCertificates {
   bool put_record(acme::Record record) EXCLUDES(mutex_);
   void remove(const std::string& name) EXCLUDES(mutex_);
   std::shared_ptr<const acme::Record> find(std::string_view name) const EXCLUDES(mutex_);
+  // Returns true if the configuration asks for an ACME certificate with this name.
+  bool is_configured(const std::string& name) const EXCLUDES(mutex_);
   Records all_records() const EXCLUDES(mutex_);
 
   // Returns the HTTP-01 response body for a request under kChallengePath (RFC 8555 section 8.3), or nullopt

@@ -1,6 +1,7 @@
 #include "edge/fill/cache_admission.h"
 
 #include "edge/encodings/variant_headers.h"
+#include "edge/sites/traffic_evidence.h"
 #include "edge/store/stored_object.h"
 #include "lib/base/check.h"
 #include "lib/http/cookies.h"
@@ -17,6 +18,18 @@ bool allows_single_cors_origin(const http::FieldList& response) {
   return permission != nullptr && permission->value != "*";
 }
 
+// Records whether the response for a URL is cacheable, so that a site that stops being so is detected.
+[[gnu::noinline]] void record_cacheability(const FetchContext& scope, const OriginRequest& request,
+                                           int status, http::NotStoredReason reason,
+                                           CacheabilityHistory& to) {
+  if (status != 200 || !scope.plan.may_store) return;
+  const config::SiteConfig& site = scope.site().config;
+  const std::int64_t now_ms = scope.context.loop().now_ms();
+  if (reason == http::NotStoredReason::kNone) return to.record_cacheable(scope.plan.hash, site.name, now_ms);
+  to.record_uncacheable(scope.plan.hash, site.name, reason,
+                        http::may_be_personalized(request.head().fields, site.cache.cookies.ignore), now_ms);
+}
+
 }  // namespace
 
 bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
@@ -24,6 +37,10 @@ bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
                                                 FillHead& fill_head) {
   http::StorabilityDecision decision = rules_.decide_storage(head);
   const bool may_keep = decision.is_storable();
+  TrafficEvidence* const evidence = scope_.context.evidence();
+  if (evidence != nullptr &&
+      (may_keep || scope_.plan.stale || evidence->cacheability.contains(scope_.plan.hash)))
+    record_cacheability(scope_, request_, head.status, decision.reason, evidence->cacheability);
   if (decision.is_storable() && !rules_.should_store_locally(length))
     decision.reason = http::NotStoredReason::kOtherEdge;
   if (decision.is_storable() && !scope_.plan.may_store) decision.reason = http::NotStoredReason::kSite;

@@ -41,6 +41,7 @@ class PasswordChecker;
 class ColdTierLookup;
 class Tracer;
 struct RegionSteeringState;
+struct TrafficEvidence;
 namespace limits {
 class RateLimitCounters;
 }
@@ -68,6 +69,7 @@ struct SharedWorkerState {
 
   // The fleet's health, reported at the health URL; nullptr if unknown.
   const FleetHealthTracker* fleet_health = nullptr;
+  TrafficEvidence* evidence = nullptr;  // nullptr if problems are not detected
   Logger logger = process_logger();
 };
 
@@ -136,6 +138,7 @@ class LoopContext {
   PasswordChecker* password_checker() const { return shared_.passwords; }
   ControlThread* control_thread() const { return shared_.control; }
   ManagedCertificates* certificates() const { return shared_.certificates; }
+  TrafficEvidence* evidence() const { return shared_.evidence; }
   HotObjectLister* hot_object_lister() const { return shared_.hot_list; }
   LocalPurgeApplier& local_purges() { return shared_.local_purges; }
   PurgeIndex& purges() { return shared_.purges; }

@@ -27,7 +27,8 @@ FleetAgent::FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const 
                 .fleet_config = deps.fleet_config,
                 .observer = observer_,
                 .has_steering_map = deps.subscriptions.has_steering_map(),
-                .is_draining = deps.is_draining}) {}
+                .is_draining = deps.is_draining,
+                .problems = deps.problems}) {}
 
 probe::ObserverThread::Dependencies FleetAgent::make_probe_thread_dependencies(
     const config::EdgeConfig& config, const Dependencies& deps) {

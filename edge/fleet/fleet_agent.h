@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "config/edge_config.h"
 #include "edge/control/control_thread.h"
@@ -39,6 +40,7 @@ class FleetAgent {
     const SiteSeriesRegistry& site_series;
     const FleetConfigLoader& fleet_config;
     std::function<bool()> is_draining;
+    std::function<std::vector<wire::ObservedProblem>()> problems;
     std::string version;
     Logger logger;
   };

@@ -26,6 +26,7 @@ void StatusReportBuilder::populate_report(wire::EdgeStatusReport& report) {
   report.version = process_.version;
   report.started_ms = process_.started_ms;
   report.sent_ms = system_clock().wall_ms();
+  report.problems = sources_.problems();
   report.after_crash = process_.follows_crash;
   report.draining = sources_.is_draining();
   report.load_permille = measure_cpu_load_permille();

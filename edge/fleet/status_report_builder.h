@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "config/edge_config.h"
 #include "edge/control/fleet_config_loader.h"
@@ -25,6 +26,7 @@ class StatusReportBuilder {
     const probe::ObserverThread& observer;
     const std::atomic<bool>& has_steering_map;
     std::function<bool()> is_draining;
+    std::function<std::vector<wire::ObservedProblem>()> problems;
   };
   // Properties that are constant for the lifetime of the process.
   struct ProcessInfo {

@@ -8,6 +8,8 @@ namespace {
 std::string failure_message(const Resolver::LookupOutcome& lookup) {
   std::string sentence = "cannot look up " + std::string(lookup.name) + ": " + std::string(lookup.why);
   sentence += lookup.out_of_date_ms ? "; its old addresses stay in use" : "; requests that need it fail";
+  if (lookup.out_of_date_ms && lookup.end == Resolver::LookupOutcome::Status::kNoSuchName)
+    sentence += " for at most " + std::to_string(Resolver::kMaxStaleAfterNegativeMs / 1000) + " s";
   return sentence + "; check the name, and the name servers in /etc/resolv.conf or resolver.nameserver";
 }
 
@@ -30,6 +32,7 @@ void DnsFailureTracker::record_lookup(const Resolver::LookupOutcome& lookup) {
       LastFailure& failure = failures_[std::string(lookup.name)];
       failure.why = lookup.why;
       failure.last_ms = lookup.now_ms;
+      failure.is_gone = lookup.end == Resolver::LookupOutcome::Status::kNoSuchName;
       failure.out_of_date_since_ms.reset();
       if (lookup.out_of_date_ms) failure.out_of_date_since_ms = lookup.now_ms - *lookup.out_of_date_ms;
     }
@@ -43,7 +46,7 @@ std::vector<DnsFailureTracker::FailingName> DnsFailureTracker::failing_names(std
   const MutexLock lock(mutex_);
   for (const auto& [name, failure] : failures_) {
     if (now_ms - failure.last_ms > kRememberMs) continue;
-    FailingName& each = list.emplace_back(FailingName{name, failure.why, std::nullopt});
+    FailingName& each = list.emplace_back(FailingName{name, failure.why, std::nullopt, failure.is_gone});
     if (failure.out_of_date_since_ms)
       each.out_of_date_ms = std::max<std::int64_t>(now_ms - *failure.out_of_date_since_ms, 0);
   }

@@ -30,6 +30,7 @@ class DnsFailureTracker {
     std::string why;
     // Time for which the name's cached addresses have been out of date; nullopt if no addresses are cached.
     std::optional<std::int64_t> out_of_date_ms;
+    bool is_gone = false;  // the name servers answer that the name has no address
   };
   // Returns the recently used names whose last lookup failed.
   std::vector<FailingName> failing_names(std::int64_t now_ms) const EXCLUDES(mutex_);
@@ -44,6 +45,7 @@ class DnsFailureTracker {
     std::string why;
     std::optional<std::int64_t> out_of_date_since_ms;
     std::int64_t last_ms = 0;
+    bool is_gone = false;
   };
 
   const Logger logger_;

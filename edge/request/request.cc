@@ -12,6 +12,7 @@
 #include "edge/request/admission/tls_requirement_checker.h"
 #include "edge/request/client/client_geo.h"
 #include "edge/request/request_pool.h"
+#include "edge/sites/traffic_evidence.h"
 #include "lib/base/check.h"
 #include "lib/http/conditional.h"
 #include "lib/http/forwarding.h"
@@ -235,6 +236,8 @@ Step Request::choose_site() {
   request_state_.site_index = context_.sites().find_site_index(caller_.authority(), *request_state_.view);
   if (request_state_.site_index >= SiteTable::kRegionHost && !region_.resolve_regional_host()) {
     context_.counters().add(stats::kUnknownHost);
+    if (context_.evidence() != nullptr && caller_.peer_request_header() == nullptr)
+      context_.evidence()->unknown_hosts.count(caller_.authority());
     if (request_state_.view->table->size() == 0) {
       return rejection_.reject(503, {ErrorCode::kUnavailable, ErrorSource::kEdge, true,
                                      "this edge is waiting for its configuration from the control plane"});

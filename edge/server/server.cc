@@ -106,6 +106,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
                                                         .site_series = sites_.metric_series(),
                                                         .fleet_config = loader_.fleet_config_loader(),
                                                         .is_draining = [this] { return is_draining(); },
+                                                        .problems = [this] { return problems_.for_report(); },
                                                         .version = build_version(),
                                                         .logger = logger_});
     if (!agent) return Failure(agent.error());
@@ -156,6 +157,7 @@ Result<void> Server::create_workers() {
     lookups.record_lookup(lookup);
   };
   shared.fleet_health = &subscriptions_->health();
+  shared.evidence = &evidence_;
   shared.passwords = &passwords_;
   shared.certificates = &certificates_.certificates();
   auto workers = WorkerPool::create(main_loop_,
@@ -198,6 +200,17 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
 void Server::start_threads() {
   drain_ =
       std::make_unique<GracefulShutdown>(main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_);
+  problem_monitor_ = std::make_unique<ProblemMonitor>(
+      main_loop_,
+      ProblemMonitor::Sources{.sites = sites_,
+                              .evidence = evidence_,
+                              .listeners = *listeners_,
+                              .certificates = certificates_.certificates(),
+                              .cache = *cache_,
+                              .geo = *geo_,
+                              .fleet_config = fleet_config_loader(),
+                              .is_draining = [this] { return is_draining(); }},
+      problems_);
   metrics_source_ = registry_->add_scrape_callback([this](stats::MetricSink& to) { report_metrics(to); });
   update_peers();
   workers_->start(*listeners_->active_listeners());
@@ -216,6 +229,7 @@ void Server::start_threads() {
 Server::~Server() {
   // 1. Stop the main-loop work that calls into the workers or writes to the SSD tier.
   metrics_source_.reset();
+  problem_monitor_.reset();
   announcer_.stop_renewing_addresses();
   if (cache_) cache_->stop_maintenance();
   // 2. Stop the workers, which call the control thread and queue work for the compression threads.
@@ -234,6 +248,7 @@ void Server::reopen_access_log() { telemetry_->access_log().reopen(); }
 Result<std::string> Server::reload() {
   Result<std::string> reloaded = reload_and_record_result();
   if (reloaded && secrets_) secrets_->apply_pending_changes();
+  if (!reloaded) problem_monitor_->record_failed_reload(reloaded.error());
   // Retry a rejected fleet configuration, because the reloaded local file may have resolved the conflict.
   if (reloaded && fleet_config_loader().status().refused) apply_fleet_config();
   return reloaded;
@@ -269,6 +284,7 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
   const Listeners::Set retired = listeners_->activate_pending_listeners(std::move(listeners));
   // The purge index must know the new cache-key rules before a worker stores a response under them.
   purges_->set_sites(table);
+  problem_monitor_->record_reload(*table);
   sites_.activate_site_table(std::move(table));
   restart_check_->compare_with_startup_config(config(), certificates_.has_directory_changed(config()));
   certificates_.apply_config(config());
@@ -372,6 +388,8 @@ void Server::report_metrics(stats::MetricSink& to) {
   sites_.report_metrics(to, main_loop_.now_ms());
   telemetry_->report_metrics(to);
   geo_->report_metrics(to);
+  problems_.report_metrics(to);
+  problem_monitor_->report_metrics(to);
   if (agent_) agent_->report_metrics(to);
   limits_->report_metrics(to);
   announcer_.report_metrics(to);

@@ -14,17 +14,20 @@
 #include "edge/fleet/steering_updater.h"
 #include "edge/listen/inherited_sockets.h"
 #include "edge/listen/listeners.h"
+#include "edge/problems/problem_list.h"
 #include "edge/server/active_sites.h"
 #include "edge/server/admission_control_state.h"
 #include "edge/server/config_loader.h"
 #include "edge/server/geo_databases.h"
 #include "edge/server/graceful_shutdown.h"
 #include "edge/server/memory_trimmer.h"
+#include "edge/server/problem_monitor.h"
 #include "edge/server/purge_index_owner.h"
 #include "edge/server/request_telemetry.h"
 #include "edge/server/restart_required_check.h"
 #include "edge/server/secret_updater.h"
 #include "edge/server/tiered_cache.h"
+#include "edge/sites/traffic_evidence.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/worker/worker_pool.h"
 #include "lib/base/logger.h"
@@ -102,6 +105,7 @@ class Server {
   const RouteAnnouncer& route_announcer() const { return announcer_; }
   const GeoDatabases& geo_databases() const { return *geo_; }
   const DnsFailureTracker& dns_failures() const { return sites_.dns_failures(); }
+  const ProblemList& problems() const { return problems_; }
   ManagedCertificates& managed_certificates() { return certificates_.certificates(); }
 
  private:
@@ -137,6 +141,8 @@ class Server {
   const Logger logger_;
   const std::unique_ptr<stats::MetricsRegistry> registry_;
   stats::ThreadCounters& main_counters_;  // the main thread's counters
+  ProblemList problems_{main_loop_.clock(), logger_};
+  TrafficEvidence evidence_;
   ActiveSites sites_;
   HealthProbeStatus probe_status_{sites_.metric_series()};
   ConfigLoader loader_;
@@ -163,6 +169,7 @@ class Server {
   std::unique_ptr<SteeringUpdater> steering_;
   std::unique_ptr<GracefulShutdown> drain_;
   std::unique_ptr<MemoryTrimmer> trimmer_;
+  std::unique_ptr<ProblemMonitor> problem_monitor_;
   std::unique_ptr<stats::MetricsRegistry::SourceHandle> metrics_source_;
 };
 

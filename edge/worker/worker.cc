@@ -8,6 +8,7 @@
 
 #include "edge/health/answer.h"
 #include "edge/health/health_url.h"
+#include "edge/sites/traffic_evidence.h"
 #include "lib/base/check.h"
 #include "lib/http/bad_message.h"
 #include "lib/http/h2/server.h"
@@ -334,6 +335,14 @@ std::string_view Worker::on_bad_request(const http::BadRequest& bad, const Socke
 
 void Worker::on_rejected(std::string_view reason, const SocketAddress& peer) {
   on_bad_request({http::bad_message_status(reason_of(reason)), reason}, peer);
+}
+
+void Worker::on_unknown_tls_host(std::string_view host) {
+  if (context_.evidence() != nullptr) context_.evidence()->unknown_hosts.count(host);
+}
+
+void Worker::on_missing_certificate(std::string_view host) {
+  if (context_.evidence() != nullptr) context_.evidence()->uncertified_hosts.count(host);
 }
 
 void Worker::on_timeout_without_response(TimeoutKind timeout) {

@@ -116,6 +116,8 @@ class Worker final : public http::ServerConnectionOwner,
   std::size_t max_reserved_connections() const;
   // Implementation of ConnectionRejectionListener.
   void on_rejected(std::string_view reason, const SocketAddress& peer) override;
+  void on_unknown_tls_host(std::string_view host) override;
+  void on_missing_certificate(std::string_view host) override;
   // Implementation of FdExhaustionPolicy.
   int first_reserved_fd() const override;
   void close_expendable_connections() override;

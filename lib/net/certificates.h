@@ -55,6 +55,14 @@ struct SigningCa {
 struct ValidityPeriod {
   std::int64_t not_before_ms = 0;
   std::int64_t not_after_ms = 0;
+
+  // Returns true if at most 14 days are left, or a fifth of the lifetime if that is shorter. Automatic
+  // renewal happens earlier, at a third. Also returns true after the expiry.
+  bool is_near_expiry(std::int64_t now_ms) const {
+    constexpr std::int64_t kSoonMs = std::int64_t{14} * 86'400'000;
+    const std::int64_t left_ms = not_after_ms - now_ms;
+    return left_ms <= kSoonMs && left_ms <= (not_after_ms - not_before_ms) / 5;
+  }
 };
 // Creates a new self-signed CA.
 [[nodiscard]] Result<SigningCa> make_self_signed_ca(std::string_view common_name,

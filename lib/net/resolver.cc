@@ -96,6 +96,7 @@ class DnsResolver final : public Resolver {
   std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port, Done done) override;
 
  private:
+  void end_lookup_failure(const std::string& name);
   Entry& find_or_create_entry(const std::string& name);
   void evict_if_full();
   bool answer_from_cache(const Entry& entry, std::uint16_t port, const Done& done);
@@ -135,6 +136,7 @@ std::unique_ptr<AsyncOperation> DnsResolver::resolve(const std::string& host, st
   if (port == 0 && is_srv_name(name)) return services_.resolve(requested_name, std::move(done));
   hosts_.refresh(loop_.now_ms());
   if (const Addresses* listed = hosts_.find(name)) {
+    end_lookup_failure(requested_name);
     done(with_port(*listed, port));
     return nullptr;
   }
@@ -148,6 +150,15 @@ std::unique_ptr<AsyncOperation> DnsResolver::resolve(const std::string& host, st
   auto waiter = std::make_shared<Waiter>(Waiter{std::move(done), port});
   entry.waiters.push_back(waiter);
   return std::make_unique<Waiting>(std::move(waiter));
+}
+
+// Reports that a name whose lookups were failing has addresses again, because the hosts file now lists it.
+void DnsResolver::end_lookup_failure(const std::string& name) {
+  const auto found = entries_.find(name);
+  if (found == entries_.end() || found->second->failure.empty()) return;
+  found->second->failure.clear();
+  found->second->refresh_at_ms = 0;
+  if (options_.on_lookup) report(*found->second);
 }
 
 Entry& DnsResolver::find_or_create_entry(const std::string& name) {

@@ -48,6 +48,12 @@ bool offers_only_acme_alpn(SSL* ssl) {
   return names.size() > kHeadBytes && names.substr(kHeadBytes) == kChallengeProtocol;
 }
 
+bool starts_with_valid_certificate(const CertificateIndex::Certificates& certificates, std::int64_t now_ms) {
+  if (certificates.empty()) return false;
+  const ValidityPeriod& validity = certificates.front()->summary().validity;
+  return validity.not_before_ms <= now_ms && now_ms < validity.not_after_ms;
+}
+
 }  // namespace
 
 struct SniHandshake::CertificateWait {
@@ -116,8 +122,10 @@ int SniHandshake::on_client_hello(int& alert) {
     host.clear();
   const std::optional<SniSettings::Host> site =
       is_dns_name(host) ? sni_settings->find_host(host) : std::nullopt;
-  if (!site && !host.empty() && !sni_settings->serves_any_name)
+  if (!site && !host.empty() && !sni_settings->serves_any_name) {
+    if (!is_outside_check_ && is_dns_name(host)) watcher_.on_unknown_tls_host(host);
     return reject_handshake("tls-unknown-name", alert);
+  }
   if (site && !host.empty() && !select_host_certificates(*sni_settings, host) && !is_outside_check_ &&
       !std::exchange(has_waited_, true)) {
     const CertificateStore::WaitResult wait = begin_certificate_wait(host);
@@ -125,6 +133,9 @@ int SniHandshake::on_client_hello(int& alert) {
     if (wait == CertificateStore::WaitResult::kTooMany)
       return reject_handshake("tls-too-many-waiting", alert);
   }
+  if (site && !host.empty() && !is_outside_check_ &&
+      !starts_with_valid_certificate(chosen_, context_.store_->clock().wall_ms()))
+    watcher_.on_missing_certificate(host);
   if (chosen_.empty() && !select_default_certificate(*sni_settings, !host.empty()))
     return reject_handshake("tls-no-certificate", alert);
   if (site) client_ca_store_ = site->client_ca_store;
@@ -151,9 +162,7 @@ bool SniHandshake::select_host_certificates(const SniSettings& sni_settings, con
   CertificateIndex::Certificates candidates = sni_settings.files->find(host);
   const std::int64_t now_ms = context_.store_->clock().wall_ms();
   const auto is_served_by = [&](const CertificateIndex::Certificates& some) {
-    if (!select_certificates(some)) return false;
-    const ValidityPeriod& validity = chosen_.front()->summary().validity;
-    return validity.not_before_ms <= now_ms && now_ms < validity.not_after_ms;
+    return select_certificates(some) && starts_with_valid_certificate(chosen_, now_ms);
   };
   // Prefer exact name matches to wildcards, regardless of key type.
   CertificateIndex::Certificates own = candidates;

@@ -38,6 +38,11 @@ class ConnectionRejectionListener {
  public:
   // Called when a connection is rejected. `reason` is a stable name, such as "tls-unknown-name".
   virtual void on_rejected(std::string_view reason, const SocketAddress& peer) = 0;
+  // Called before a TLS handshake is rejected because no site serves its SNI host.
+  virtual void on_unknown_tls_host(std::string_view /*host*/) {}
+  // Called if a site serves the SNI host, but has no valid certificate for it. The handshake may continue
+  // with a certificate that a browser will reject.
+  virtual void on_missing_certificate(std::string_view /*host*/) {}
 
  protected:
   ~ConnectionRejectionListener() = default;
@@ -50,6 +55,10 @@ struct TlsInfo {
   std::string_view server_name;  // lower-case SNI name; empty if none
   bool resumed = false;
   std::int64_t handshake_us = 0;  // how long the handshake took
+
+  // On a client: the validity period of the server's own certificate, as Unix time.
+  std::int64_t server_not_before_ms = 0;
+  std::int64_t server_not_after_ms = 0;
 
   // On a server: true if the client presented a valid certificate from a CA in TlsServerOptions. The
   // following fields describe that certificate.

@@ -103,7 +103,9 @@ class ClientContext final : public TlsClientContext {
     const std::shared_ptr<const Settings> settings = current();
     SslPtr ssl(SSL_new(settings->context.get()));
     if (ssl == nullptr || !set_name(ssl.get(), server_name, settings->verify)) return nullptr;
-    if (const SslSessionPtr session = sessions_.get(server_name)) SSL_set_session(ssl.get(), session.get());
+    const SslSessionPtr session = sessions_.get(server_name);
+    if (session != nullptr && !(settings->verify && has_expiring_certificate(session.get())))
+      SSL_set_session(ssl.get(), session.get());
     SSL_set_connect_state(ssl.get());
     return ssl.release();
   }
@@ -178,6 +180,13 @@ class ClientContext final : public TlsClientContext {
     SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     return SSL_set_tlsext_host_name(ssl, name.c_str()) == 1 &&
            (!verify || X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), name.c_str(), 0) == 1);
+  }
+
+  // A resumed handshake has no certificate, so it would hide both the renewal and the expiry of this one.
+  static bool has_expiring_certificate(SSL_SESSION* session) {
+    const X509* const certificate = SSL_SESSION_get0_peer(session);
+    return certificate != nullptr &&
+           x509_validity_period(certificate).is_near_expiry(system_clock().wall_ms());
   }
 
   // Returns 1 if the server's own certificate is within its validity period.

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "lib/base/calendar_date.h"
 #include "lib/base/check.h"
 #include "lib/net/sni_handshake.h"
 #include "lib/net/tls.h"
@@ -15,6 +16,24 @@
 #include "lib/net/x509.h"
 
 namespace meridian {
+namespace {
+
+// Describes why the peer's chain was not verified. If a certificate is outside its validity period, the text
+// ends with the date that matters.
+std::string describe_verify_error(const SSL* ssl, long result, std::int64_t now_ms) {
+  std::string text = X509_verify_cert_error_string(result);
+  const STACK_OF(X509)* const chain = SSL_get_peer_cert_chain(ssl);
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    const ValidityPeriod validity = x509_validity_period(sk_X509_value(chain, i));
+    if (result == X509_V_ERR_CERT_HAS_EXPIRED && validity.not_after_ms <= now_ms)
+      return text + " on " + format_calendar_date(validity.not_after_ms);
+    if (result == X509_V_ERR_CERT_NOT_YET_VALID && now_ms < validity.not_before_ms)
+      return text + ", only from " + format_calendar_date(validity.not_before_ms);
+  }
+  return text;
+}
+
+}  // namespace
 
 static_assert(EventLoop::kScratchBytes >= TlsRecordSplitter::kRecordBytes);
 
@@ -170,7 +189,9 @@ IoResult TlsStream::handle_ssl_error(int result, bool writing) {
   } else if (const long verify_result = SSL_get_verify_result(ssl_.get());
              phase_ == Phase::kHandshake && verify_result != X509_V_OK &&
              SSL_get_verify_mode(ssl_.get()) != SSL_VERIFY_NONE) {
-    set_fatal_error(EPROTO, pop_openssl_error() + ": " + X509_verify_cert_error_string(verify_result));
+    const std::string reason = pop_openssl_error();
+    set_fatal_error(EPROTO,
+                    reason + ": " + describe_verify_error(ssl_.get(), verify_result, loop_.wall_ms()));
   } else {
     set_fatal_error(EPROTO, pop_openssl_error());
   }
@@ -291,6 +312,11 @@ void TlsStream::fill_tls_info() const {
     info_.client_name = client_name_ = subject_common_name(X509_get_subject_name(certificate));
     info_.client_serial = client_serial_ = certificate_serial_hex(certificate);
     info_.client_until_ms = asn1_time_to_unix_ms(X509_get0_notAfter(certificate));
+  }
+  if (const X509* const server = SSL_is_server(ssl) == 1 ? nullptr : SSL_get0_peer_certificate(ssl)) {
+    const ValidityPeriod validity = x509_validity_period(server);
+    info_.server_not_before_ms = validity.not_before_ms;
+    info_.server_not_after_ms = validity.not_after_ms;
   }
   const unsigned char* alpn = nullptr;
   unsigned int alpn_size = 0;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "lib/base/result.h"
+#include "lib/net/certificates.h"
 
 // Smart pointers for OpenSSL's X.509 objects, and in-memory PEM helpers. Internal to lib/net.
 namespace meridian {
@@ -76,6 +77,10 @@ std::string public_key_digest(EVP_PKEY* key);
 std::string to_ascii_lower(std::string_view text);
 // Converts an ASN.1 time to milliseconds since the Unix epoch.
 std::int64_t asn1_time_to_unix_ms(const ASN1_TIME* time);
+inline ValidityPeriod x509_validity_period(const X509* certificate) {
+  return {asn1_time_to_unix_ms(X509_get0_notBefore(certificate)),
+          asn1_time_to_unix_ms(X509_get0_notAfter(certificate))};
+}
 // Returns true if `time` is now or earlier by the system clock, or is malformed.
 bool is_in_the_past(const ASN1_TIME* time);
 

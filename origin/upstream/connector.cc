@@ -73,6 +73,9 @@ void Connector::connect_to_resolved_addresses() {
 void Connector::deliver_connect_result(Result<std::unique_ptr<Stream>> result) {
   const Done done = std::move(done_);
   deadline_.cancel();
+  // A plain TCP probe of an HTTPS target does not show that requests can connect.
+  if (result && (tls_ != nullptr || !target_.url().tls))
+    target_.evidence().record_connected((*result)->tls_info(), loop_.now_ms());
   done(std::move(result));
 }
 

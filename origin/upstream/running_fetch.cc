@@ -48,6 +48,7 @@ RunningFetch::RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const U
 }
 
 RunningFetch::~RunningFetch() {
+  if (chosen_ && has_waited_long_for_target()) chosen_target().evidence().record_abandoned();
   finish_attempt(AttemptOutcome::kUnknown);
   core_->recycle_head_buffer(outgoing_.release_head_buffer());
 }
@@ -174,6 +175,7 @@ void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
   end_phase();
   last_unreachable_ = !granted;
   if (!granted) {
+    chosen_target().evidence().record_connect_failure(granted.error(), core_->loop().now_ms());
     Error error = record_with_url(std::move(granted.error()));
     if (error.code == ErrorCode::kTimeout) stall_.probe_target_now();
     finish_attempt(AttemptOutcome::kUnreachable);
@@ -227,10 +229,6 @@ void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   shared.record_outcome(choice_.target, choice_.admission, outcome, path, core_->loop().now_ms());
 }
 
-void RunningFetch::on_header_lines_dropped(std::size_t count) {
-  chosen_target().counters().dropped_lines.fetch_add(count, std::memory_order_relaxed);
-}
-
 void RunningFetch::on_informational(const http::ResponseHead& head) {
   end_phase();
   stall_.record_response();
@@ -243,7 +241,7 @@ void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::ui
   end_phase();
   stall_.record_response();
   status_ = head.status;
-  if (status_ >= 502 && try_failover()) return;
+  if (status_ >= 500 && try_failover()) return;
   head_delivered_ = true;
   if (pinned_) pinned_->record_status(status_);
   if (choice_.admission != CircuitBreaker::Admission::kNormal) {
@@ -310,10 +308,11 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   const bool may_repeat = is_silent || core_->options().retry_on == UpstreamGroupOptions::RetryOn::kAny;
   const bool is_of_target = failure.error.source == ErrorSource::kOrigin;
   reporter_.record_error(failure.error.code);
-  // Add the origin's URL only to origin failures, because clients can see the other errors.
-  Error error = is_of_target ? record_with_url(std::move(failure.error)) : std::move(failure.error);
   // If the request forced HTTP/1.1, do not blame the target: clients could get an HTTP/2-only origin ejected.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
+  if (counts && !head_delivered_) chosen_target().evidence().record_unanswered(failure.error);
+  // Add the origin's URL only to origin failures, because clients can see the other errors.
+  Error error = is_of_target ? record_with_url(std::move(failure.error)) : std::move(failure.error);
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   if (head_delivered_ || !is_of_target) return finish_with_error(std::move(error));
   const bool is_path = is_silent && counts && core_->options().retries > 0;
@@ -333,8 +332,9 @@ bool RunningFetch::may_retry() {
          core_->shared_group().retry_budget().try_consume(core_->loop().now_ms());
 }
 
-// Retries a 502, 503 or 504 at another target, finally at a backup. Returns true if a retry was scheduled.
+// Records a 5xx. Retries 502, 503 and 504 at another target, finally at a backup. Returns true if it retries.
 bool RunningFetch::try_failover() {
+  chosen_target().evidence().record_server_error(status_);
   SharedUpstreamGroup& shared = core_->shared_group();
   const std::int64_t now_ms = core_->loop().now_ms();
   if (shared.classify_response(choice_.target, status_) != AttemptOutcome::kUnavailable ||
@@ -409,8 +409,10 @@ void RunningFetch::fail_on_grpc_deadline() {
 
 void RunningFetch::on_total_timeout() {
   if (call_ && call_->is_past_deadline(core_->loop().now_ms())) return fail_on_grpc_deadline();
-  Error error = record_with_url(
-      {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the exchange took longer than total_timeout"});
+  Error error{ErrorCode::kTimeout, ErrorSource::kOrigin, false,
+              "the exchange took longer than total_timeout"};
+  if (slot_ && !head_delivered_) chosen_target().evidence().record_unanswered(error);
+  error = record_with_url(std::move(error));
   // Without a concurrency slot, the request timed out in the edge's own queue, so do not blame the target.
   finish_attempt(slot_ ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   finish_with_error(std::move(error));
@@ -490,11 +492,6 @@ void RunningFetch::pause() {
   paused_ = true;
   if (ExchangeTransport* const from = active_transport()) from->pause_response_body();
   start_slow_client_check();
-}
-
-void RunningFetch::resume() {
-  paused_ = false;
-  if (ExchangeTransport* const from = active_transport()) from->resume_response_body();
 }
 
 }  // namespace meridian::upstream

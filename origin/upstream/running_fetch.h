@@ -61,12 +61,17 @@ class RunningFetch final : public UpstreamFetch,
     return is_buffering_body_ || outgoing_.can_accept_body_bytes();
   }
   void pause() override;
-  void resume() override;
+  void resume() override {
+    paused_ = false;
+    if (ExchangeTransport* const from = active_transport()) from->resume_response_body();
+  }
   const FetchDiagnostics& diagnostics() const override { return info_; }
 
  private:
   // ExchangeCallbacks overrides, called by the transport as the response arrives.
-  void on_header_lines_dropped(std::size_t count) override;
+  void on_header_lines_dropped(std::size_t count) override {
+    chosen_target().counters().dropped_lines.fetch_add(count, std::memory_order_relaxed);
+  }
   void on_informational(const http::ResponseHead& head) override;
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
   void on_body(SharedBytes bytes) override;
@@ -80,6 +85,11 @@ class RunningFetch final : public UpstreamFetch,
   void on_slot_preempted() override;
 
   SharedTargetState& chosen_target() { return core_->shared_group().target(choice_.target); }
+  // Returns true if only the target delays the response, and has done so for long. A gRPC call may be silent.
+  bool has_waited_long_for_target() const {
+    return slot_ && !head_delivered_ && !call_ && outgoing_.is_finished() &&
+           core_->loop().now_us() - info_.began_us >= TargetEvidence::kLongWaitMs * 1000;
+  }
   void begin_attempt();
   std::optional<TargetChoice> select_target();
   bool uses_http2();

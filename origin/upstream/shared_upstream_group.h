@@ -19,6 +19,7 @@
 #include "origin/upstream/retry_budget.h"
 #include "origin/upstream/server_health.h"
 #include "origin/upstream/sliding_ratio_counter.h"
+#include "origin/upstream/target_evidence.h"
 #include "origin/upstream/target_reachability.h"
 #include "origin/upstream/upstream.h"
 #include "origin/upstream/upstream_group_reachability.h"
@@ -88,6 +89,7 @@ class SharedTargetState {
   // Returns true if the circuit breaker allows requests and the target is not ejected.
   bool is_usable(std::int64_t now_ms) const { return is_allowed_by_breaker(now_ms) && !is_ejected(now_ms); }
 
+  TargetEvidence& evidence() { return evidence_; }
   TargetCounters& counters() { return *counters_; }
   TargetStateSnapshot snapshot(std::int64_t now_ms) const;
 
@@ -112,6 +114,7 @@ class SharedTargetState {
   std::atomic<std::int64_t> recovered_at_ms_{kNever};  // time of the last recovery, when slow start begins
   std::shared_ptr<ServerHealth> health_;               // nullptr if the server has no health check
   const std::shared_ptr<TargetCounters> counters_ = std::make_shared<TargetCounters>();
+  TargetEvidence evidence_;
 };
 
 // The result of one attempt at an upstream target.

@@ -65,6 +65,12 @@ class UpstreamGroupReachability {
   }
   void record_relay_success(std::int64_t now_ms) { relayed_ms_.store(now_ms, std::memory_order_relaxed); }
 
+  // Returns true if the direct path is broken, and the last request through a relay has succeeded.
+  bool is_served_by_relays() const {
+    return current_path_fault() != NetworkPathFault::kNone &&
+           relayed_ms_.load(std::memory_order_relaxed) > relays_failed_ms_.load(std::memory_order_relaxed);
+  }
+
   // should_log_relay_start() and should_log_relay_end() each return true once per period of relay use, so
   // that the caller logs it only once.
   bool should_log_relay_start(std::int64_t now_ms) {

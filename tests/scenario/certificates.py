@@ -1,5 +1,6 @@
 """A certificate authority for one test, and the certificates that it signs, made by openssl."""
 
+import datetime
 import pathlib
 import subprocess
 import time
@@ -35,6 +36,17 @@ class Authority:
         self._run("x509", "-req", "-in", request, "-CA", self.pem, "-CAkey", self.folder / f"{self.name}.key",
                   *validity(days), "-extfile", extensions, "-out", certificate)
         assert key.exists()
+        return certificate, key
+
+    def issue_between(self, name: str, start: datetime.datetime, end: datetime.datetime, addresses: str) -> tuple[pathlib.Path, pathlib.Path]:
+        """Like issue(), with the period of validity in UTC. In older versions only `openssl ca` can set its start."""
+        certificate, key = self.issue(name, "/CN=server", addresses)
+        settings, database, request, extensions = (self.folder / f"{name}.{kind}" for kind in ("cnf", "index", "csr", "ext"))
+        database.write_text("")
+        settings.write_text(f"[ca]\ndefault_ca=own\n[own]\ndatabase={database}\ncertificate={self.pem}\nnew_certs_dir={self.folder}\n"
+                            f"private_key={self.folder / self.name}.key\ndefault_md=sha256\nrand_serial=yes\npolicy=any\n[any]\ncommonName=supplied\n")
+        self._run("ca", "-batch", "-notext", "-config", settings, "-in", request, "-extfile", extensions, "-out", certificate,
+                  "-startdate", f"{start:%y%m%d%H%M%SZ}", "-enddate", f"{end:%y%m%d%H%M%SZ}")
         return certificate, key
 
     def revoke(self, *certificates: pathlib.Path, seconds: int = 86400) -> pathlib.Path:

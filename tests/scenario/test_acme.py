@@ -184,6 +184,7 @@ def test_retry_after_outlasts_a_restart(lone, front):
     front.trouble = limit
     lone.write(["a.example.test"]).begin()
     until(lambda: "error" in lone.status()["a.example.test"])
+    lone.edge.process.wait_for_error("problem began: no-certificate .*a.example.test.: the ACME order failed: .*rateLimited")
     lone.kill()
     lone.write(["a.example.test", "b.example.test"]).begin().until_valid("b.example.test")
     told = lone.status()["a.example.test"]

@@ -19,9 +19,9 @@ MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, Se
       pool_(pool),
       server_(server),
       reader_(pool.options().max_object_bytes + kFixedBytes),
-      deadline_(loop, [this] { fail_pending_requests(); }),
+      deadline_(loop, [this] { fail_pending_requests(ErrorCode::kTimeout); }),
       flush_soon_(loop, [this] { flush(); }),
-      fail_soon_(loop, [this] { fail_pending_requests(); }) {}
+      fail_soon_(loop, [this] { fail_pending_requests(ErrorCode::kUnresolved); }) {}
 
 MemcachedConnection::~MemcachedConnection() {
   // `failing_` is set if a callback in fail_pending_requests() is destroying this connection. Detach the
@@ -105,6 +105,7 @@ void MemcachedConnection::report_to_breaker(PendingRequest& request, bool is_suc
   if (std::exchange(request.is_reported, true)) return;
   if (is_success) {
     server_.breaker.record_success(request.pass);
+    server_.consecutive_failures.store(0, std::memory_order_relaxed);
   } else {
     server_.breaker.record_failure(request.pass, loop_.now_ms());
   }
@@ -132,7 +133,7 @@ void MemcachedConnection::connect_to(const std::vector<SocketAddress>& addresses
 
 void MemcachedConnection::on_connected(Result<std::unique_ptr<Stream>> stream) {
   const std::unique_ptr<AsyncOperation> done = std::move(opening_);
-  if (!stream) return fail_pending_requests();
+  if (!stream) return fail_pending_requests(stream.error().code);
   attempts_ = 0;
   stream_ = std::move(*stream);
   stream_->set_handler(this);
@@ -151,8 +152,12 @@ void MemcachedConnection::close() {
   fail_soon_.cancel();
 }
 
-void MemcachedConnection::fail_pending_requests() {
+void MemcachedConnection::fail_pending_requests(ErrorCode cause) {
   close();
+  if (!pending_.empty()) {
+    server_.last_failure.store(cause, std::memory_order_relaxed);
+    server_.consecutive_failures.fetch_add(1, std::memory_order_relaxed);
+  }
   server_.waiting.fetch_sub(pending_.size(), std::memory_order_relaxed);
   server_.waiting_bytes.fetch_sub(std::exchange(write_bytes_, 0), std::memory_order_relaxed);
   // Moving the deque keeps the element addresses that lookups point to. Requests made by the callbacks go to
@@ -182,7 +187,7 @@ void MemcachedConnection::flush() {
     for (std::size_t i = 0; i < count; ++i) parts[i] = {const_cast<char*>(unsent_[i].data), unsent_[i].size};
     const IoResult result = stream_->write(parts.data(), static_cast<int>(count));
     if (result.kind == IoResult::Kind::kWouldBlock) break;
-    if (result.kind != IoResult::Kind::kOk) return fail_pending_requests();
+    if (result.kind != IoResult::Kind::kOk) return fail_pending_requests(ErrorCode::kClosed);
     std::size_t sent = result.bytes;
     while (sent != 0 && sent >= unsent_.front().size) {
       sent -= unsent_.front().size;
@@ -198,7 +203,7 @@ void MemcachedConnection::on_readable() {
     const std::span<char> buffer = reader_.receive_buffer();
     const IoResult result = stream_->read(buffer.data(), buffer.size());
     if (result.kind == IoResult::Kind::kWouldBlock) return;
-    if (result.kind != IoResult::Kind::kOk) return fail_pending_requests();
+    if (result.kind != IoResult::Kind::kOk) return fail_pending_requests(ErrorCode::kClosed);
     reader_.commit_received_bytes(result.bytes);
     if (!process_replies() || result.bytes < buffer.size()) return;
   }
@@ -213,7 +218,7 @@ bool MemcachedConnection::process_replies() {
 }
 
 bool MemcachedConnection::abort_connection() {
-  fail_pending_requests();
+  fail_pending_requests(ErrorCode::kInvalid);
   return false;
 }
 

@@ -73,7 +73,7 @@ class MemcachedConnection final : private StreamHandler {
   void on_connected(Result<std::unique_ptr<Stream>> stream);
   void close();
   // Closes the connection and fails all pending requests. The callbacks may destroy this object.
-  void fail_pending_requests();
+  void fail_pending_requests(ErrorCode cause);
   void update_reply_deadline();
   void flush();
   void on_readable() override;

@@ -11,6 +11,7 @@
 #include "edge/tiers/memcached/value.h"
 #include "edge/tiers/tier.h"
 #include "lib/base/circuit_breaker.h"
+#include "lib/base/error.h"
 #include "lib/base/log_rate_limiter.h"
 #include "lib/base/logger.h"
 #include "lib/stats/registry.h"
@@ -83,8 +84,11 @@ struct ServerState {
   AtomicCounter refused_connections{0};  // connections that the server refused because it has too many
   std::atomic<std::int64_t> last_refused_ms{0};  // time of the last refused connection; 0 if never
   LogRateLimiter pacer;                          // rate-limits log messages about refused connections
-  AtomicCounter waiting{0};                      // requests waiting for a reply
-  AtomicCounter waiting_bytes{0};                // bytes of values in pending writes
+  // Connections that have failed with pending requests since the last reply, and the cause of the last one.
+  AtomicCounter consecutive_failures{0};
+  std::atomic<ErrorCode> last_failure{ErrorCode::kClosed};
+  AtomicCounter waiting{0};        // requests waiting for a reply
+  AtomicCounter waiting_bytes{0};  // bytes of values in pending writes
 
   // Latest statistics reported by the memcached server. They include the objects of all edges in the region.
   AtomicCounter objects{0}, bytes{0}, capacity_bytes{0}, evictions{0};

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "lib/wire/problem_catalogue.h"
+
+namespace meridian::edge {
+
+// A problem that a detector sees at this moment. Kind, site and subject identify it.
+struct DetectedProblem {
+  wire::ProblemKind kind = {};
+  std::string site = {};
+  std::string subject = {};
+  std::string cause = {};       // see wire::ObservedProblem
+  std::int64_t confirm_ms = 0;  // the problem is listed once it has been detected for this long
+  bool is_origin_down = false;  // the subject is an origin from which this edge gets no responses
+};
+using DetectedProblems = std::vector<DetectedProblem>;
+
+}  // namespace meridian::edge

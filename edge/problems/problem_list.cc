@@ -1,0 +1,110 @@
+#include "edge/problems/problem_list.h"
+
+#include <algorithm>
+
+namespace meridian::edge {
+namespace {
+
+// Returns a text such as "origin-unreachable (site shop, http://10.0.0.1)".
+std::string problem_log_label(const DetectedProblem& problem) {
+  std::string place = problem.site.empty() ? "" : "site " + problem.site;
+  if (problem.subject != problem.site) place.append(place.empty() ? "" : ", ").append(problem.subject);
+  return std::string(wire::describe_problem(problem.kind).name) + " (" + place + ")";
+}
+
+// Makes the cause one short line. Does not split a UTF-8 sequence, which would make a scrape invalid.
+void limit_problem_cause(std::string& cause) {
+  std::replace(cause.begin(), cause.end(), '\n', ' ');
+  std::size_t size = wire::kMaxProblemCauseBytes;
+  if (cause.size() <= size) return;
+  while (size > 0 && (static_cast<unsigned char>(cause[size]) & 0xc0U) == 0x80U) --size;
+  cause.resize(size);
+}
+
+}  // namespace
+
+void ProblemList::update(DetectedProblems detected) {
+  if (detected.empty() && tracked_.empty()) return;
+  const TrackedProblems before = std::exchange(tracked_, {});
+  const std::int64_t now_ms = clock_.mono_ms();
+  for (DetectedProblem& problem : detected) {
+    Key key{problem.kind, problem.site, problem.subject};
+    const auto known = before.find(key);
+    Tracked next = known != before.end() ? known->second : Tracked{{{}, now_ms, clock_.wall_ms()}, false};
+    next.is_confirmed = next.is_confirmed || now_ms - next.entry.since_ms >= problem.confirm_ms;
+    limit_problem_cause(problem.cause);
+    next.entry.problem = std::move(problem);
+    tracked_.emplace(std::move(key), std::move(next));
+  }
+  log_changes(before);
+  publish();
+}
+
+void ProblemList::log_changes(const TrackedProblems& before) const {
+  std::size_t changes = 0;
+  const auto is_confirmed_in = [](const TrackedProblems& problems, const Key& key) {
+    const auto found = problems.find(key);
+    return found != problems.end() && found->second.is_confirmed;
+  };
+  for (const auto& [key, each] : before) {
+    if (each.is_confirmed && !is_confirmed_in(tracked_, key) && ++changes <= kMaxLogLines)
+      logger_.info("problem ended: " + problem_log_label(each.entry.problem));
+  }
+  for (const auto& [key, each] : tracked_) {
+    if (each.is_confirmed && !is_confirmed_in(before, key) && ++changes <= kMaxLogLines)
+      logger_.warning("problem began: " + problem_log_label(each.entry.problem) + ": " +
+                      each.entry.problem.cause);
+  }
+  if (changes > kMaxLogLines)
+    logger_.warning(std::to_string(changes - kMaxLogLines) + " more problems began or ended; see /status");
+}
+
+void ProblemList::publish() {
+  std::vector<const Entry*> confirmed;
+  for (const auto& [key, each] : tracked_) {
+    if (each.is_confirmed) confirmed.push_back(&each.entry);
+  }
+  std::stable_sort(confirmed.begin(), confirmed.end(), [](const Entry* a, const Entry* b) {
+    const wire::ProblemSeverity first = wire::describe_problem(a->problem.kind).severity;
+    const wire::ProblemSeverity second = wire::describe_problem(b->problem.kind).severity;
+    return first != second ? first > second : a->since_ms < b->since_ms;
+  });
+  confirmed.resize(std::min(confirmed.size(), kMaxProblems));
+  std::vector<Entry> entries;
+  entries.reserve(confirmed.size());
+  for (const Entry* const each : confirmed) entries.push_back(*each);
+  const MutexLock lock(mutex_);
+  entries_.swap(entries);
+}
+
+std::vector<ProblemList::Entry> ProblemList::entries() const {
+  const MutexLock lock(mutex_);
+  return entries_;
+}
+
+std::vector<wire::ObservedProblem> ProblemList::for_report() const {
+  std::vector<wire::ObservedProblem> report;
+  const MutexLock lock(mutex_);
+  for (const Entry& each : entries_) {
+    if (report.size() == wire::kMaxReportedProblems) break;
+    report.push_back({.kind = std::string(wire::describe_problem(each.problem.kind).name),
+                      .site = each.problem.site,
+                      .region = {},
+                      .subject = each.problem.subject,
+                      .cause = each.problem.cause,
+                      .age_ms = static_cast<std::uint64_t>(clock_.mono_ms() - each.since_ms)});
+  }
+  return report;
+}
+
+void ProblemList::report_metrics(stats::MetricSink& to) const {
+  for (const Entry& each : entries()) {
+    const wire::ProblemDescription& description = wire::describe_problem(each.problem.kind);
+    const std::int64_t since_s = each.since_wall_ms / 1000;
+    to.report_value(stats::SourcedMetric::kEdgeProblem, static_cast<double>(since_s),
+                    {description.name, wire::name_of(description.severity), each.problem.site,
+                     each.problem.subject, each.problem.cause});
+  }
+}
+
+}  // namespace meridian::edge

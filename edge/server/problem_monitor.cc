@@ -1,0 +1,91 @@
+#include "edge/server/problem_monitor.h"
+
+#include <utility>
+#include <vector>
+
+#include "config/resolver_options.h"
+#include "edge/problems/local_problems.h"
+#include "edge/problems/origin_certificate_metrics.h"
+
+namespace meridian::edge {
+
+ProblemMonitor::ProblemMonitor(EventLoop& main_loop, Sources sources, ProblemList& problems)
+    : loop_(main_loop),
+      sources_(std::move(sources)),
+      problems_(problems),
+      ssd_path_(sources_.sites.config().cache.ssd.value_or(config::SsdConfig()).path),
+      tester_(main_loop, config::to_resolver_options(sources_.sites.config().resolver),
+              sources_.sites.dns_failures()),
+      origins_(main_loop.clock(), [this](const OriginProblemDetector::Group& group,
+                                         std::size_t target) { return tester_.start(group, target); }),
+      certificates_(main_loop.clock(), sources_.certificates),
+      timer_(main_loop, [this] { run_round(); }) {
+  timer_.arm(kRoundMs);
+}
+
+void ProblemMonitor::record_reload(const SiteTable& next) {
+  removed_hosts_.record_change(site_table(), next, loop_.clock().mono_ms());
+  site_indices_.clear();
+  list_groups_at_ms_ = 0;
+  reload_error_.clear();
+}
+
+void ProblemMonitor::run_round() {
+  // A draining edge closes its listeners and tiers on purpose.
+  if (sources_.is_draining()) return;
+  timer_.arm(kRoundMs);
+  const std::int64_t now_ms = loop_.now_ms();
+  TrafficEvidence& evidence = sources_.evidence;
+  if (now_ms >= list_groups_at_ms_) list_origin_groups();
+
+  DetectedProblems found;
+  origins_.detect(sources_.sites.dns_failures().failing_names(now_ms), found);
+  removed_hosts_.detect(site_table(), evidence.unknown_hosts.take_counts(), now_ms, found);
+  certificates_.detect(site_table(), listener_files(), evidence.uncertified_hosts.take_counts(), found);
+  uncacheable_sites_.detect(
+      evidence.cacheability.take_changes(), [this](const std::string& site) { return count_hits(site); },
+      now_ms, found);
+  if (const auto* const pool = sources_.cache.cold_tiers().memcached())
+    detect_dead_memcached(*pool, now_ms, found);
+  if (const auto* const ssd = sources_.cache.ssd()) detect_unusable_ssd(*ssd, ssd_path_, found);
+  detect_old_geo_files(sources_.geo.files(), loop_.wall_ms(), found);
+  detect_refused_config(sources_.fleet_config.status(), site_table().config().source, reload_error_, found);
+  problems_.update(std::move(found));
+}
+
+void ProblemMonitor::list_origin_groups() {
+  list_groups_at_ms_ = loop_.now_ms() + kListGroupsMs;
+  const SiteTable& sites = site_table();
+  std::vector<OriginProblemDetector::Group> groups = sites.effective_sites().rule_origin_groups();
+  groups.reserve(groups.size() + sites.size());
+  for (std::size_t i = 0; i < sites.size(); ++i) groups.push_back(sites.at(i).origins);
+  origins_.set_groups(std::move(groups));
+}
+
+MissingCertificateDetector::ListenerFiles ProblemMonitor::listener_files() const {
+  MissingCertificateDetector::ListenerFiles files;
+  for (const BoundListener& listener : *sources_.listeners.active_listeners()) {
+    if (listener.sni_settings != nullptr) files.push_back(listener.sni_settings->files);
+  }
+  return files;
+}
+
+std::optional<std::uint64_t> ProblemMonitor::count_hits(const std::string& site_name) {
+  const SiteTable& sites = site_table();
+  if (site_indices_.empty()) {
+    for (std::size_t i = 0; i < sites.size(); ++i) site_indices_.emplace(sites.at(i).config.name, i);
+  }
+  const auto found = site_indices_.find(site_name);
+  if (found == site_indices_.end()) return std::nullopt;
+  const Site& site = sites.at(found->second);
+  if (!site.config.cache.enabled && !site.rules) return std::nullopt;
+  if (site.series->is_shared_by_sites()) return 0;
+  return site.series->sum_counters()
+      .requests[SiteCounters::Requests::index(stats::CacheResult::kHit, stats::StatusClass::k2xx)];
+}
+
+void ProblemMonitor::report_metrics(stats::MetricSink& to) const {
+  report_origin_certificate_expiry(site_table(), to);
+}
+
+}  // namespace meridian::edge
