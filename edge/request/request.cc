@@ -236,7 +236,8 @@ Step Request::choose_site() {
   request_state_.site_index = context_.sites().find_site_index(caller_.authority(), *request_state_.view);
   if (request_state_.site_index >= SiteTable::kRegionHost && !region_.resolve_regional_host()) {
     context_.counters().add(stats::kUnknownHost);
-    if (context_.evidence() != nullptr && caller_.peer_request_header() == nullptr)
+    if (context_.evidence() != nullptr && caller_.peer_request_header() == nullptr &&
+        !request_state_.is_outside_check)
       context_.evidence()->unknown_hosts.count(caller_.authority());
     if (request_state_.view->table->size() == 0) {
       return rejection_.reject(503, {ErrorCode::kUnavailable, ErrorSource::kEdge, true,
