@@ -1,5 +1,6 @@
 """A fleet gets its certificates from Pebble: one account, one order for each host, and no key where others can read it."""
 
+import base64
 import json
 import re
 import signal
@@ -8,7 +9,7 @@ import subprocess
 
 import pytest
 
-from acme_authority import STEPS
+from acme_authority import BINDING, STEPS
 from acme_fleet import AcmeFleet
 from conftest import PATIENCE_S, WORKER, binary, until
 from control import free_ports
@@ -163,3 +164,16 @@ def test_a_restored_log_a_slow_edge_and_a_revoked_one(fleet, front, pebble, app,
 
     assert fleet.ask_raw("POST", "/v1/edges/edge-2/revoke")[0] // 100 == 2
     until(lambda: secrets["ticket_secret"] not in (kept / "fleet.secrets").read_text())
+
+
+def test_key_of_the_external_account_may_be_a_secret(fleet, fronts):  # noqa: F811
+    def set_key(text):
+        assert fleet.ask("PUT", "/v1/secrets/eab", {"value": base64.b64encode(text.encode()).decode()})
+
+    fleet.join()
+    set_key("not base64url!")
+    fleet.apply(["a.fleet.test"], {"authorities": [{**fronts[1].config, "eab_id": BINDING[0], "eab_key": {"secret": "eab"}}], "retry": "100ms"})
+    until(lambda: "{ secret: eab }" in fleet.certificates().get("a.fleet.test", {}).get("error", ""))
+    set_key(BINDING[1] + "\n")
+    until_served(fleet, "a.fleet.test")
+    assert "externalAccountBinding" in fronts[1].registrations[0]

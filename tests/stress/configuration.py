@@ -29,7 +29,7 @@ def fleet_document(fleet, origin_urls, number, rng):
 
 
 def _site(fleet, site, origin_url, number, rng):
-    jwt = {"keys": fleet.jwt_key_file, **JWT_CLAIMS}
+    jwt = {"keys": {"secret": "jwt-keys"}, **JWT_CLAIMS}
     rules = [
         {"path": "/assets/*", "deltas": "/assets/app-*.js", "compress": True},
         {"path": "/members/*", "require": {"jwt": jwt}, "limit": {"rate": "100000/1m", "by": "claim:sub"}},

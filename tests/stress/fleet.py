@@ -72,7 +72,6 @@ class Fleet:
         self.authority = Authority(self.folder / "certificates")
         self.certificate = self.authority.issue("server", f"/CN={DOMAIN}", f"DNS:*.{DOMAIN},IP:{self.origin_address}")
         self.jwt_key, self.jwt_key_file, self.cluster_key_file = secrets.token_bytes(32), self.folder / "jwt.key", self.folder / "cluster.key"
-        write_private(self.jwt_key_file, self.jwt_key.hex() + "\n")
         write_private(self.cluster_key_file, secrets.token_hex(32) + "\n")
 
     def server_context(self, protocol):
@@ -133,7 +132,9 @@ class Fleet:
         edge.configure(configuration.edge_file(self, edge, self._run.origins.urls, rng) | overrides)
 
     async def apply_configuration(self, rng):
-        """Rolls out a new version of the fleet's configuration, and waits until all edges run it."""
+        """Changes the secret of the JWT keys, rolls out a new version of the fleet's configuration, and waits until all edges run it."""
+        write_private(self.jwt_key_file, f"{self.jwt_key.hex()}\n{secrets.token_hex(32)}\n")
+        await self.command("secret", "set", "jwt-keys", "--file", self.jwt_key_file)
         file = self.folder / "fleet.yaml"
         file.write_text(json.dumps(configuration.fleet_document(self, self._run.origins.urls, self._versions, rng), indent=1, default=str))
         self._versions += 1
