@@ -4,13 +4,16 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "config/check_parts.h"
 #include "config/outside_check_plan.h"
 #include "config/values.h"
 #include "lib/base/bounded_file.h"
+#include "lib/base/hash.h"
 #include "lib/http/authority.h"
 #include "lib/http/message.h"
 #include "lib/http/url_parts.h"
@@ -20,6 +23,7 @@
 namespace meridian::config {
 
 void check_folder_exists(const std::string& folder, const std::string& path, Diagnostics& problems) {
+  problems.note_file_access();
   struct stat info {};
   if (stat(folder.c_str(), &info) != 0) {
     problems.add_error(path, "cannot read " + quote_for_error_message(folder) + ": " + std::strerror(errno));
@@ -29,6 +33,7 @@ void check_folder_exists(const std::string& folder, const std::string& path, Dia
 }
 
 void check_file_readable(const std::string& file, const std::string& path, Diagnostics& problems) {
+  problems.note_file_access();
   struct stat info {};
   if (stat(file.c_str(), &info) != 0 || access(file.c_str(), R_OK) != 0) {
     problems.add_error(path, "cannot read " + quote_for_error_message(file) + ": " + std::strerror(errno));
@@ -179,29 +184,77 @@ void check_site(const EdgeConfig& config, const SiteConfig& site, const std::str
   check_headers_and_redirect(site, path, stars, problems);
 }
 
+namespace {
+
+// Returns false if no two sites share a host or a name. Much cheaper than finding out which ones do.
+bool may_have_duplicate_sites(const std::vector<SiteConfig>& sites) {
+  std::size_t count = sites.size();
+  for (const SiteConfig& site : sites) count += site.hosts.size();
+  // An open-addressing set of hashes, in which 0 marks a free slot.
+  std::vector<std::uint64_t> slots(std::bit_ceil(2 * count + 1));
+  const auto is_new = [&](std::string_view text, std::uint64_t kind) {
+    const std::uint64_t hash = hash_bytes(text, kind) | 1U;
+    std::size_t at = (hash >> 1U) & (slots.size() - 1);
+    while (slots[at] != 0 && slots[at] != hash) at = (at + 1) & (slots.size() - 1);
+    return std::exchange(slots[at], hash) == 0;
+  };
+  for (const SiteConfig& site : sites) {
+    if (!is_new(site.name, 0)) return true;
+    for (const HostPattern& host : site.hosts) {
+      if (!is_new(host.name, 1 + static_cast<std::uint64_t>(host.kind))) return true;
+    }
+  }
+  return false;
+}
+
+// Returns a hash of every setting outside a site that check_site() reads.
+std::uint64_t site_check_context(const EdgeConfig& config) {
+  std::string text =
+      std::to_string(config.limits.body_bytes) + (config.has_fleet_sites ? " fleet" : " local");
+  for (const ListenConfig& listen : config.listen) {
+    text.append("\n").append(listen.address.is_valid() ? listen.address.to_string() : "");
+    text.append(listen.tls ? " tls" : "").append(listen.trusted_proxies.empty() ? "" : " proxies");
+  }
+  return hash_bytes(text);
+}
+
+}  // namespace
+
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) {
+  for (SiteConfig& site : config.sites) {
+    if (site.name.empty() && !site.hosts.empty()) site.name = show(site.hosts.front());
+  }
+  const bool may_have_duplicates = may_have_duplicate_sites(config.sites);
+  const std::uint64_t context = site_check_context(config);
+  const SiteCheck kind =
+      files == FileLocation::kThisMachine ? SiteCheck::kOnThisMachine : SiteCheck::kOnOtherMachine;
   DuplicateChecker hosts(problems), names(problems);
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
-    SiteConfig& site = config.sites[i];
-    const std::string path = config_path_with_index("sites", i);
-    for (std::size_t j = 0; j < site.hosts.size(); ++j) {
-      hosts.check_unique(show(site.hosts[j]), config_path_with_index(path + ".hosts", j), "host");
+    const SiteConfig& site = config.sites[i];
+    if (may_have_duplicates) {
+      const std::string path = config_path_with_index("sites", i);
+      for (std::size_t j = 0; j < site.hosts.size(); ++j)
+        hosts.check_unique(show(site.hosts[j]), config_path_with_index(path + ".hosts", j), "host");
+      if (!site.name.empty()) names.check_unique(site.name, path + ".name", "name");
     }
-    if (site.name.empty() && !site.hosts.empty()) site.name = show(site.hosts.front());
-    if (!site.name.empty()) names.check_unique(site.name, path + ".name", "name");
-    // Reject site names that are not valid UTF-8, because one such name would invalidate the whole metrics
-    // page or JSON response.
-    if (!wire::is_utf8(site.name)) {
-      problems.add_invalid_value(path + ".name",
-                                 quote_for_error_message(wire::truncate_utf8(site.name, site.name.size())),
-                                 "text in UTF-8; save the file in this encoding");
-    }
-    check_site(config, site, path, files, 0, problems);
-    check_rate_limits(site, path, problems);
-    validate_site_outside_check(site, path, problems);
-    // Check the rules only if there are no errors so far. Otherwise each error of the site would be repeated
-    // for every rule.
-    if (problems.empty()) check_rules(config, site, path, files, problems);
+    problems.check_site_once(i, kind, context, [&] {
+      const std::string path = config_path_with_index("sites", i);
+      // Reject site names that are not valid UTF-8, because one such name would invalidate the whole metrics
+      // page or JSON response.
+      if (!wire::is_utf8(site.name)) {
+        problems.add_invalid_value(path + ".name",
+                                   quote_for_error_message(wire::truncate_utf8(site.name, site.name.size())),
+                                   "text in UTF-8; save the file in this encoding");
+      }
+      check_site(config, site, path, files, 0, problems);
+      check_rate_limits(site, path, problems);
+      validate_site_outside_check(site, path, problems);
+      // Check the rules only if there are no errors so far. Otherwise each error of the site would be
+      // repeated for every rule.
+      if (!problems.empty()) return false;
+      check_rules(config, site, path, files, problems);
+      return true;
+    });
   }
 }
 

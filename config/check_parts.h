@@ -52,6 +52,8 @@ void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
 //
 // `stars` is the smallest number of "*" wildcards in any of the rule's path patterns, or 0 without a rule. A
 // redirect target refers to the matched texts as {1}, {2} and so on, and may go up to {`stars`}.
+//
+// An unchanged site is not validated again, so site_check_context() must cover what this reads of `config`.
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
                 std::size_t stars, Diagnostics& problems);
 // Checks the site's `https` and `client_certificate` settings.

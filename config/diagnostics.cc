@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "config/parsed_site_list.h"
+
 namespace meridian::config {
 namespace {
 
@@ -26,6 +28,21 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
 
 }  // namespace
 
+void Diagnostics::record_position(const std::string& path, FilePosition place) {
+  if (diverted_notes_ != nullptr) return diverted_notes_->placed.push_back({path, place, ""});
+  positions_.emplace(path, place);
+}
+
+bool Diagnostics::has_passed(std::size_t site, SiteCheck check, std::uint64_t context) const {
+  return parsed_sites_ != nullptr && parsed_sites_->has_site(site) &&
+         parsed_sites_->sites[site]->passed_checks[static_cast<std::size_t>(check)] == (context | 1U);
+}
+
+void Diagnostics::record_pass(std::size_t site, SiteCheck check, std::uint64_t context) {
+  if (parsed_sites_ != nullptr && parsed_sites_->has_site(site))
+    parsed_sites_->sites[site]->passed_checks[static_cast<std::size_t>(check)] = context | 1U;
+}
+
 void Diagnostics::add_invalid_value(const std::string& path, std::string_view found,
                                     std::string_view allowed) {
   add_error(path, std::string("found ").append(found).append(", allowed: ").append(allowed));
@@ -36,11 +53,15 @@ void Diagnostics::add_error(const std::string& path, std::string_view sentence) 
 }
 
 void Diagnostics::add_error_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  ++reasons_to_repeat_;
   error_paths_.insert(path);
   store_line(format_line(place, path, sentence));
 }
 
 void Diagnostics::warn_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  ++reasons_to_repeat_;
+  if (diverted_notes_ != nullptr)
+    return diverted_notes_->placed.push_back({path, place, std::string(sentence)});
   warnings_.push_back(format_line(place, path, sentence));
 }
 
@@ -72,6 +93,10 @@ const std::string& Diagnostics::find_file(const std::string& path) const {
 }
 
 void Diagnostics::replace_quoted_value(std::string_view value, std::string replacement) {
+  if (diverted_notes_ != nullptr) {
+    diverted_notes_->replacements.emplace_back(value, std::move(replacement));
+    return;
+  }
   // Every message is searched for every entry, so their number is limited.
   constexpr std::size_t kMaxReplacements = 1000;
   if (replacements_.size() < kMaxReplacements)
@@ -117,6 +142,7 @@ std::string Diagnostics::format_errors() const {
 FilePosition Diagnostics::find_position(std::string path) const {
   while (!path.empty()) {
     if (const auto at = positions_.find(path); at != positions_.end()) return at->second;
+    if (const auto place = parsed_sites_ ? parsed_sites_->find_position(path) : std::nullopt) return *place;
     const std::size_t cut = path.find_last_of(".[");
     path.resize(cut == std::string::npos ? 0 : cut);
   }

@@ -1,10 +1,14 @@
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace meridian::config {
@@ -15,6 +19,12 @@ struct FilePosition {
   int column = 0;
 };
 
+struct ParsedSiteList;  // defined in config/parsed_site_list.h
+
+// The groups of checks that look at one site at a time.
+enum class SiteCheck : std::uint8_t { kOnOtherMachine, kOnThisMachine, kAbsolutePaths, kWarnings };
+inline constexpr std::size_t kSiteCheckCount = 4;
+
 // Collects the errors and warnings of one configuration load, each with its file position. Validation after
 // parsing identifies a value by its path ("sites[1].hosts[0]"); the parser records the position of each path.
 class Diagnostics {
@@ -22,7 +32,7 @@ class Diagnostics {
   // `file` is the file name that prefixes each message.
   explicit Diagnostics(std::string file) : file_(std::move(file)) {}
 
-  void record_position(const std::string& path, FilePosition place) { positions_.emplace(path, place); }
+  void record_position(const std::string& path, FilePosition place);
 
   // Records that the value at the top-level `path`, such as "sites[3]", comes from an included file.
   void record_included_file(const std::string& path, std::string file) { files_[path] = std::move(file); }
@@ -56,7 +66,36 @@ class Diagnostics {
   std::string format_errors() const;
   static constexpr std::size_t kMaxShown = 50;
 
+  // The calls of record_position(), warn_at() and replace_quoted_value().
+  struct Notes {
+    struct Note {
+      std::string path;
+      FilePosition place;
+      std::string warning;  // empty for a position
+    };
+    std::vector<Note> placed;
+    std::vector<std::pair<std::string, std::string>> replacements;
+  };
+  // From now on only appends these calls to `notes`, which must outlive this object.
+  void divert_notes(Notes& notes) { diverted_notes_ = &notes; }
+  // Sets the sites that were read separately, and that therefore have their own positions.
+  void set_parsed_sites(std::shared_ptr<const ParsedSiteList> sites) { parsed_sites_ = std::move(sites); }
+
+  // Calls `run`, unless it has found nothing in an earlier configuration with the same text of this site and
+  // the same `context`. The latter is a hash of everything else that `run` reads. `run` returns false if it
+  // has omitted a check.
+  template <class Run>
+  void check_site_once(std::size_t site, SiteCheck check, std::uint64_t context, const Run& run) {
+    if (has_passed(site, check, context)) return;
+    const std::size_t before = reasons_to_repeat_;
+    if (run() && reasons_to_repeat_ == before) record_pass(site, check, context);
+  }
+  // Records that a check has looked at the file system, so that check_site_once() must repeat it.
+  void note_file_access() { ++reasons_to_repeat_; }
+
  private:
+  bool has_passed(std::size_t site, SiteCheck check, std::uint64_t context) const;
+  void record_pass(std::size_t site, SiteCheck check, std::uint64_t context);
   // Returns the position of the value at `path`, or of its nearest ancestor that appears in the file.
   FilePosition find_position(std::string path) const;
   // Returns the file that holds the value at `path`.
@@ -77,6 +116,9 @@ class Diagnostics {
   std::size_t omitted_ = 0;
   std::vector<Line> warnings_;
   std::set<std::string> error_paths_;
+  Notes* diverted_notes_ = nullptr;
+  std::shared_ptr<const ParsedSiteList> parsed_sites_;
+  std::size_t reasons_to_repeat_ = 0;  // errors, warnings and file accesses so far
 };
 
 // Returns the known key with the smallest edit distance to `key`, or "" if no key is close.

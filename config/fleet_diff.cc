@@ -8,6 +8,7 @@
 
 #include "config/flattening.h"
 #include "config/fleet_tables.h"
+#include "config/site_equality.h"
 
 namespace meridian::config {
 namespace {
@@ -84,6 +85,13 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
   for (const Struct& each : after) {
     const auto found = old.find(each.name);
     const bool is_new = found == old.end();
+    if constexpr (std::is_same_v<Struct, SiteConfig>) {
+      // Flattening is slow, and most of many sites are unchanged.
+      if (!is_new && is_same_site(*found->second, each)) {
+        old.erase(found);
+        continue;
+      }
+    }
     std::vector<ConfigKeyChange> keys = diff_written_keys(is_new ? Struct() : *found->second, each);
     if (is_new) std::erase_if(keys, [](const ConfigKeyChange& change) { return change.key == "name"; });
     if (is_new || !keys.empty())

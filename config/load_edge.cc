@@ -1,4 +1,5 @@
 #include "config/check.h"
+#include "config/incremental_site_reader.h"
 #include "config/warnings.h"
 #include "config/yaml_reader.h"
 #include "lib/wire/text.h"
@@ -22,7 +23,7 @@ Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, boo
   state.sources = {VariableMode::kExpand, true, is_file ? name : ""};
   EdgeConfig config;
   config.source = wire::truncate_utf8(name, name.size());
-  if (read_yaml_into(text, state, config)) apply_defaults_and_validate(config, problems);
+  if (read_yaml_with_sites_into(text, state, config)) apply_defaults_and_validate(config, problems);
   config.version = hash_config_text(std::string(text).append(state.sources.included_text));
   if (!problems.empty()) return to_config_failure(problems);
   warn_unused_client_ip_headers(config, problems);

@@ -7,10 +7,13 @@
 #include "config/fleet_access.h"
 #include "config/fleet_document.h"
 #include "config/fleet_tables.h"
+#include "config/incremental_site_reader.h"
 #include "config/origin_addresses.h"
 #include "config/outside_check_plan.h"
 #include "config/probed_sites.h"
+#include "config/recent_fleet_configs.h"
 #include "config/site_overrides.h"
+#include "config/site_parse_cache.h"
 #include "config/warnings.h"
 #include "config/yaml_reader.h"
 #include "config/yaml_tree.h"
@@ -48,11 +51,15 @@ void check_paths(const FleetConfig& config, Diagnostics& problems) {
     check_path(config.certificates[i].key, path + ".key", problems);
   }
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
-    const SiteConfig& site = config.sites[i];
-    check_site_paths(site, config_path_with_index("sites", i), problems);
-    for (std::size_t j = 0; j < site.rules.size(); ++j)
-      check_site_paths(site.rules[j].settings->values,
-                       config_path_with_index(config_path_with_index("sites", i) + ".rules", j), problems);
+    problems.check_site_once(i, SiteCheck::kAbsolutePaths, 0, [&] {
+      const SiteConfig& site = config.sites[i];
+      const std::string path = config_path_with_index("sites", i);
+      check_site_paths(site, path, problems);
+      for (std::size_t j = 0; j < site.rules.size(); ++j)
+        check_site_paths(site.rules[j].settings->values, config_path_with_index(path + ".rules", j),
+                         problems);
+      return true;
+    });
   }
 }
 
@@ -63,10 +70,12 @@ void check_files_of_sites(const std::vector<SiteConfig>& sites, Diagnostics& pro
       check_file_readable(each.file, path + ".require." + std::string(each.key), problems);
   };
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    check(sites[i], config_path_with_index("sites", i));
-    for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check(sites[i].rules[j].settings->values,
-            config_path_with_index(config_path_with_index("sites", i) + ".rules", j));
+    if (sites[i].require) check(sites[i], config_path_with_index("sites", i));
+    for (std::size_t j = 0; j < sites[i].rules.size(); ++j) {
+      const SiteConfig& values = sites[i].rules[j].settings->values;
+      if (values.require)
+        check(values, config_path_with_index(config_path_with_index("sites", i) + ".rules", j));
+    }
   }
 }
 
@@ -177,7 +186,7 @@ void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& confi
   state.misplaced_message = "belongs in the configuration file of each edge";
   state.allows_secrets = true;
   state.sources = {VariableMode::kWarn, true, sources == nullptr ? "" : sources->including_file};
-  if (read_yaml_into(text, state, config)) check_fleet(config, problems);
+  if (read_yaml_with_sites_into(text, state, config)) check_fleet(config, problems);
   if (sources != nullptr) *sources = std::move(state.sources);
 }
 
@@ -211,11 +220,20 @@ bool is_replaced(const FleetMember& leaving, const std::vector<FleetMember>& mem
 }  // namespace
 
 Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name, Warnings& warnings) {
+  static RecentFleetConfigs recent;
+  if (const auto known = recent.find(text)) {
+    warnings = known->warnings_named(name);
+    return known->config;
+  }
   Diagnostics problems(name);
   FleetConfig config;
   read_fleet(text, problems, config);
   if (!problems.empty()) return to_config_failure(problems);
   warnings = collect_rule_warnings(config.sites, problems);
+  if (config.sites.size() >= process_site_parse_cache().min_sites()) {
+    recent.add(std::make_shared<const RecentFleetConfigs::Entry>(
+        RecentFleetConfigs::Entry{std::string(text), name, config, warnings}));
+  }
   return config;
 }
 
@@ -272,13 +290,15 @@ std::map<std::string, std::vector<std::string>> region_host_names(const FleetCon
   return names;
 }
 
-void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
-                        const std::vector<FleetMember>& all) {
+namespace {
+
+// Like merge_fleet_config(), but moves the sites instead of copying them.
+void move_fleet_config(EdgeConfig& local, FleetConfig fleet, const std::string& self,
+                       const std::vector<FleetMember>& all) {
   std::vector<FleetMember> members;
   std::vector<FleetMember> leaving;
   std::partition_copy(all.begin(), all.end(), std::back_inserter(members), std::back_inserter(leaving),
                       [](const FleetMember& member) { return member.until_ms == 0; });
-  local.sites = fleet.sites;
   local.has_fleet_sites = true;
   local.health = fleet.health;
   local.acme = fleet.acme;
@@ -296,6 +316,7 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   local.region_host_names = region_host_names(fleet);
   local.probed_sites = fleet.health ? build_probed_sites(fleet) : nullptr;
   local.outside_check_plan = build_outside_check_plan(fleet);
+  local.sites = std::move(fleet.sites);
   local.stands_in_for.clear();
   local.fleet_regions.clear();
   PeersConfig peers = local.peers.value_or(PeersConfig());
@@ -360,6 +381,13 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   }
 }
 
+}  // namespace
+
+void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
+                        const std::vector<FleetMember>& all) {
+  move_fleet_config(local, fleet, self, all);
+}
+
 void remove_peer_config(EdgeConfig& config) {
   if (config.peers && !config.peers->self.empty()) config.name = config.peers->self;
   config.peers.reset();
@@ -380,7 +408,7 @@ Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::str
   if (problems.empty()) resolve_secrets(fleet, secrets_folder(local), problems);
   if (!problems.empty()) return to_config_failure(problems);
   EdgeConfig config = local;
-  merge_fleet_config(config, fleet, self, members);
+  move_fleet_config(config, std::move(fleet), self, members);
   apply_defaults_and_validate(config, problems);
   check_origin_addresses(config.sites, *origin_address_rules(config), problems);
   if (!problems.empty()) return to_config_failure(problems);

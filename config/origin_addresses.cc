@@ -85,9 +85,11 @@ void check_origin_addresses(const std::vector<SiteConfig>& sites, const Outbound
   for (std::size_t i = 0; i < sites.size(); ++i) {
     const std::string path = config_path_with_index("sites", i);
     check_addresses(sites[i].origins, rules, path, problems);
-    for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check_addresses(sites[i].rules[j].settings->values.origins, rules,
-                      config_path_with_index(path + ".rules", j), problems);
+    for (std::size_t j = 0; j < sites[i].rules.size(); ++j) {
+      const std::vector<OriginConfig>& origins = sites[i].rules[j].settings->values.origins;
+      if (!origins.empty())
+        check_addresses(origins, rules, config_path_with_index(path + ".rules", j), problems);
+    }
   }
 }
 

@@ -12,7 +12,11 @@ namespace {
 class PresentKeys {
  public:
   PresentKeys(const YAML::Node& mapping, std::string path, std::vector<std::string>& to)
-      : mapping_(mapping), path_(std::move(path)), to_(to) {}
+      : mapping_(mapping), path_(std::move(path)), to_(to) {
+    for (const auto& pair : mapping) {
+      if (pair.first.IsScalar()) keys_.push_back(pair.first.Scalar());
+    }
+  }
 
   template <class Kind>
   void param(std::string_view key, const typename Kind::Value&, Kind, const ValueConstraints&,
@@ -21,6 +25,7 @@ class PresentKeys {
   }
   template <class Struct>
   void block(std::string_view key, Struct& member, std::string_view) {
+    if (!is_present(key)) return;
     const YAML::Node below = mapping_[std::string(key)];
     if (!below.IsDefined() || !below.IsMap()) return;
     PresentKeys inner(below, path_ + std::string(key) + ".", to_);
@@ -36,11 +41,15 @@ class PresentKeys {
   }
 
  private:
+  bool is_present(std::string_view key) const {
+    return std::find(keys_.begin(), keys_.end(), key) != keys_.end();
+  }
   void add_if_present(std::string_view key) {
-    if (mapping_[std::string(key)].IsDefined()) to_.push_back(path_ + std::string(key));
+    if (is_present(key)) to_.push_back(path_ + std::string(key));
   }
 
   const YAML::Node mapping_;
+  std::vector<std::string> keys_;  // of `mapping_`, in which a lookup is slow
   const std::string path_;
   std::vector<std::string>& to_;
 };

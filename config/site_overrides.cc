@@ -25,7 +25,8 @@ class SettingsVisitor {
   void block(std::string_view key, Struct& member, std::string_view) {
     const std::size_t length = path_.size();
     path_.append(key).append(".");
-    visit(static_cast<Derived&>(*this), member);
+    const auto next = std::lower_bound(settings_.keys.begin(), settings_.keys.end(), path_);
+    if (next != settings_.keys.end() && next->starts_with(path_)) visit(static_cast<Derived&>(*this), member);
     path_.resize(length);
   }
   template <class Struct>
@@ -40,7 +41,11 @@ class SettingsVisitor {
  private:
   template <class Member>
   void visit_if_overridden(std::string_view key, Member& member) {
-    if (settings_.overrides_key(path_ + std::string(key))) static_cast<Derived&>(*this).member(member);
+    const auto is_key = [&](std::string_view each) {
+      return each.size() == path_.size() + key.size() && each.ends_with(key) && each.starts_with(path_);
+    };
+    if (std::any_of(settings_.keys.begin(), settings_.keys.end(), is_key))
+      static_cast<Derived&>(*this).member(member);
   }
 
   const SiteOverrides& settings_;
@@ -140,9 +145,8 @@ bool SiteOverrides::overrides_key(std::string_view key) const {
 }
 
 void apply_site_overrides(const SiteOverrides& settings, SiteConfig& to) {
-  SiteConfig values = settings.values;
   Source source(settings);
-  visit(source, values);
+  visit(source, const_cast<SiteConfig&>(settings.values));  // Source only reads
   Target target(settings, source.members());
   visit(target, to);
 }

@@ -96,10 +96,13 @@ void warn_unused_client_ip_headers(const EdgeConfig& config, Diagnostics& proble
 Warnings collect_rule_warnings(const std::vector<SiteConfig>& sites, Diagnostics& places) {
   places.promote_warnings();
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = config_path_with_index("sites", i);
-    warn_of_settings(sites[i], path, places);
-    for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      warn_of_rule(sites[i], sites[i].rules[j], config_path_with_index(path + ".rules", j), places);
+    places.check_site_once(i, SiteCheck::kWarnings, 0, [&] {
+      const std::string path = config_path_with_index("sites", i);
+      warn_of_settings(sites[i], path, places);
+      for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
+        warn_of_rule(sites[i], sites[i].rules[j], config_path_with_index(path + ".rules", j), places);
+      return true;
+    });
   }
   Warnings warnings;
   std::istringstream lines(places.format_errors());

@@ -3,6 +3,8 @@
 #include <yaml-cpp/eventhandler.h>
 
 #include <algorithm>
+#include <array>
+#include <cstdint>
 #include <istream>
 #include <streambuf>
 #include <string>
@@ -44,6 +46,10 @@ class LookaheadGuard final : public std::streambuf {
 
   // Resets the lookahead counters. Called for each value that the parser reports.
   void reset() { depth_ = cost_ = 0; }
+  // Throws LimitExceeded if the parser could not read `text` without an event.
+  void inspect_all(std::string_view text) {
+    for (const char c : text) inspect(c);
+  }
 
  private:
   static constexpr std::size_t kChunkBytes = 4096;
@@ -51,21 +57,27 @@ class LookaheadGuard final : public std::streambuf {
   // Maximum `cost_`, which is a weighted count of the punctuation read since the parser's last event. One
   // JSON value costs at most 6, or slightly more if its text has punctuation, so 7 are allowed per value.
   static constexpr std::size_t kMaxCost = 7 * kMaxValues;
+  static constexpr std::array<std::uint8_t, 256> kCosts = [] {
+    std::array<std::uint8_t, 256> costs{};
+    for (const char before_value : std::string_view("[{,"))
+      costs[static_cast<unsigned char>(before_value)] = 4;
+    for (const char indicator : std::string_view("]}:?&*!#"))
+      costs[static_cast<unsigned char>(indicator)] = 2;
+    costs['"'] = costs['\''] = 1;
+    return costs;
+  }();
 
   int_type underflow() override {
     if (offset_ == text_.size()) return traits_type::eof();
     char* const begin = text_.data() + offset_;
     const std::size_t size = std::min(kChunkBytes, text_.size() - offset_);
-    for (const char c : std::string_view(begin, size)) inspect(c);
+    inspect_all({begin, size});
     offset_ += size;
     setg(begin, begin, begin + size);
     return traits_type::to_int_type(*begin);
   }
   void inspect(char c) {
-    constexpr std::string_view kBeforeValue = "[{,", kIndicators = "]}:?&*!#", kQuotes = "\"'";
-    if (kBeforeValue.find(c) != std::string_view::npos) cost_ += 4;
-    if (kIndicators.find(c) != std::string_view::npos) cost_ += 2;
-    if (kQuotes.find(c) != std::string_view::npos) cost_ += 1;
+    cost_ += kCosts[static_cast<unsigned char>(c)];
     if (previous_ == '-' && static_cast<unsigned char>(c) <= ' ') cost_ += 2;
     previous_ = c;
     if ((c == '[' || c == '{') && ++depth_ == kMaxNesting + 1) first_too_deep_ = place_;
@@ -223,7 +235,65 @@ void check_expanded_size(const YAML::Node& document) {
   }
 }
 
+// Counts values and text like DocumentBounds.
+SiteYamlSize count_yaml_values(const YAML::Node& node) {
+  SiteYamlSize size;
+  for (std::vector<YAML::Node> pending = {node}; !pending.empty();) {
+    const YAML::Node next = pending.back();
+    pending.pop_back();
+    ++size.values;
+    size.text_bytes += (next.Tag().size() > 1 ? next.Tag().size() : 0) + next.Scalar().size();
+    if (next.IsScalar()) continue;
+    for (const auto& member : next) {
+      if (next.IsSequence()) {
+        pending.emplace_back(member);
+        continue;
+      }
+      pending.push_back(member.first);
+      pending.push_back(member.second);
+    }
+  }
+  return size;
+}
+
 }  // namespace
+
+bool fits_yaml_lookahead(std::string_view text) {
+  try {
+    std::string unread;
+    LookaheadGuard(unread).inspect_all(text);
+    return true;
+  } catch (const LimitExceeded&) {
+    return false;
+  }
+}
+
+SiteYamlSize measure_site_yaml(const YAML::Node& site) {
+  SiteYamlSize size = count_yaml_values(site);
+  ExpandedSize expanded;
+  add_expanded_size(site, expanded);
+  size.loaded_bytes = expanded.bytes;
+  size.rules = expanded.rules;
+  return size;
+}
+
+SiteSizeBudget::SiteSizeBudget(const YAML::Node& rest) : total_(count_yaml_values(rest)) {
+  if (const YAML::Node defaults = rest["site_defaults"]; defaults.IsDefined())
+    defaults_ = measure_site_yaml(defaults);
+  total_.rules = defaults_.rules;
+}
+
+bool SiteSizeBudget::consume(const SiteYamlSize& site) {
+  const std::size_t rules = defaults_.rules + site.rules;
+  ++site_count_;
+  total_.values += site.values;
+  total_.text_bytes += site.text_bytes;
+  total_.rules += rules;
+  total_.loaded_bytes += rules * (defaults_.loaded_bytes + site.loaded_bytes);
+  return total_.values <= kMaxValues && total_.text_bytes <= kMaxFileBytes && total_.rules <= kMaxRules &&
+         total_.loaded_bytes <= kMaxExpandedRulesBytes &&
+         defaults_.loaded_bytes * site_count_ <= kMaxExpandedDefaultsBytes;
+}
 
 YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems) {
   if (text.size() > kMaxFileBytes) {

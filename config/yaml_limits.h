@@ -7,6 +7,7 @@
 
 #include "config/diagnostics.h"
 #include "config/edge_config.h"
+#include "config/parsed_site_list.h"
 
 // The limits that bound the memory and time of loading a configuration. Included by loaders only.
 namespace meridian::config {
@@ -34,5 +35,25 @@ inline FilePosition to_file_position(const YAML::Node& node) { return to_file_po
 YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems);
 // Checks the limits on copies of sites and rules again, for a document that was joined from several files.
 void check_joined_document_size(const YAML::Node& document, Diagnostics& problems);
+
+// Returns true if the text is within the limit on lookahead, even if the parser must read all of it ahead.
+bool fits_yaml_lookahead(std::string_view text);
+
+// Measures an element of `sites`, from a document that load_yaml_within_limits() has returned.
+SiteYamlSize measure_site_yaml(const YAML::Node& site);
+
+// Applies the limits of load_yaml_within_limits() to a document whose sites are parsed separately.
+class SiteSizeBudget {
+ public:
+  // `rest` is the document without these sites.
+  explicit SiteSizeBudget(const YAML::Node& rest);
+  // Adds a site. Returns false if the document may exceed a limit.
+  bool consume(const SiteYamlSize& site);
+
+ private:
+  std::size_t site_count_ = 0;
+  SiteYamlSize defaults_;
+  SiteYamlSize total_;  // its `loaded_bytes` count the copy of a site for each of its rules
+};
 
 }  // namespace meridian::config

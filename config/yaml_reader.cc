@@ -138,7 +138,7 @@ YAML::Node YamlMappingReader::find_value(std::string_view key) {
                                                             : to_file_position(entry.value));
     return entry.value;
   }
-  return YAML::Node(YAML::NodeType::Undefined);
+  return state_.undefined;
 }
 
 void YamlMappingReader::report_unknown_keys() {

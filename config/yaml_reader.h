@@ -46,6 +46,16 @@ struct ConfigReadState {
   std::optional<SiteConfig> default_site = {};
   DocumentSources sources = {};
   bool allows_secrets = false;  // true for the fleet configuration
+
+  // If not 0, the number of elements in `sites`, which the reader then leaves to its caller.
+  std::size_t separately_read_sites = 0;
+  // The result for a missing key. Shared, because making a node takes several allocations.
+  const YAML::Node undefined{YAML::NodeType::Undefined};
+
+  // Returns a state with the same settings that reports to `other`.
+  ConfigReadState with_diagnostics(Diagnostics& other) const {
+    return {other, folder, misplaced_keys, misplaced_message, default_site, sources, allows_secrets};
+  }
 };
 
 // Returns true if the node is a mapping with the key `secret`.
@@ -117,6 +127,10 @@ class YamlMappingReader {
       }
     }
     if (!node.IsSequence()) return report_invalid(path, node, allowed());
+    if constexpr (std::is_same_v<Struct, SiteConfig>) {
+      if (state_.separately_read_sites > max_count) return report_invalid(path, node, allowed());
+      if (state_.separately_read_sites > 0) return;
+    }
     if (node.size() < min_count || node.size() > max_count) return report_invalid(path, node, allowed());
     to.clear();
     const std::string folder = state_.folder;

@@ -25,8 +25,8 @@ struct DocumentBudget {
 // Visits the values of one file: handles their variables, and charges them to the budget.
 class ValueExpander {
  public:
-  ValueExpander(VariableMode mode, DocumentBudget& budget, Diagnostics& problems)
-      : mode_(mode), budget_(budget), problems_(problems) {}
+  ValueExpander(VariableMode mode, DocumentBudget& budget, Diagnostics& problems, std::string path = "")
+      : mode_(mode), budget_(budget), problems_(problems), path_(std::move(path)) {}
 
   void expand(const YAML::Node& node, std::size_t depth = 0) {
     if (node.IsScalar()) expand_scalar(node);
@@ -215,6 +215,10 @@ class SiteCollector {
              show(Bytes{}, 2 * kMaxFileBytes);
     }
     if (sources_.variables == VariableMode::kWarn && !wire::is_utf8(*text)) return file + " is not UTF-8";
+    if (sources_.deferred_files != nullptr && text->find("include:") == std::string::npos) {
+      sources_.deferred_files->push_back({file, *text, sources_.site_files.size()});
+      return {};
+    }
     Diagnostics problems(file);
     const YAML::Node content = parse_yaml_value(*text, problems);
     if (problems.empty()) ValueExpander(sources_.variables, budget_, problems).expand(content);
@@ -253,6 +257,12 @@ class SiteCollector {
 };
 
 }  // namespace
+
+void expand_node_variables(const YAML::Node& node, std::string path, VariableMode mode,
+                           Diagnostics& problems) {
+  DocumentBudget budget;
+  ValueExpander(mode, budget, problems, std::move(path)).expand(node);
+}
 
 void prepare_document(YAML::Node& document, std::string_view text, DocumentSources& sources,
                       Diagnostics& problems) {

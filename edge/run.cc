@@ -70,7 +70,10 @@ class SignalHandler {
 
  private:
   void reload() {
-    auto reloaded = server_.reload();
+    server_.reload_in_background([this](const Result<std::string>& reloaded) { finish_reload(reloaded); });
+  }
+
+  void finish_reload(const Result<std::string>& reloaded) {
     if (!reloaded)
       return process_logger().error("reload refused, the old configuration stays in force:\n" +
                                     reloaded.error().context);

@@ -1,6 +1,7 @@
 #include "edge/control/fleet_config_loader.h"
 
 #include <cstring>
+#include <utility>
 
 #include "config/check.h"
 #include "config/fleet_access.h"
@@ -96,13 +97,39 @@ Result<config::EdgeConfig> FleetConfigLoader::merge_with_local_config(
   return config;
 }
 
+PreparedConfig FleetConfigLoader::prepare(std::shared_ptr<const DesiredFleetConfig> overlay) {
+  PreparedConfig prepared = [&] {
+    const MutexLock lock(read_mutex_);
+    return PreparedConfig{std::move(overlay), ++reads_, load_local_()};
+  }();
+  if (prepared.local && prepared.overlay != nullptr)
+    prepared.merged = merge_with_local_config(*prepared.local, *prepared.overlay, &prepared.warnings);
+  return prepared;
+}
+
+void FleetConfigLoader::with_prepared(PreparedConfig prepared, const std::function<void()>& reload) {
+  prepared_ = std::move(prepared);
+  reload();
+  prepared_.reset();
+}
+
+PreparedConfig FleetConfigLoader::take_prepared(const std::shared_ptr<const DesiredFleetConfig>& overlay) {
+  std::optional<PreparedConfig> offered = std::exchange(prepared_, std::nullopt);
+  PreparedConfig prepared = offered && offered->overlay == overlay && offered->read_number >= last_used_read_
+                                ? *std::move(offered)
+                                : prepare(overlay);
+  last_used_read_ = prepared.read_number;
+  return prepared;
+}
+
 Result<config::EdgeConfig> FleetConfigLoader::load_effective_config() {
-  Result<config::EdgeConfig> own = load_local_();
+  PreparedConfig prepared = take_prepared(current_);
+  Result<config::EdgeConfig> own = std::move(prepared.local);
   if (!own || !config::has_control_plane(*own)) return own;
   if (!was_read_) restore_from_disk(*own);
   is_awaiting_first_config_ = current_ == nullptr && own->sites.empty();
   if (current_ != nullptr)
-    own = merge_with_local_config(*own, *current_);
+    own = prepared.merged ? *std::move(prepared.merged) : merge_with_local_config(*own, *current_);
   else if (own->peers && own->peers->members.empty())
     config::remove_peer_config(*own);
   if (own) add_rejected_access_rules(*own);
@@ -153,14 +180,11 @@ Result<void> FleetConfigLoader::write_overlay_file(const std::string& path,
 
 Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const DesiredFleetConfig>& overlay,
                                                      const std::function<Result<void>()>& swap) {
-  const Result<config::EdgeConfig> own = load_local_();
-  if (!own) return Failure(own.error());
-  config::Warnings warnings;
-  const Result<config::EdgeConfig> checked =
-      merge_with_local_config(*own, *overlay, is_trying_ ? &warnings : nullptr);
+  PreparedConfig prepared = take_prepared(overlay);
+  const Result<config::EdgeConfig>& checked = prepared.merged ? *prepared.merged : prepared.local;
   if (!checked) return Failure(checked.error());
-  for (const std::string& warning : warnings) process_logger().warning(warning);
   if (is_trying_) {
+    for (const std::string& warning : prepared.warnings) process_logger().warning(warning);
     if (auto found =
             config::check_access_files(*checked, *overlay->fleet_config.text, name_of_version(*overlay));
         !found)
@@ -168,7 +192,8 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
   }
   if (auto written = write_overlay_file(path_, overlay.get()); !written) return written;
   const std::shared_ptr<const DesiredFleetConfig> before = std::exchange(current_, overlay);
-  Result<void> swapped = swap();
+  Result<void> swapped;
+  with_prepared(std::move(prepared), [&] { swapped = swap(); });
   if (swapped) return {};
   current_ = before;
   // Restore the file, because the new version did not take effect.

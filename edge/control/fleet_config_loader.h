@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "config/edge_config.h"
 #include "edge/control/fleet_config_tracker.h"
@@ -20,14 +21,32 @@ struct FleetConfigStatus {
   std::optional<wire::RejectedConfigVersion> refused;
 };
 
+// The slow part of a reload, done in advance.
+struct PreparedConfig {
+  std::shared_ptr<const DesiredFleetConfig> overlay;  // may be nullptr
+  std::uint64_t read_number = 0;                      // counts the reads of the local file
+  Result<config::EdgeConfig> local;
+  // `local` merged with `overlay`, if there are both.
+  std::optional<Result<config::EdgeConfig>> merged = {};
+  std::vector<std::string> warnings = {};  // about `overlay`
+};
+
 // Builds the configuration of an edge that follows a control plane, by combining its local file with the
 // fleet configuration. The last valid version is persisted before it takes effect, so that the edge can start
-// while the control plane is down. Main thread only, except for status().
+// while the control plane is down. Main thread only, except for status() and prepare().
 class FleetConfigLoader {
  public:
   using Load = std::function<Result<config::EdgeConfig>()>;
   // `own` is a callback that loads the edge's local configuration file.
   FleetConfigLoader(ssd::Disk& disk, Load own) : disk_(disk), load_local_(std::move(own)) {}
+
+  // Reads the local file and merges `overlay`, which may be nullptr, into it. Thread-safe.
+  PreparedConfig prepare(std::shared_ptr<const DesiredFleetConfig> overlay) EXCLUDES(read_mutex_);
+  // Calls `reload`, in which the functions below use `prepared` instead of doing the same work again. They
+  // ignore it if it is for another version, or if a later read of the local file has been used.
+  void with_prepared(PreparedConfig prepared, const std::function<void()>& reload);
+  // Returns the active version, or nullptr if there is none.
+  const std::shared_ptr<const DesiredFleetConfig>& active_version() const { return current_; }
 
   // Returns the current configuration. The first call reads the last valid version from its file.
   [[nodiscard]] Result<config::EdgeConfig> load_effective_config();
@@ -57,6 +76,7 @@ class FleetConfigLoader {
   [[nodiscard]] Result<config::EdgeConfig> merge_with_local_config(
       const config::EdgeConfig& own, const DesiredFleetConfig& overlay,
       std::vector<std::string>* warnings = nullptr) const;
+  PreparedConfig take_prepared(const std::shared_ptr<const DesiredFleetConfig>& overlay);
   void restore_from_disk(const config::EdgeConfig& own);
   [[nodiscard]] Result<void> try_activate_version(const std::shared_ptr<const DesiredFleetConfig>& overlay,
                                                   const std::function<Result<void>()>& swap);
@@ -65,7 +85,12 @@ class FleetConfigLoader {
   void publish_status(std::optional<wire::RejectedConfigVersion> refused) EXCLUDES(mutex_);
 
   ssd::Disk& disk_;
+  // Serializes the calls of `load_local_`, and is held for their duration.
+  Mutex read_mutex_;
   const Load load_local_;
+  std::uint64_t reads_ GUARDED_BY(read_mutex_) = 0;
+  std::uint64_t last_used_read_ = 0;
+  std::optional<PreparedConfig> prepared_;
   std::string path_;  // file that stores the last valid fleet configuration; empty until the first load
   std::string refused_path_;
   bool was_read_ = false;

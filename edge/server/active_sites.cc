@@ -30,10 +30,12 @@ Result<void> ActiveSites::load_initial_site_table(const config::EdgeConfig& conf
   return {};
 }
 
-Result<std::shared_ptr<const SiteTable>> ActiveSites::build_site_table(const config::EdgeConfig& config) {
-  return SiteTable::make(
-      config, table_.get(),
+Result<std::shared_ptr<const SiteTable>> ActiveSites::build_site_table(config::EdgeConfig config) {
+  auto table = SiteTable::make(
+      std::move(config), table_.get(),
       {credentials_, origin_prober_.health_registry(), &region_outages_, &series_, &keys_.key_registry()});
+  if (!table) return table;
+  return disposer_.adopt(*std::move(table));
 }
 
 void ActiveSites::activate_site_table(std::shared_ptr<const SiteTable> table) {

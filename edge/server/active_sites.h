@@ -10,6 +10,7 @@
 #include "edge/origins/dns_failure_tracker.h"
 #include "edge/origins/origin_prober.h"
 #include "edge/peers/region_outage_tracker.h"
+#include "edge/server/site_table_disposer.h"
 #include "edge/sites/site_metrics.h"
 #include "edge/sites/site_table.h"
 #include "lib/base/logger.h"
@@ -26,9 +27,9 @@ class ActiveSites {
 
   // Builds and activates the first table. Blocks for a few seconds at most while key sets are fetched.
   [[nodiscard]] Result<void> load_initial_site_table(const config::EdgeConfig& config);
-  // Builds the SiteTable for `config` without activating it. Unchanged origins share their state with the
+  // Builds the SiteTable for `config` without activating it. Unchanged sites and origins are shared with the
   // active table.
-  [[nodiscard]] Result<std::shared_ptr<const SiteTable>> build_site_table(const config::EdgeConfig& config);
+  [[nodiscard]] Result<std::shared_ptr<const SiteTable>> build_site_table(config::EdgeConfig config);
   // Activates the table of a newly loaded configuration, and warns of expiring client certificates.
   void activate_site_table(std::shared_ptr<const SiteTable> table);
   // Like activate_site_table(), but for a table rebuilt without a reload, for example after the peer
@@ -65,6 +66,7 @@ class ActiveSites {
   SiteSeriesRegistry series_;
   std::shared_ptr<PeerCredentials> credentials_;
   // Declared last, because site tables point to the members above.
+  SiteTableDisposer disposer_;
   SiteMetrics metrics_;
   std::shared_ptr<const SiteTable> table_;
   std::int64_t loaded_s_ = 0;  // Unix time of the last activate_site_table()

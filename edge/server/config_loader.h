@@ -35,6 +35,7 @@ class ConfigLoader {
   // protected paths are not left open.
   void apply_fleet_config(const std::shared_ptr<const DesiredFleetConfig>& overlay, const Actions& actions);
   const FleetConfigLoader& fleet_config_loader() const { return fleet_; }
+  FleetConfigLoader& fleet_config_loader() { return fleet_; }
 
  private:
   void add_access_rules_of_rejected_config(const std::string& subject, const Actions& actions);

@@ -46,6 +46,7 @@ Server::Server(EventLoop& main_loop, Load load, Logger logger)
       main_counters_(registry_->add_thread_counters()),
       sites_(main_loop.clock(), logger_),
       loader_(std::move(load), sites_, main_counters_, logger_),
+      background_reader_(main_loop, loader_.fleet_config_loader(), sites_),
       announcer_(main_loop, logger_),
       certificates_(certificate_store_, logger_) {}
 
@@ -254,6 +255,10 @@ Result<std::string> Server::reload() {
   return reloaded;
 }
 
+void Server::reload_in_background(std::function<void(const Result<std::string>&)> done) {
+  background_reader_.read_file([this, done = std::move(done)] { done(reload()); });
+}
+
 Result<std::string> Server::reload_and_record_result() {
   // The log may have been rotated, so it is reopened even if the reload fails.
   reopen_access_log();
@@ -265,16 +270,17 @@ Result<std::string> Server::reload_and_record_result() {
 
 // Runs every step that can fail before any step that clients can notice.
 Result<std::string> Server::try_reload() {
-  const auto loaded = loader_.load();
+  auto loaded = loader_.load();
   if (!loaded) return Failure(loaded.error());
-  auto table = sites_.build_site_table(*loaded);
+  auto table = sites_.build_site_table(*std::move(loaded));
   if (!table) return Failure(table.error());
-  if (auto prepared = announcer_.add_local_addresses(loaded->announce); !prepared)
+  const config::EdgeConfig& next = (*table)->config();
+  if (auto prepared = announcer_.add_local_addresses(next.announce); !prepared)
     return Failure(prepared.error());
   InheritedSockets none;
   auto listeners = listeners_->open_pending_listeners(*table, none);
   if (!listeners) return Failure(listeners.error());
-  if (auto prepared = certificates_.start_if_needed(*loaded, control_thread()); !prepared)
+  if (auto prepared = certificates_.start_if_needed(next, control_thread()); !prepared)
     return Failure(prepared.error());
   return commit_reload(*std::move(table), *std::move(listeners));
 }
@@ -330,6 +336,11 @@ void Server::apply_fleet_config() {
   const std::shared_ptr<const DesiredFleetConfig>& overlay = subscriptions_->desired_config();
   if (overlay == nullptr || !overlay->has_fleet_config() || is_draining()) return;
   if (secrets_ && !secrets_->is_ready_for(overlay->fleet_config)) return;
+  background_reader_.read_version(overlay, [this, overlay] { activate_fleet_config(overlay); });
+}
+
+void Server::activate_fleet_config(const std::shared_ptr<const DesiredFleetConfig>& overlay) {
+  if (is_draining()) return;
   loader_.apply_fleet_config(
       overlay,
       {.reload = [this] { return reload_and_record_result(); },

@@ -17,6 +17,7 @@
 #include "edge/problems/problem_list.h"
 #include "edge/server/active_sites.h"
 #include "edge/server/admission_control_state.h"
+#include "edge/server/background_config_reader.h"
 #include "edge/server/config_loader.h"
 #include "edge/server/geo_databases.h"
 #include "edge/server/graceful_shutdown.h"
@@ -58,6 +59,9 @@ class Server {
   // Loads the configuration again and reopens the access log. On failure the old configuration stays in
   // force. Returns a summary, which names the changed keys that need a restart.
   [[nodiscard]] Result<std::string> reload();
+  // Like reload(), but reads a large configuration on another thread, so that the admin listener keeps
+  // answering. Calls that arrive meanwhile result in one more reload, which calls only the last `done`.
+  void reload_in_background(std::function<void(const Result<std::string>&)> done);
   void reopen_access_log();
   // Announces the service addresses, if any are configured. Call it again if another process may have changed
   // the network devices.
@@ -127,6 +131,7 @@ class Server {
 
   // Handlers of the control plane's events.
   void apply_fleet_config();
+  void activate_fleet_config(const std::shared_ptr<const DesiredFleetConfig>& overlay);
   void prefetch_from_draining_peers();
   void renew_peer_connections();
 
@@ -146,6 +151,7 @@ class Server {
   ActiveSites sites_;
   HealthProbeStatus probe_status_{sites_.metric_series()};
   ConfigLoader loader_;
+  BackgroundConfigReader background_reader_;
   std::unique_ptr<RestartRequiredCheck> restart_check_;
   RouteAnnouncer announcer_;
   std::unique_ptr<FleetSubscriptions> subscriptions_;

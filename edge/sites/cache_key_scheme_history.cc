@@ -20,11 +20,18 @@ std::string reversed_host(const config::HostPattern& host) {
   return text;
 }
 
-// Returns the reversed host names of all sites, sorted.
+// Returns the reversed host names of all sites, sorted. Only wildcards need them, so without any the result
+// is empty.
 std::vector<std::string> sorted_reversed_hosts(const SiteTable& table) {
+  const std::vector<config::SiteConfig>& sites = table.config().sites;
+  const auto has_wildcard = [](const config::SiteConfig& site) {
+    return std::any_of(site.hosts.begin(), site.hosts.end(),
+                       [](const auto& host) { return host.kind != config::HostPattern::Kind::kExact; });
+  };
   std::vector<std::string> all;
-  for (std::size_t i = 0; i < table.size(); ++i) {
-    for (const config::HostPattern& host : table.at(i).config.hosts) all.push_back(reversed_host(host));
+  if (std::none_of(sites.begin(), sites.end(), has_wildcard)) return all;
+  for (const config::SiteConfig& site : sites) {
+    for (const config::HostPattern& host : site.hosts) all.push_back(reversed_host(host));
   }
   std::sort(all.begin(), all.end());
   return all;

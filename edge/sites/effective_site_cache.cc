@@ -5,12 +5,14 @@
 
 #include "config/site_overrides.h"
 #include "edge/access/path_interpretations.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
 namespace {
 
 std::string rule_combination_key(const Site& site, const RuleSet::Match& match) {
-  std::string name = std::to_string(site.id);
+  // Not `site.id`: among 10,000 sites, two have the same one with a probability of 1 %.
+  std::string name = site.config.name + '\n';
   for (const std::uint32_t rule : match.rules) name.append(" ").append(std::to_string(rule));
   if (match.is_selective) name += " selective";
   for (const std::uint32_t rule : match.added_limits) name.append(" limit ").append(std::to_string(rule));
@@ -39,6 +41,12 @@ bool changes_origins(const config::SiteOverrides& settings) {
   });
 }
 
+bool names_files(const config::SiteOverrides& settings) {
+  return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
+    return key == "error_pages.directory" || key.starts_with("upstream.tls.");
+  });
+}
+
 void add_up(const upstream::TargetStateSnapshot& from, upstream::TargetStateSnapshot& to) {
   to.running += from.running;
   to.waiting += from.waiting;
@@ -58,7 +66,7 @@ EffectiveSiteCache::EffectiveSiteCache(std::shared_ptr<const OutboundAddressRule
                                        std::shared_ptr<upstream::ServerHealthRegistry> health)
     : address_rules_(std::move(reach)),
       health_(std::move(health)),
-      previous_origins_([previous]() -> std::vector<Origins> {
+      previous_origins_([previous]() -> OriginGroupsBySite {
         if (previous == nullptr) return {};
         const MutexLock lock(previous->mutex_);
         return previous->origins_;
@@ -73,6 +81,17 @@ Result<void> EffectiveSiteCache::preload_rules(const Site& site) {
     if (!made) return Failure(made.error());
     if (auto origins = origin_group_for(site, (*made)->origin_options); !origins)
       return Failure(origins.error());
+  }
+  return {};
+}
+
+Result<void> EffectiveSiteCache::keep_rules(const Site& site) {
+  for (std::uint32_t i = 0; i < site.rules->size(); ++i) {
+    if (names_files(*site.rules->at(i).settings)) return preload_rules(site);
+  }
+  if (const auto before = previous_origins_.find(site.config.name); before != previous_origins_.end()) {
+    const MutexLock lock(mutex_);
+    origins_.insert(*before);
   }
   return {};
 }
@@ -119,26 +138,28 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(const 
 Result<std::shared_ptr<upstream::SharedUpstreamGroup>> EffectiveSiteCache::origin_group_for(
     const Site& site, const upstream::UpstreamGroupOptions& options) {
   if (same_origin_options(site.origin_options, options)) return site.origins;
-  const auto is_same = [&](const Origins& each) { return same_origin_options(each.options, options); };
+  const auto find_in = [&](const OriginGroupsBySite& all) -> std::shared_ptr<upstream::SharedUpstreamGroup> {
+    const auto of_site = all.find(options.name);
+    if (of_site == all.end()) return nullptr;
+    const auto found = std::find_if(of_site->second.begin(), of_site->second.end(), [&](const auto& group) {
+      return same_origin_options(group->options(), options);
+    });
+    return found == of_site->second.end() ? nullptr : *found;
+  };
   {
     const MutexLock lock(mutex_);
-    const auto known = std::find_if(origins_.begin(), origins_.end(), is_same);
-    if (known != origins_.end()) return known->group;
+    if (auto known = find_in(origins_)) return known;
   }
-  const auto before = std::find_if(previous_origins_.begin(), previous_origins_.end(), is_same);
-  std::shared_ptr<upstream::SharedUpstreamGroup> group;
-  if (before != previous_origins_.end()) {
-    group = before->group;
-  } else {
+  std::shared_ptr<upstream::SharedUpstreamGroup> group = find_in(previous_origins_);
+  if (group == nullptr) {
     auto made = upstream::make_shared_group(options, health_.get());
     if (!made) return made;
     group = *std::move(made);
   }
   const MutexLock lock(mutex_);
   // Search again, because another worker may have created the same origin group while the lock was released.
-  const auto known = std::find_if(origins_.begin(), origins_.end(), is_same);
-  if (known != origins_.end()) return known->group;
-  origins_.push_back({options, group});
+  if (auto known = find_in(origins_)) return known;
+  origins_[options.name].push_back(group);
   return group;
 }
 
@@ -146,9 +167,10 @@ std::vector<upstream::TargetStateSnapshot> EffectiveSiteCache::origin_target_sta
   std::vector<upstream::TargetStateSnapshot> states = upstream::snapshot_targets(*site.origins);
   if (!site.rules) return states;
   const MutexLock lock(mutex_);
-  for (const Origins& origins : origins_) {
-    if (origins.options.name != site.config.name) continue;
-    std::vector<upstream::TargetStateSnapshot> more = upstream::snapshot_targets(*origins.group);
+  const auto of_site = origins_.find(site.config.name);
+  if (of_site == origins_.end()) return states;
+  for (const auto& group : of_site->second) {
+    std::vector<upstream::TargetStateSnapshot> more = upstream::snapshot_targets(*group);
     std::move(more.begin(), more.end(), std::back_inserter(states));
   }
   return states;
@@ -156,10 +178,16 @@ std::vector<upstream::TargetStateSnapshot> EffectiveSiteCache::origin_target_sta
 
 std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> EffectiveSiteCache::rule_origin_groups() const {
   const MutexLock lock(mutex_);
-  std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> groups;
-  groups.reserve(origins_.size());
-  for (const Origins& origins : origins_) groups.push_back(origins.group);
+  OriginGroups groups;
+  for (const auto& [site, of_site] : origins_) groups.insert(groups.end(), of_site.begin(), of_site.end());
   return groups;
+}
+
+bool EffectiveSiteCache::has_rule_origin_group(const upstream::SharedUpstreamGroup& group) const {
+  const MutexLock lock(mutex_);
+  const auto of_site = origins_.find(group.options().name);
+  return of_site != origins_.end() && std::any_of(of_site->second.begin(), of_site->second.end(),
+                                                  [&](const auto& each) { return each.get() == &group; });
 }
 
 std::vector<upstream::TargetStateSnapshot> EffectiveSiteCache::merge_by_url(

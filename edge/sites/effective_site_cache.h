@@ -29,6 +29,8 @@ class EffectiveSiteCache {
   // Creates the origin groups of the site's rules and loads their files, so that configuration errors surface
   // at load time.
   [[nodiscard]] Result<void> preload_rules(const Site& site);
+  // Like preload_rules(), for a site that is unchanged since the previous table.
+  [[nodiscard]] Result<void> keep_rules(const Site& site) EXCLUDES(mutex_);
   // Returns `site` with the rules in `match` applied. `match` must come from the site's own rule set.
   [[nodiscard]] Result<std::shared_ptr<const Site>> get_or_build_site(const Site& site,
                                                                       const RuleSet::Match& match);
@@ -40,14 +42,14 @@ class EffectiveSiteCache {
   }
   // Returns the origin groups created so far for rules that override their site's origins.
   std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> rule_origin_groups() const EXCLUDES(mutex_);
+  bool has_rule_origin_group(const upstream::SharedUpstreamGroup& group) const EXCLUDES(mutex_);
   static std::vector<upstream::TargetStateSnapshot> merge_by_url(
       std::vector<upstream::TargetStateSnapshot> targets);
 
  private:
-  struct Origins {
-    upstream::UpstreamGroupOptions options;
-    std::shared_ptr<upstream::SharedUpstreamGroup> group;
-  };
+  using OriginGroups = std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>>;
+  using OriginGroupsBySite = std::unordered_map<std::string, OriginGroups>;  // keyed by the site's name
+
   // Maximum number of cached rule combinations; the cache is cleared at this size. So many combinations mean
   // that almost every request has its own, so little is lost.
   static constexpr std::size_t kMaxCachedSites = 20'000;
@@ -57,12 +59,12 @@ class EffectiveSiteCache {
 
   const std::shared_ptr<const OutboundAddressRules> address_rules_;
   const std::shared_ptr<upstream::ServerHealthRegistry> health_;
-  const std::vector<Origins> previous_origins_;
+  const OriginGroupsBySite previous_origins_;
   SiteFileCache files_;
   // Guards the cached sites and origin groups. Held for lookups and inserts; each worker locks it once per
   // rule combination.
   mutable Mutex mutex_;
-  std::vector<Origins> origins_ GUARDED_BY(mutex_);
+  OriginGroupsBySite origins_ GUARDED_BY(mutex_);
   std::unordered_map<std::string, std::shared_ptr<const Site>> cached_sites_ GUARDED_BY(mutex_);
 };
 

@@ -126,7 +126,25 @@ config::HeaderValues::Value https_headers(const config::SiteConfig& site) {
   return headers;
 }
 
+bool is_same_reach(const OutboundAddressRules* a, const OutboundAddressRules* b) {
+  return a == b || (a != nullptr && b != nullptr && *a == *b);
+}
+
 }  // namespace
+
+bool has_same_site_inputs(const Site& site, const std::shared_ptr<const OutboundAddressRules>& reach,
+                          SiteFileCache& files) {
+  // Each table loads the CAs of client certificates and their CRLs again.
+  if (site.client_ca != nullptr || !is_same_reach(site.origin_options.allowed_addresses.get(), reach.get()))
+    return false;
+  const config::UpstreamTlsConfig& tls = site.config.upstream.tls;
+  const bool has_tls_files = !tls.ca_file.empty() || !tls.certificate_file.empty() || !tls.key_file.empty();
+  if (has_tls_files &&
+      files.content_hash({tls.ca_file, tls.certificate_file, tls.key_file}) != site.origin_options.tls_files)
+    return false;
+  const auto pages = files.load_error_pages(site.config.error_pages.directory);
+  return pages && *pages == site.error_pages;
+}
 
 http::UriPolicy uri_policy_for_path(const Site& site, std::string_view path) {
   const std::vector<const config::RuleConfig*> rules = site.rules->query_normalization_rules(path);
@@ -151,10 +169,7 @@ bool same_origin_options(const upstream::UpstreamGroupOptions& a, const upstream
            x.limits.line_bytes == y.limits.line_bytes && x.limits.header_bytes == y.limits.header_bytes &&
            x.limits.header_count == y.limits.header_count;
   };
-  const bool same_reach = a.allowed_addresses == nullptr || b.allowed_addresses == nullptr
-                              ? a.allowed_addresses == b.allowed_addresses
-                              : *a.allowed_addresses == *b.allowed_addresses;
-  return same_reach && tie(a) == tie(b) &&
+  return is_same_reach(a.allowed_addresses.get(), b.allowed_addresses.get()) && tie(a) == tie(b) &&
          std::equal(a.targets.begin(), a.targets.end(), b.targets.begin(), b.targets.end(), same_target);
 }
 

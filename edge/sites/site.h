@@ -62,6 +62,10 @@ struct Site {
 [[nodiscard]] Result<std::unique_ptr<Site>> make_site(
     const config::SiteConfig& config, const std::shared_ptr<const OutboundAddressRules>& reach,
     SiteFileCache& files);
+// Returns true if make_site() would make the same site again from its configuration: the content of its files
+// and the allowed addresses are unchanged.
+bool has_same_site_inputs(const Site& site, const std::shared_ptr<const OutboundAddressRules>& reach,
+                          SiteFileCache& files);
 // Returns the query normalization policy for cache keys of this path, with the site's rules applied.
 http::UriPolicy uri_policy_for_path(const Site& site, std::string_view path);
 // Returns true if both option sets are equivalent, so that they can share one origin group.

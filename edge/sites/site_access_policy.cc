@@ -60,6 +60,19 @@ Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
   return made;
 }
 
+bool SiteAccessPolicy::refresh_key_sources(KeySourceRegistry& key_registry) const {
+  const auto refresh = [&](const std::shared_ptr<AuthKeySource>& source) {
+    if (source == nullptr) return true;
+    const auto found = key_registry.find_or_create_source(source->location());
+    return found && *found == source;
+  };
+  return std::all_of(entries_.begin(), entries_.end(), [&](const Entry& entry) {
+    const AccessRequirement& requirement = entry.requirement;
+    return refresh(requirement.signature_keys) && refresh(requirement.token_keys) &&
+           refresh(requirement.users);
+  });
+}
+
 void SiteAccessPolicy::collect_credential_names(const config::RequireConfig& require) {
   if (require.signature) {
     for (const std::string_view name : signing::kCloudFrontNames) add_once(name, parameters_);

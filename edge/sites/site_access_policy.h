@@ -29,6 +29,10 @@ class SiteAccessPolicy {
   SiteAccessPolicy(const SiteAccessPolicy&) = delete;
   SiteAccessPolicy& operator=(const SiteAccessPolicy&) = delete;
 
+  // Reads the changed files of keys and users, as make() does. Returns false if `key_registry` would give a
+  // new policy other key sources than this one has.
+  bool refresh_key_sources(KeySourceRegistry& key_registry) const;
+
   struct Entry {
     AccessRequirement requirement;
     // The rule whose conditions must match; nullptr if unconditional.

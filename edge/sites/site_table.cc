@@ -1,9 +1,12 @@
 #include "edge/sites/site_table.h"
 
 #include <array>
+#include <utility>
 
 #include "config/origin_addresses.h"
+#include "config/site_equality.h"
 #include "edge/sites/budget_share.h"
+#include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
 namespace {
@@ -21,67 +24,110 @@ std::string_view lower(std::string_view host, std::array<char, 256>& buffer) {
 
 }  // namespace
 
-Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfig& config,
-                                                         const SiteTable* previous,
+struct SiteTable::BuildContext {
+  const SiteTable* previous;
+  std::shared_ptr<const OutboundAddressRules> reach;
+  upstream::ServerHealthRegistry* health;
+  KeySourceRegistry& keys;
+};
+
+Result<std::shared_ptr<const SiteTable>> SiteTable::make(config::EdgeConfig config, const SiteTable* previous,
                                                          const SiteTableDependencies& parts) {
   auto table = std::make_shared<SiteTable>();
-  table->config_ = config;
+  table->config_ = std::move(config);
+  const config::EdgeConfig& settings = table->config_;
   std::vector<std::string> regions;
-  regions.reserve(config.fleet_regions.size());
-  for (const auto& [region, country] : config.fleet_regions) regions.push_back(region);
-  table->region_hosts_ = config::RegionalHostNames(config.sites, regions);
-  auto peers = PeerTable::create(config, previous == nullptr ? nullptr : previous->peers().get(),
+  regions.reserve(settings.fleet_regions.size());
+  for (const auto& [region, country] : settings.fleet_regions) regions.push_back(region);
+  table->region_hosts_ = config::RegionalHostNames(settings.sites, regions);
+  auto peers = PeerTable::create(settings, previous == nullptr ? nullptr : previous->peers().get(),
                                  parts.credentials, parts.region_outages);
   if (!peers) return Failure(std::move(peers.error()));
   table->peers_ = *std::move(peers);
-  std::shared_ptr<const OutboundAddressRules> reach;
-  if (config.has_fleet_sites) reach = config::origin_address_rules(config);
-  table->effective_sites_ = std::make_unique<EffectiveSiteCache>(
-      reach, previous ? previous->effective_sites_.get() : nullptr, parts.health);
-  std::vector<std::unique_ptr<Site>> sites;
-  sites.reserve(config.sites.size());
   KeySourceRegistry own_keys;
-  for (const config::SiteConfig& site_config : config.sites) {
-    auto made = make_site(site_config, reach, table->effective_sites_->file_cache());
-    if (!made) return Failure(made.error());
-    std::unique_ptr<Site> site = *std::move(made);
-    for (std::size_t i = 0; previous != nullptr && i < previous->size() && !site->origins; ++i) {
-      if (same_origin_options(previous->at(i).origin_options, site->origin_options))
-        site->origins = previous->at(i).origins;
-    }
-    if (!site->origins) {
-      auto group = upstream::make_shared_group(site->origin_options, parts.health.get());
-      if (!group) return Failure(group.error());
-      site->origins = *std::move(group);
-    }
-    site->budget_share = origin_budget_share(config, site_config);
-    if (!site_config.rules.empty()) {
-      site->rules = std::make_shared<const RuleSet>(std::move(site->config.rules));
-      site->config.rules.clear();
-      if (auto checked = table->effective_sites_->preload_rules(*site); !checked)
-        return Failure(checked.error());
-    }
-    auto access = SiteAccessPolicy::make(site->config, site->rules, reach,
-                                         parts.keys == nullptr ? own_keys : *parts.keys);
-    if (!access) return Failure(access.error());
-    site->access = *std::move(access);
-    sites.push_back(std::move(site));
+  const BuildContext context{previous,
+                             settings.has_fleet_sites ? config::origin_address_rules(settings) : nullptr,
+                             parts.health.get(), parts.keys == nullptr ? own_keys : *parts.keys};
+  table->effective_sites_ = std::make_unique<EffectiveSiteCache>(
+      context.reach, previous ? previous->effective_sites_.get() : nullptr, parts.health);
+  std::vector<std::shared_ptr<const Site>> sites;
+  sites.reserve(settings.sites.size());
+  std::size_t host_count = 0;
+  for (const config::SiteConfig& site_config : settings.sites) {
+    auto site = table->reuse_or_build_site(sites.size(), context);
+    if (!site) return Failure(site.error());
+    sites.push_back(*std::move(site));
+    host_count += site_config.hosts.size();
   }
   // Modify state shared with the previous table only now, when the reload can no longer fail.
   SiteSeriesRegistry own_registry;
   std::vector<std::shared_ptr<SiteMetricSeries>> series =
-      (parts.series == nullptr ? own_registry : *parts.series).assign_series(config);
+      (parts.series == nullptr ? own_registry : *parts.series).assign_series(settings);
+  table->by_name_.reserve(sites.size());
+  table->exact_.reserve(host_count);
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    sites[i]->series = std::move(series[i]);
-    upstream::set_origin_budget_share(*sites[i]->origins, sites[i]->budget_share);
+    const double budget_share = origin_budget_share(settings, settings.sites[i]);
+    if (sites[i]->series != series[i] || sites[i]->budget_share != budget_share) {
+      // Change a copy, because workers may be reading the site.
+      auto site = std::make_shared<Site>(*sites[i]);
+      site->series = std::move(series[i]);
+      site->budget_share = budget_share;
+      upstream::set_origin_budget_share(*site->origins, budget_share);
+      sites[i] = std::move(site);
+    }
     table->add(std::move(sites[i]));
   }
   return table;
 }
 
-void SiteTable::add(std::unique_ptr<Site> site) {
+Result<std::shared_ptr<const Site>> SiteTable::reuse_or_build_site(std::size_t index,
+                                                                   const BuildContext& context) {
+  const config::SiteConfig& site_config = config_.sites[index];
+  SiteFileCache& files = effective_sites_->file_cache();
+  std::shared_ptr<const Site> old;
+  if (const SiteTable* const previous = context.previous) {
+    if (const auto found = previous->by_name_.find(site_config.name); found != previous->by_name_.end()) {
+      old = previous->sites_[found->second];
+      if (config::is_same_site(previous->config_.sites[found->second], site_config) &&
+          has_same_site_inputs(*old, context.reach, files) &&
+          (old->access == nullptr || old->access->refresh_key_sources(context.keys))) {
+        if (old->rules == nullptr) return old;
+        if (auto kept = effective_sites_->keep_rules(*old); !kept) return Failure(kept.error());
+        return old;
+      }
+    }
+  }
+  auto made = make_site(site_config, context.reach, files);
+  if (!made) return Failure(made.error());
+  std::unique_ptr<Site> site = *std::move(made);
+  if (old != nullptr && same_origin_options(old->origin_options, site->origin_options)) {
+    site->origins = old->origins;
+  } else {
+    auto group = upstream::make_shared_group(site->origin_options, context.health);
+    if (!group) return Failure(group.error());
+    site->origins = *std::move(group);
+  }
+  if (!site_config.rules.empty()) {
+    site->rules = std::make_shared<const RuleSet>(std::move(site->config.rules));
+    site->config.rules.clear();
+    if (auto checked = effective_sites_->preload_rules(*site); !checked) return Failure(checked.error());
+  }
+  auto access = SiteAccessPolicy::make(site->config, site->rules, context.reach, context.keys);
+  if (!access) return Failure(access.error());
+  site->access = *std::move(access);
+  return std::shared_ptr<const Site>(std::move(site));
+}
+
+bool SiteTable::has_origin_group(const upstream::SharedUpstreamGroup& group) const {
+  const auto found = by_name_.find(group.options().name);
+  return found != by_name_.end() &&
+         (sites_[found->second]->origins.get() == &group || effective_sites_->has_rule_origin_group(group));
+}
+
+void SiteTable::add(std::shared_ptr<const Site> site) {
   const std::size_t index = sites_.size();
-  for (const config::HostPattern& pattern : site->config.hosts) {
+  by_name_.emplace(config_.sites[index].name, index);
+  for (const config::HostPattern& pattern : config_.sites[index].hosts) {
     switch (pattern.kind) {
       case config::HostPattern::Kind::kExact:
         exact_.emplace(pattern.name, index);

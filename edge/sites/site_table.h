@@ -30,9 +30,14 @@ struct SiteTableDependencies {
 // All configured sites, with lookup by host name. Immutable: a reload builds a new table and swaps it in.
 class SiteTable {
  public:
-  // Builds a table. Origins with unchanged options keep their state (circuit breakers, counters) from
-  // `previous`, which may be nullptr.
-  [[nodiscard]] static Result<std::shared_ptr<const SiteTable>> make(const config::EdgeConfig& config,
+  SiteTable() = default;
+  SiteTable(const SiteTable&) = delete;
+  SiteTable& operator=(const SiteTable&) = delete;
+
+  // Builds a table. `previous` may be nullptr. A site whose settings and files are unchanged is the same
+  // object in both tables. In a changed site, origins with unchanged options keep their state (circuit
+  // breakers, counters).
+  [[nodiscard]] static Result<std::shared_ptr<const SiteTable>> make(config::EdgeConfig config,
                                                                      const SiteTable* previous,
                                                                      const SiteTableDependencies& parts = {});
   // find() returns the index of the site for a host. It prefers an exact match, then the longest wildcard,
@@ -45,6 +50,8 @@ class SiteTable {
   const Site& at(std::size_t index) const { return *sites_[index]; }
   const std::shared_ptr<const Site>& shared_site(std::size_t index) const { return sites_[index]; }
   std::size_t size() const { return sites_.size(); }
+  // Returns true if a site or one of its rules fetches from this origin group.
+  bool has_origin_group(const upstream::SharedUpstreamGroup& group) const;
   const config::EdgeConfig& config() const { return config_; }
   const config::RegionalHostNames& region_hosts() const { return region_hosts_; }
   // Returns the table of peer edges, or nullptr if there are none.
@@ -53,20 +60,21 @@ class SiteTable {
   EffectiveSiteCache& effective_sites() const { return *effective_sites_; }
 
  private:
-  struct Hash {
-    using is_transparent = void;
-    std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>{}(text); }
-  };
-  using SiteIndexByHost = std::unordered_map<std::string, std::size_t, Hash, std::equal_to<>>;
+  using SiteIndexByName = std::unordered_map<std::string_view, std::size_t>;  // the keys point into `config_`
+  struct BuildContext;
 
-  void add(std::unique_ptr<Site> site);
+  // Returns the site of the previous table if it is unchanged, or else a new one.
+  [[nodiscard]] Result<std::shared_ptr<const Site>> reuse_or_build_site(std::size_t index,
+                                                                        const BuildContext& context);
+  void add(std::shared_ptr<const Site> site);
 
   config::EdgeConfig config_;
   std::shared_ptr<const PeerTable> peers_;
   std::unique_ptr<EffectiveSiteCache> effective_sites_;
   std::vector<std::shared_ptr<const Site>> sites_;
-  SiteIndexByHost exact_;
-  SiteIndexByHost wildcard_;  // keyed by the suffix after "*."
+  SiteIndexByName by_name_;
+  SiteIndexByName exact_;
+  SiteIndexByName wildcard_;  // keyed by the suffix after "*."
   std::size_t any_ = kNone;
   config::RegionalHostNames region_hosts_;
 };

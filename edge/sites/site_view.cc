@@ -1,5 +1,6 @@
 #include "edge/sites/site_view.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "edge/sites/tag_fields.h"
@@ -52,6 +53,9 @@ http::FieldNameSet hidden_fields(const config::SiteConfig& site) {
 
 }  // namespace
 
+WorkerSiteRegistry::WorkerSiteRegistry(EventLoop& loop, Resolver& resolver)
+    : loop_(loop), resolver_(resolver), release_timer_(loop, [this] { release_old_state(); }) {}
+
 void WorkerSiteRegistry::set_site_table(std::shared_ptr<const SiteTable> table) {
   auto view = std::make_shared<SiteView>();
   view->table = std::move(table);
@@ -60,26 +64,69 @@ void WorkerSiteRegistry::set_site_table(std::shared_ptr<const SiteTable> table) 
     view->peers = std::make_shared<WorkerPeerConnections>(loop_, resolver_, view->table->peers(),
                                                           view_ ? view_->peers.get() : nullptr);
   }
-  for (std::size_t i = 0; i < view->table->size(); ++i)
-    view->sites.push_back(make_worker_site(view->table->shared_site(i), *view));
+  view->sites.resize(view->table->size());
   view->rule_variants.resize(view->table->size());
+  if (view_ && view_->sites.size() > kReleaseStep) old_views_.push_back(std::move(view_));
   view_ = std::move(view);
   last_authority_.clear();
   last_site_ = SiteTable::kNone;
+  unchecked_connections_ = connections_.size();
+  release_old_state();
+}
+
+void WorkerSiteRegistry::release_old_state() {
+  constexpr std::int64_t kPauseMs = 1;
+  constexpr std::int64_t kWaitForRequestsMs = 1000;
+  for (std::size_t step = 0; step < kReleaseStep && unchecked_connections_ > 0; ++step) {
+    const std::size_t index = --unchecked_connections_;
+    if (view_->table->has_origin_group(*connections_[index].origins)) continue;
+    connection_indexes_[connections_.back().origins.get()] = index;
+    connection_indexes_.erase(connections_[index].origins.get());
+    std::swap(connections_[index], connections_.back());
+    connections_.pop_back();
+  }
+  const auto unused = std::find_if(old_views_.begin(), old_views_.end(),
+                                   [](const auto& view) { return view.use_count() == 1; });
+  const bool has_unused = unused != old_views_.end();
+  if (has_unused) {
+    SiteView& view = **unused;
+    for (std::size_t released = 0; released < kReleaseStep && !view.sites.empty(); view.sites.pop_back()) {
+      if (view.sites.back() != nullptr) ++released;
+      if (view.rule_variants.size() == view.sites.size()) view.rule_variants.pop_back();
+    }
+    if (view.sites.empty()) old_views_.erase(unused);
+  }
+  if (has_unused || unchecked_connections_ > 0)
+    release_timer_.arm(kPauseMs);
+  else if (!old_views_.empty())
+    release_timer_.arm(kWaitForRequestsMs);
+}
+
+std::shared_ptr<upstream::UpstreamGroup> WorkerSiteRegistry::connections_to(const Site& site,
+                                                                            const SiteView& view) {
+  if (const auto known = connection_indexes_.find(site.origins.get()); known != connection_indexes_.end())
+    return connections_[known->second].group;
+  std::shared_ptr<upstream::UpstreamGroup> group =
+      upstream::UpstreamGroup::create(loop_, resolver_, site.origins);
+  // A request that began before a reload may need origins that are already removed.
+  if (view.table == view_->table || view_->table->has_origin_group(*site.origins)) {
+    connection_indexes_.emplace(site.origins.get(), connections_.size());
+    connections_.push_back({site.origins, group});
+  }
+  return group;
+}
+
+// Not inlined, to keep find_site_index() small.
+[[gnu::noinline]] void WorkerSiteRegistry::build_site(SiteView& view, std::size_t index) {
+  view.sites[index] = make_worker_site(view.table->shared_site(index), view);
 }
 
 std::unique_ptr<const WorkerSite> WorkerSiteRegistry::make_worker_site(std::shared_ptr<const Site> site,
-                                                                       SiteView& view) const {
-  std::shared_ptr<upstream::UpstreamGroup>& group = view.groups[site->origins.get()];
-  // Reuse the connection pools of unchanged origins.
-  if (const auto before = view_ ? view_->groups.find(site->origins.get()) : view.groups.end();
-      !group && view_ && before != view_->groups.end())
-    group = before->second;
-  if (!group) group = upstream::UpstreamGroup::create(loop_, resolver_, site->origins);
+                                                                       const SiteView& view) {
   auto worker_site = std::make_unique<WorkerSite>();
   worker_site->counters = &site->series->counters_for_loop(loop_);
-  group->set_phase_histograms({site->series, &worker_site->counters->phases});
-  worker_site->group = group;
+  worker_site->group = connections_to(*site, view);
+  worker_site->group->set_phase_histograms({site->series, &worker_site->counters->phases});
   worker_site->uri_policy = site->uri_policy;
   worker_site->store_policy = store_policy(site->config.cache);
   worker_site->vary_policy = vary_policy(*site);
@@ -121,12 +168,13 @@ Result<std::size_t> WorkerSiteRegistry::find_effective_site(SiteView& view, std:
 
 // Normalizes the host exactly as the cache key does; otherwise one site's responses could be stored under
 // another site's keys.
-std::size_t WorkerSiteRegistry::find_site_index(std::string_view authority, const SiteView& view) {
+std::size_t WorkerSiteRegistry::find_site_index(std::string_view authority, SiteView& view) {
   const bool is_in_force = &view == view_.get();
   if (is_in_force && http::fast_equals(authority, last_authority_) && last_site_ != SiteTable::kNone)
     return last_site_;
   const std::size_t site =
       http::extract_host(authority, last_host_) ? view.table->find(last_host_) : SiteTable::kNone;
+  if (site < SiteTable::kRegionHost && view.sites[site] == nullptr) build_site(view, site);
   if (is_in_force) {
     last_site_ = site;
     last_authority_.assign(authority);

@@ -36,7 +36,8 @@ struct WorkerSite {
 // its rules in flight.
 struct SiteView {
   std::shared_ptr<const SiteTable> table;
-  // The table's sites, followed by their variants with rules applied. Element addresses are stable.
+  // The table's sites, followed by their variants with rules applied. Element addresses are stable. A site is
+  // nullptr until find_site_index() has returned its index.
   std::vector<std::unique_ptr<const WorkerSite>> sites;
   // Maps the set of rules that a request matched to the WorkerSite with those rules applied, as an index in
   // `sites`. Each site has one.
@@ -47,23 +48,25 @@ struct SiteView {
     std::unordered_map<std::string, std::size_t> by_rule_combination;
   };
   std::vector<RuleVariantIndex> rule_variants;
-  std::unordered_map<const upstream::SharedUpstreamGroup*, std::shared_ptr<upstream::UpstreamGroup>> groups;
   http::ServerLimits limits;
   std::shared_ptr<WorkerPeerConnections> peers;  // nullptr if there are no peer edges
 };
 
 // Holds one event loop's current SiteView. Use only on that loop.
+//
+// A reload must not stall the loop, however many sites there are. So a view builds its sites on first use,
+// and the state of the previous table is released in short steps.
 class WorkerSiteRegistry {
  public:
-  WorkerSiteRegistry(EventLoop& loop, Resolver& resolver) : loop_(loop), resolver_(resolver) {}
+  WorkerSiteRegistry(EventLoop& loop, Resolver& resolver);
   WorkerSiteRegistry(const WorkerSiteRegistry&) = delete;
   WorkerSiteRegistry& operator=(const WorkerSiteRegistry&) = delete;
 
-  // Builds a view of `table` and swaps it in. Retains connections to unchanged origins.
+  // Swaps in a view of `table`. Retains connections to unchanged origins.
   void set_site_table(std::shared_ptr<const SiteTable> table);
   const std::shared_ptr<SiteView>& current_site_view() const { return view_; }
   // Returns the index in `view` of the site that serves this URI authority, or SiteTable::kNone.
-  std::size_t find_site_index(std::string_view authority, const SiteView& view);
+  std::size_t find_site_index(std::string_view authority, SiteView& view);
   // Fast path of find_effective_site(). If exactly one rule matched, and the site with that rule applied is
   // already built, returns its index in `view.sites`. Otherwise returns 0.
   static std::size_t cached_effective_site(const SiteView& view, std::size_t site,
@@ -80,7 +83,19 @@ class WorkerSiteRegistry {
   // be evicted. Instead the whole view is replaced, and later requests start with an empty cache.
   static constexpr std::size_t kMaxRuleVariants = 20'000;
 
-  std::unique_ptr<const WorkerSite> make_worker_site(std::shared_ptr<const Site> site, SiteView& view) const;
+  // Maximum number of sites, and of origin groups, that release_old_state() handles at once.
+  static constexpr std::size_t kReleaseStep = 128;
+
+  struct OriginConnections {
+    std::shared_ptr<const upstream::SharedUpstreamGroup> origins;
+    std::shared_ptr<upstream::UpstreamGroup> group;
+  };
+
+  void build_site(SiteView& view, std::size_t index);
+  std::unique_ptr<const WorkerSite> make_worker_site(std::shared_ptr<const Site> site, const SiteView& view);
+  std::shared_ptr<upstream::UpstreamGroup> connections_to(const Site& site, const SiteView& view);
+  // Destroys some sites of old views and some connections to removed origins. Repeats itself until done.
+  void release_old_state();
 
   EventLoop& loop_;
   Resolver& resolver_;
@@ -89,6 +104,12 @@ class WorkerSiteRegistry {
   std::string last_authority_;
   std::string last_host_;
   std::size_t last_site_ = SiteTable::kNone;
+  // The connection pools that all views share. The first `unchecked_connections_` may be for removed origins.
+  std::vector<OriginConnections> connections_;
+  std::size_t unchecked_connections_ = 0;
+  std::unordered_map<const upstream::SharedUpstreamGroup*, std::size_t> connection_indexes_;
+  std::vector<std::shared_ptr<SiteView>> old_views_;  // those too large to destroy at once
+  Timer release_timer_;
 };
 
 }  // namespace meridian::edge

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 
 #include "lib/base/json_string.h"
 #include "lib/wire/parameters.h"
@@ -74,6 +75,14 @@ void Json::write(std::string& to) const {
 
 bool is_utf8(std::string_view text) {
   for (std::size_t at = 0; at < text.size();) {
+    // Skip ASCII eight bytes at a time, because a configuration has megabytes of it.
+    if (std::uint64_t word = 0; text.size() - at >= sizeof word) {
+      std::memcpy(&word, text.data() + at, sizeof word);
+      if ((word & 0x8080'8080'8080'8080U) == 0) {
+        at += sizeof word;
+        continue;
+      }
+    }
     const std::size_t length = utf8_character_length(text, at);
     if (length == 0) return false;
     at += length;

@@ -250,6 +250,26 @@ TEST_F(FleetSourceTest, WhatIsRefusedLeavesEverythingAsItWas) {
   EXPECT_EQ(source.status().version, 6U);
 }
 
+TEST_F(FleetSourceTest, NewVersionReadsTheLocalFileOnce) {
+  int reads = 0;
+  FleetConfigLoader source(ssd::system_disk(), [&] {
+    ++reads;
+    return own();
+  });
+  ASSERT_TRUE(source.load_effective_config());
+  const auto version = overlay(3);
+  const auto swap = [&] { return source.load_effective_config() ? good() : bad(); };
+  source.with_prepared(source.prepare(version),
+                       [&] { EXPECT_TRUE(source.validate_and_activate(version, swap)); });
+  EXPECT_EQ(reads, 2);
+
+  // A reload that overtakes a read in the background may have seen a newer file.
+  PreparedConfig overtaken = source.prepare(version);
+  ASSERT_TRUE(source.load_effective_config());
+  source.with_prepared(std::move(overtaken), [&] { EXPECT_TRUE(source.load_effective_config()); });
+  EXPECT_EQ(reads, 5);
+}
+
 TEST_F(FleetSourceTest, ADamagedFileIsNoConfiguration) {
   FleetConfigLoader first = source();
   ASSERT_TRUE(first.load_effective_config() && first.validate_and_activate(overlay(3), good));
