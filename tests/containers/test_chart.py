@@ -81,7 +81,7 @@ def test_monitoring_has_all_dashboards_and_rules(tmp_path):
     objects = render(tmp_path, EVERYTHING).values()
     boards = {name: json.loads(text) for each in objects if "grafana_dashboard" in each["metadata"]["labels"] for name, text in each["data"].items()}
     assert boards == {file.name: json.loads(file.read_text()) for file in (ROOT / "deploy/grafana/dashboards").iterdir()}
-    files = sorted(file for file in (ROOT / "deploy/prometheus").glob("*.yaml") if file.name != "prometheus.yaml")
+    files = sorted(file for file in (ROOT / "deploy/prometheus").glob("*.yaml") if "\ngroups:" in f"\n{file.read_text()}")
     assert [each["spec"] for each in objects if each["kind"] == "PrometheusRule"] == [yaml.safe_load(file.read_text()) for file in files]
     for monitor in (each for each in objects if each["kind"] == "ServiceMonitor"):
         wanted = monitor["spec"]["selector"]["matchLabels"]

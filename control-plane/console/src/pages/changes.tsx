@@ -17,7 +17,7 @@ const groups: Record<string, string[]> = {
   purges: ['purge', 'dead-letter'],
   configuration: ['config', 'rollout'],
   'edges and regions': ['edge', 'edge-added', 'edge-token', 'region-drain', 'verdict'],
-  'control plane': ['leader', 'era', 'authority', 'token', 'token-revoked'],
+  'control plane': ['leader', 'era', 'authority', 'token', 'token-revoked', 'join-token', 'join-token-revoked', 'secret', 'secret-removed'],
 };
 
 export function Changes({ overview }: { overview: Overview }) {
