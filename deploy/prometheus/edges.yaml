@@ -406,6 +406,15 @@ groups:
           runbook: docs/runbooks/edges.md#meridiannocertificate
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannocertificate'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianNoCertificate
+        expr: meridian:problem_start_timestamp_seconds{kind="certificate-untrusted"}
+        labels: { kind: certificate-untrusted, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A host's certificate is not from a known CA{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Install a certificate of a public CA with its whole chain, or name your private CA in `outside_checks.ca`."
+          runbook: docs/runbooks/edges.md#meridiannocertificate
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannocertificate'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianCheckFails
         expr: meridian:problem_start_timestamp_seconds{kind="check-failed"}
         labels: { kind: check-failed, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
@@ -469,6 +478,15 @@ groups:
           runbook: docs/runbooks/edges.md#meridiansitewithoutorigin
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianOriginDegraded
+        expr: meridian:problem_start_timestamp_seconds{kind="origin-degraded"}
+        labels: { kind: origin-degraded, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An origin has a fault, but users are still served{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Repair the origin before the remaining paths to the app fail too."
+          runbook: docs/runbooks/edges.md#meridianorigindegraded
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianorigindegraded'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianSiteUncacheable
         expr: meridian:problem_start_timestamp_seconds{kind="site-uncacheable"}
         labels: { kind: site-uncacheable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
@@ -496,6 +514,24 @@ groups:
           runbook: docs/runbooks/edges.md#meridiangeofileold
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiangeofileold'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianSsdUnused
+        expr: meridian:problem_start_timestamp_seconds{kind="ssd-unusable"}
+        labels: { kind: ssd-unusable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An edge cannot use its SSD tier{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the disk and the permissions of `cache.ssd.path`. The edge retries by itself."
+          runbook: docs/runbooks/edges.md#meridianssdunused
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianssdunused'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianConfigRefused
+        expr: meridian:problem_start_timestamp_seconds{kind="config-refused"}
+        labels: { kind: config-refused, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An edge has refused a configuration{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Correct the configuration, and apply or reload it again. The previous one is still in force."
+          runbook: docs/runbooks/edges.md#meridianconfigrefused
+          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianconfigrefused'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianClockWrong
         expr: meridian:problem_start_timestamp_seconds{kind="clock-wrong"}
         labels: { kind: clock-wrong, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
@@ -510,7 +546,7 @@ groups:
         labels: { kind: region-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A region is dead{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian region list` for what the observers see."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian why REGION` shows what the observers see. Check the region's edges and network."
           runbook: docs/runbooks/fleet.md#meridianregiondead
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregiondead'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -519,7 +555,7 @@ groups:
         labels: { kind: region-ill, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A region is degraded{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian region list` for what the observers see."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian why REGION` shows what the observers see."
           runbook: docs/runbooks/fleet.md#meridianregionill
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionill'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -529,7 +565,7 @@ groups:
         labels: { kind: edges-gone, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Edges have stopped reporting{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian edge list` names them. Start them, or remove them with `meridian edge remove`."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start meridian-edge on these machines, or remove the edges with `meridian edge remove`."
           runbook: docs/runbooks/fleet.md#meridianregionlosesedges
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -548,7 +584,7 @@ groups:
         labels: { kind: region-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A region answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian top errors` shows the failing requests."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian top --by error --region REGION` shows the failing requests."
           runbook: docs/runbooks/edges.md#meridianedgefaults
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -557,7 +593,7 @@ groups:
         labels: { kind: site-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A site answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian logs --site SITE` shows the failing requests."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian logs --site SITE --status 5xx` shows the failing requests."
           runbook: docs/runbooks/edges.md#meridianedgefaults
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -567,7 +603,7 @@ groups:
         labels: { kind: edges-late, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Edges have not applied the newest purges{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian edge list` names them. Read their logs."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Run `meridian doctor` on these machines, and read the edges' logs."
           runbook: docs/runbooks/fleet.md#meridianpurgeslate
           runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianpurgeslate'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -592,7 +628,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       # Kinds of a later release.
       - alert: MeridianProblem
-        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|check-failed|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|site-uncacheable|memcached-dead|geo-file-old|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
+        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
         labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { lintAlerts, lintProblems, lintUse } from "../../deploy/grafana/source/alerts.js";
 import { boards } from "../../deploy/grafana/source/boards.js";
+import { colorsByPattern } from "../../deploy/grafana/source/colors.js";
 import { asRead, panelsOf } from "../../deploy/grafana/source/dashboard_json.js";
 import type { Dashboard, FieldDefaults, Panel } from "../../deploy/grafana/source/dashboard_json.js";
 import { dashboard } from "../../deploy/grafana/source/grafana.js";
@@ -99,6 +100,14 @@ test("what happens between two steps of an annotation is seen", () => {
     // The windows of two steps, a minute apart, have a sample in common: there is one every 15 s.
     const [, window, age] = /\[(\d+)s\]|< (\d+)$/.exec(expr) ?? [];
     assert(Number(window ?? age) >= 75, `${name}: ${expr}`);
+  }
+});
+
+test("each name of an edge or region has one color, and neighbours differ", () => {
+  const colorsOf = (name: string) => colorsByPattern.filter(([pattern]) => new RegExp(pattern.slice(1, -1)).test(name)).map(([, color]) => color);
+  for (const names of [["eu", "us", "ap"], ["eu-west", "us-east", "ap-south"], ["fra-1", "fra-2", "fra-3", "fra-4"]]) {
+    assert.deepEqual(names.map((each) => colorsOf(each).length), names.map(() => 1));
+    assert.equal(new Set(names.flatMap(colorsOf)).size, names.length, names.join());
   }
 });
 

@@ -28,7 +28,7 @@ function Stat({ panel, frames, width, height }: Props) {
   const each = (width + 2) / values.length - 2;
   return <div style={{ display: "flex", gap: 2 }}>{values.map((value, i) =>
     <ui.BigValue key={i} {...options as { colorMode: never; graphMode: never }} value={value.display} sparkline={value.sparkline} count={values.length}
-      width={each} height={height} theme={theme} />)}</div>;
+      disableWideLayout={options["wideLayout"] === false} width={each} height={height} theme={theme} />)}</div>;
 }
 
 function Table({ panel, frames: [frame], width, height }: Props) {

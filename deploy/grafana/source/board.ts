@@ -40,6 +40,8 @@ export interface LabelColumn {
   width?: number;
   /** Replacements for the label's values. A text that colors.ts knows gets its color. */
   texts?: Record<string, string>;
+  /** The cell gets a button that shows its whole text. */
+  isLong?: boolean;
   opens?: Link;
 }
 

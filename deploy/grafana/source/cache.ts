@@ -1,11 +1,11 @@
-import { events, lines, query, timeline } from "./board.js";
+import { events, lines, query, table, timeline } from "./board.js";
 import type { Board } from "./board.js";
 import { series } from "./promql.js";
 import { cached, edgeVariable, missReasons, noRequests, proxied, regionVariable } from "./shared.js";
 
 const edge = series('region=~"$region",edge=~"$edge"');
 const tiers = ["ram", "ssd", "memcached"];
-const noSsd = "`cache.ssd` is not configured";
+const noSsd = "cache.ssd is not configured";
 const ssdStates = ["ok", "recovering", "read-only", "off"];
 
 export const cache: Board = {
@@ -39,10 +39,11 @@ export const cache: Board = {
     {
       title: "Size",
       panels: [
-        lines(10, "Miss ratio at other sizes", {
-          help: "An estimate for a tier of this many times its size. If `x 2` is far below `x 1`, a larger tier pays.",
-          empty: "Too few requests for an estimate", unit: "percentunit", softMax: 0.1,
-          queries: [query("{{tier}} x {{times}}", `avg by (tier, times) (${edge.of("meridian_edge_cache_miss_ratio_at")})`)] }),
+        table(10, "Miss ratio at other sizes", {
+          help: "An estimate for cacheable requests. If twice the size is far below the present one, a larger tier pays.",
+          empty: "Too few requests for an estimate", width: 8, height: 8, columns: [{ label: "tier", title: "Tier" }],
+          queries: ([["Now", "1"], ["Half", "0.5"], ["Twice", "2"], ["4 times", "4"]] as const).map(([title, times]) =>
+            query(title, `avg by (tier) (${edge.of("meridian_edge_cache_miss_ratio_at", `times="${times}"`)})`, { unit: "percentunit" })) }),
         lines(11, "Fill level", {
           help: "A full cache is normal.", empty: "Prometheus reaches no such edge", unit: "percentunit", softMax: 1, names: tiers,
           queries: [query("{{tier}}", `${edge.sum("meridian_edge_cache_bytes", "tier")} / (${edge.sum("meridian_edge_cache_capacity_bytes", "tier")} > 0)`)] }),
@@ -57,20 +58,20 @@ export const cache: Board = {
       panels: [
         timeline(30, "State of the SSD tier", {
           help: "`off` or `read-only`: `journalctl -u meridian-edge` says why. Hits from RAM continue.",
-          empty: noSsd, width: 6, states: ssdStates, queries: [query("{{edge}}", edge.state("meridian_edge_ssd_state", "edge", ssdStates))] }),
+          empty: noSsd, width: 6, height: 6, states: ssdStates, queries: [query("{{edge}}", edge.state("meridian_edge_ssd_state", "edge", ssdStates))] }),
         events(33, "SSD errors and delays", {
           help: "For errors, check the disk with `smartctl`; for slow or shed operations, with `iostat -x 1`. `refused-by-budget`: raise " +
             "`cache.ssd.write_budget` if the disk's endurance allows it.",
-          empty: "None in this period, or no SSD tier", unit: "ops", width: 6,
+          empty: "None in this period, or no SSD tier", unit: "ops", width: 6, height: 6,
           queries: [query("{{edge}} {{event}}",
             edge.rate("meridian_edge_ssd_events_total", "edge, event", 'event=~".*-error|.*-read|shed-write|bad-record|refused-by-budget"'))] }),
         timeline(41, "memcached servers", {
           help: "`down`: at least one edge has opened its breaker for the server. Requests continue without memcached.",
-          empty: "`cache.memcached` is not configured", width: 6, states: ["up", "down"],
+          empty: "cache.memcached is not configured", width: 6, height: 6, states: ["up", "down"],
           queries: [query("{{server}}", `1 - ${edge.min("meridian_edge_memcached_breaker", "server", 'state="closed"')}`)] }),
         lines(40, "memcached lookups", {
           help: "Many `late`: the servers are too far away or too busy, and only cost time. `refused`: the breaker was open.",
-          empty: "`cache.memcached` is not configured", unit: "ops", stacked: true, softMax: 1, width: 6,
+          empty: "cache.memcached is not configured", unit: "ops", stacked: true, softMax: 1, width: 6, height: 6,
           names: ["hit", "miss", "rejected", "late", "failed", "refused", "shed", "cancelled"],
           queries: [query("{{result}}", edge.rate("meridian_edge_memcached_gets_total", "result"))] }),
       ],

@@ -14,7 +14,7 @@ export const controlPlane: Board = {
   top: [
     timeline(1, "Nodes", {
       help: "One `ready` node is enough for purges. Without a `leader`, roll-outs and steering stand still. `journalctl -u meridian-control -n 50` says why.",
-      empty: noControlPlane, width: 24, height: 5, states: ["not ready", "ready", "leader"],
+      empty: noControlPlane, width: 24, height: 4, states: ["not ready", "ready", "leader"],
       // A dead node has only the series `up`.
       queries: [query("{{instance}}",
         `${node.max("meridian_control_log_current", "instance")} * (1 + ${node.max("meridian_control_leader", "instance")}) or 0 * ${program.max("up", "instance")}`)] }),

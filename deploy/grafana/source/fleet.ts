@@ -64,7 +64,7 @@ export const fleet: Board = {
       empty: "No requests", unit: "percentunit", decimals: 2, steps: availabilitySteps, queries: [query("availability", availability)] }),
     figure(32, "Requests", {
       help: "Requests of clients. A sudden fall means that users do not reach the edges: check DNS, BGP and certificates.",
-      empty: "No edges", unit: "reqps", width: 4, queries: [query("requests", all.rate(requests, ""))] }),
+      empty: "No edges", unit: "reqps", queries: [query("requests", all.rate(requests, ""))] }),
     figure(33, "Bandwidth", {
       help: "Sent to clients, with headers.",
       empty: "No edges", unit: "bps", width: 3, decimals: 1, queries: [query("sent", `8 * ${all.rate("meridian_edge_client_sent_bytes_total", "")}`)] }),
@@ -110,7 +110,7 @@ export const fleet: Board = {
       panels: [
         table(10, "Traffic by region", {
           help: "The regions at this moment. Click a region to see its edges.",
-          empty: "Prometheus reaches no edge", width: 12, height: 7,
+          empty: "Prometheus reaches no edge", width: 12, height: 6,
           columns: [{ label: "region", title: "Region", opens: toRegion }],
           queries: [
             query("Edges up", `sum by (region) (${edgeUp})`),
@@ -121,7 +121,7 @@ export const fleet: Board = {
           ] }),
         table(13, "Busiest sites", {
           help: "The 20 sites with the most requests. `other`: all sites beyond `metrics.sites`. Click a site.",
-          empty: "No site has had a request", width: 12, height: 7, columns: [siteColumn], sortBy: { title: "Requests", descending: true },
+          empty: "No site has had a request", width: 12, height: 6, columns: [siteColumn], sortBy: { title: "Requests", descending: true },
           queries: [
             query("Requests", busiestSites, { unit: "reqps" }),
             query("5xx", ofBusiestSites(all.share(siteRequests, "site", 'status="5xx"')), { unit: "percentunit", steps: errorSteps }),
@@ -157,21 +157,21 @@ export const fleet: Board = {
             'ALERTS{alertname=~"Meridian.+",severity!="none",alertstate="firing"})', { unit: "dateTimeAsIso" })] }),
         timeline(12, "Programs that are down", {
           help: "Prometheus does not reach these programs. On the machine, run `systemctl status` and `journalctl -n 50`.",
-          empty: "Prometheus reaches every program", width: 6, states: ["down"], queries: [query("{{name}}", named('up{job=~"meridian.*"} == 0'))] }),
+          empty: "Prometheus reaches every program", width: 6, height: 6, states: ["down"], queries: [query("{{name}}", named('up{job=~"meridian.*"} == 0'))] }),
         events(11, "Edges that do not report", {
           help: "Edges that report to no control node. `meridian edge list` names them.",
-          empty: "No edge is missing at a control plane", width: 6, decimals: 0, tint: "yellow", opens: toRegion,
+          empty: "No edge is missing at a control plane", width: 6, height: 6, decimals: 0, tint: "yellow", opens: toRegion,
           queries: [query("{{region}}", all.min("meridian_control_edges", "region", 'state="unreachable"'))] }),
         events(21, "Restarts and internal errors", {
           help: "Restarts without an upgrade are crashes. Please report them and internal errors, with the journal's last messages.",
-          empty: "None in this period", width: 6, decimals: 0,
+          empty: "None in this period", width: 6, height: 6, decimals: 0,
           queries: [
             query("{{name}} restarted", named('changes(process_start_time_seconds{job=~"meridian.*"}[10m])')),
             query("{{name}} internal errors", named("increase(meridian_bugs_total[10m])")),
           ] }),
         table(20, "Versions", {
           help: "Two versions of a program for days mean an unfinished upgrade.",
-          empty: "Prometheus reaches no program", width: 6, height: 8,
+          empty: "Prometheus reaches no program", width: 6, height: 6,
           columns: [{ label: "program", title: "Program", width: 140 }, { label: "version", title: "Version", width: 140 }],
           queries: [query("Count", "count by (program, version) (meridian_build_info)")] }),
       ],

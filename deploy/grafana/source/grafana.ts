@@ -10,7 +10,7 @@ import type * as statetimeline from "@grafana/grafana-foundation-sdk/statetimeli
 import type * as table from "@grafana/grafana-foundation-sdk/table";
 import type * as timeseries from "@grafana/grafana-foundation-sdk/timeseries";
 import type { Board, LabelColumn, Link, Panel, Query, Step, Variable } from "./board.js";
-import { colorOf, colors, gray } from "./colors.js";
+import { colorOf, colors, colorsByPattern, gray } from "./colors.js";
 
 type Override = grafana.FieldConfigSource["overrides"][number];
 
@@ -58,16 +58,17 @@ function graph(panel: Panel): Visualization {
   const softMax = panel.softMax ?? (panel.limit === undefined ? undefined : Number((1.1 * panel.limit).toPrecision(3)));
   const custom: timeseries.FieldConfig = {
     ...(isBars ? { drawStyle: common.GraphDrawStyle.Bars, lineWidth: 0, fillOpacity: 85 }
-      : { lineWidth: stacked ? 1 : 2, fillOpacity: stacked ? 45 : 6 }),
+      : { lineWidth: stacked ? 0 : 2, fillOpacity: stacked ? 70 : 0 }),
     showPoints: common.VisibilityMode.Never,
     ...(softMax === undefined ? {} : { axisSoftMax: softMax }),
     ...(stacked ? { stacking: { mode: common.StackingMode.Normal, group: "A" } } : {}),
     ...(panel.limit === undefined ? {} : { thresholdsStyle: { mode: common.GraphThresholdsStyleMode.Dashed } }),
   };
   const named = [...(panel.names ?? []), ...panel.queries.map((each) => each.legend).filter((each) => colors.has(each))];
-  // In a stack, a series of zeros would draw its line on top of the series below it.
+  const showsPlaces = panel.tint === undefined && panel.queries.every((each) => /^\{\{(edge|region)\}\}$/.test(each.legend));
+  const ofPlaces = colorsByPattern.map(([options, fixedColor]) => override({ id: "byRegexp", options }, { color: { mode: FieldColorModeId.Shades, fixedColor } }));
   const hideZeros = override({ id: "byValue", options: { reducer: "allIsZero", op: "gte", value: 0 } },
-    { "custom.hideFrom": { legend: true, tooltip: true, viz: stacked } });
+    { "custom.hideFrom": { legend: true, tooltip: true, viz: false } });
   return {
     type: "timeseries",
     options: {
@@ -81,7 +82,11 @@ function graph(panel: Panel): Visualization {
       ...(panel.limit === undefined ? {} : { thresholds: thresholds([{ color: "transparent" }, { from: panel.limit, color: "red" }]) }),
       ...seriesLinks(panel),
     },
-    overrides: [...(isBars ? [] : [hideZeros]), ...[...new Set(named)].map((name) => override(byName(name), { color: fixed(colorOf(name)) }))],
+    overrides: [
+      ...(isBars ? [] : [hideZeros]),
+      ...(showsPlaces ? ofPlaces : []),
+      ...[...new Set(named)].map((name) => override(byName(name), { color: fixed(colorOf(name)) })),
+    ],
   };
 }
 
@@ -94,6 +99,7 @@ function figure(panel: Panel): Visualization {
       graphMode: common.BigValueGraphMode.Area,
       textMode: common.BigValueTextMode.Value,
       justifyMode: common.BigValueJustifyMode.Center,
+      wideLayout: false,
       text: { valueSize: 34 },
     } satisfies Partial<stat.Options>,
     defaults: {
@@ -139,7 +145,8 @@ function timeline(panel: Panel): Visualization {
 
 const coloredText = { type: common.TableCellDisplayMode.ColorText };
 
-const labelColumn = ({ title, width, texts, opens }: LabelColumn) => override(byName(title), {
+const labelColumn = ({ title, width, texts, opens, isLong }: LabelColumn) => override(byName(title), {
+  "custom.inspect": isLong,
   "custom.width": width,
   "mappings": texts && [mapping(Object.entries(texts))],
   "custom.cellOptions": Object.values(texts ?? {}).some((each) => colors.has(each)) ? coloredText : undefined,
@@ -148,7 +155,7 @@ const labelColumn = ({ title, width, texts, opens }: LabelColumn) => override(by
 
 const valueColumn = ({ legend, unit, steps, states }: Query) => override(byName(legend), {
   unit,
-  "decimals": unit === "percentunit" || unit === "reqps" ? 1 : undefined,
+  "decimals": unit === "percentunit" || unit === "reqps" || unit === "s" ? 1 : undefined,
   "custom.width": unit === "dateTimeAsIso" ? 170 : undefined,
   "thresholds": steps && thresholds(steps),
   "mappings": states && [stateMapping(states)],

@@ -57,11 +57,10 @@ export const region: Board = {
       title: "Capacity and refusals",
       panels: [
         lines(16, "Memory and file descriptors in use", {
-          help: "Above the line the edge sheds load: lower `cache.ram`, or raise `LimitNOFILE` of the service.",
+          help: "The higher of the two shares. Above the line the edge sheds load: lower `cache.ram`, or raise `LimitNOFILE` of the service.",
           empty: "Prometheus reaches no such edge", unit: "percentunit", limit: 0.9, softMax: 1, width: 6,
           queries: [
-            query("{{edge}} memory", edge.max("meridian_edge_resource_used_ratio", "edge", 'resource="memory"')),
-            query("{{edge}} descriptors", `max by (edge) (${program.of("process_open_fds")} / ${program.of("process_max_fds")})`),
+            query("{{edge}}", `max by (edge) (${edge.of("meridian_edge_resource_used_ratio")} or ${program.of("process_open_fds")} / ${program.of("process_max_fds")})`),
           ] }),
         events(10, "Limits reached", {
           help: "By the key of the configuration. `connections`, `fills`, `served_at_once` and `reserve` reject users: raise them to serve the load.",
@@ -93,11 +92,11 @@ export const region: Board = {
           queries: [query("Expires in", edge.min("meridian_edge_certificate_left_seconds", "edge, listener"), { unit: "s", steps: expirySteps })] }),
         lines(18, "Certificates by ACME", {
           help: "Hosts by the state of their certificate. `meridian certificates` names them, with the last error.",
-          empty: "`acme` is not configured", height: 7, stacked: true, decimals: 0, names: ["valid", "failing", "ending", "missing"],
+          empty: "ACME is not configured", height: 7, stacked: true, decimals: 0, names: ["valid", "failing", "ending", "missing"],
           queries: [query("{{state}}", `max by (state) (${edge.sum("meridian_edge_acme_certificates", "instance, state")})`)] }),
         table(52, "GeoIP files", {
           help: "Replace a file that is months old, for example with `meridian geo fetch`.",
-          empty: "`geo.databases` is not configured", height: 7, width: 8, sortBy: { title: "Age", descending: true },
+          empty: "geo.databases is not configured", height: 7, width: 8, sortBy: { title: "Age", descending: true },
           columns: [{ label: "edge", title: "Edge" }, { label: "file", title: "File" }],
           // 0: the file was never read.
           queries: [query("Age", `time() - min by (edge, file) (${edge.of("meridian_edge_geo_built_timestamp_seconds")} > 0)`,

@@ -20,7 +20,7 @@ export const missReasons = ["uri-miss", "stale", "purged", "bypass", "hit-for-mi
 
 export const noRequests = "No requests in this period";
 export const noControlPlane = "Needs a control plane";
-export const noHealth = "Needs a control plane, and `health` in the fleet configuration";
+export const noHealth = "Needs a control plane, and health checks in the fleet configuration";
 
 export const availabilitySteps: Step[] = [{ color: "red" }, { from: 0.99, color: "yellow" }, { from: 0.999, color: "green" }];
 export const errorSteps: Step[] = [{ color: "text" }, { from: 0.001, color: "yellow" }, { from: 0.01, color: "red" }];
@@ -37,12 +37,12 @@ export const problemTable = (id: number, expr: string, empty: string): Panel => 
   height: 5,
   columns: [
     { label: "severity", title: "Severity", width: 95, texts: { critical: "critical", warning: "warning", notice: "notice" } },
-    { label: "kind", title: "Problem", width: 345, texts: Object.fromEntries(problemKinds.map(({ name, title }) => [name, title])) },
+    { label: "kind", title: "Problem", width: 360, texts: Object.fromEntries(problemKinds.map(({ name, title }) => [name, title])) },
     siteColumn,
-    { label: "region", title: "Region", width: 100 },
+    { label: "region", title: "Region", width: 90 },
     { label: "edge", title: "Edge", width: 100 },
-    { label: "subject", title: "Subject", width: 220 },
-    { label: "cause", title: "Cause" },
+    { label: "subject", title: "Subject", width: 200 },
+    { label: "cause", title: "Cause", isLong: true },
   ],
   queries: [query("Since", `1000 * (${expr})`, { unit: "dateTimeAsIso" })],
   sortBy: { title: "Severity", descending: false },

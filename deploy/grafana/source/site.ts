@@ -8,6 +8,8 @@ const site = series('region=~"$region",site="$site"');
 const requests = "meridian_edge_site_requests_total";
 const originRequests = "meridian_edge_origin_requests_total";
 const originFailures = "meridian_edge_origin_failures_total";
+// A request and its failure may fall into different windows.
+const failedShare = `clamp_max(${site.rate(originFailures, "target")} / (${site.rate(originRequests, "target")} > 0), 1)`;
 const noOriginRequests = "No requests to its origins in this period";
 
 // The 421 for a lost host belongs to no site, but the problem names the site that had the host.
@@ -78,7 +80,7 @@ export const sites: Board = {
           empty: "No edge has this site", height: 4, columns: [{ label: "target", title: "Origin", width: 345 }],
           queries: [
             query("Requests", site.rate(originRequests, "target"), { unit: "reqps" }),
-            query("Failed", `${site.rate(originFailures, "target")} / (${site.rate(originRequests, "target")} > 0)`, { unit: "percentunit", steps: errorSteps }),
+            query("Failed", failedShare, { unit: "percentunit", steps: errorSteps }),
             query("Edges that avoid it",
               `sum by (target) (max by (target, instance) (${site.of("meridian_edge_origin_breaker", 'state="open"')} or ${site.of("meridian_edge_origin_ejected")}))`,
               { steps: [{ color: "text" }, { from: 1, color: "red" }] }),
@@ -92,7 +94,7 @@ export const sites: Board = {
           empty: "No request to its origins has failed", unit: "percentunit", softMax: 1, stacked: false,
           queries: [
             query("5xx", site.share(requests, "", 'status="5xx"', 'result=~"miss|pass|hit-for-miss"')),
-            query("{{target}}", `${site.rate(originFailures, "target")} / ${site.rate(originRequests, "target")}`),
+            query("{{target}}", failedShare),
           ] }),
         lines(10, "Mean time by phase", {
           help: "`wait`: for a free connection. `connect` and `tls`: the network. `first-byte`: the app. The graph has a gap while most requests fail, " +

@@ -16,12 +16,12 @@ export const steering: Board = {
   top: [
     timeline(1, "Verdict on each region", {
       help: "Clients of `degraded`, `dead` and `draining` regions go to others. `meridian why REGION` shows the evidence.",
-      empty: noHealth, width: 12, height: 6, states: ["up", "draining", "degraded", "dead"],
+      empty: noHealth, width: 12, height: 5, states: ["up", "draining", "degraded", "dead"],
       queries: [query("{{region}}", firstOf("region",
         [[3, verdict("dead")], [2, verdict("ill")], [1, `${region.of("meridian_control_region_draining")} == 1`], [0, verdict("up")]]))] }),
     timeline(46, "Name servers", {
       help: "The servers of `steering.name_servers`, as outside checks and their own reports show them. If all are dead, users reach no site.",
-      empty: "Needs a control plane, and `steering.name_servers`", width: 12, height: 6, states: ["dead", "up"],
+      empty: "Needs a control plane, and steering.name_servers", width: 12, height: 5, states: ["dead", "up"],
       queries: [query("{{name_server}}", all.max("meridian_control_name_server_up", "name_server"))] }),
     lines(2, "Share of requests by region", {
       help: "A step shows when clients were moved. Before you drain a region, see where they would go: `meridian map show fleet.yaml --drain REGION`.",
