@@ -71,12 +71,12 @@ test("the status is well only with evidence", { skip }, () => {
     ["a notice", { ...node("ok"), ...problem("geo-file-old", "notice") }, "All is well"],
     ["no checks", { ...node("unknown"), ...traffic(100, 0, 0, 0) }, "Unknown"],
     ["nothing is scraped", {}, "Unknown"],
-    ["the control plane is dead", { ...checks("eu", 1, 0), meridian_edge_control_up: 0 }, "Unknown"],
+    ["the control plane is dead", { meridian_edge_check_requests_total: 1, meridian_edge_control_up: 0 }, "Unknown"],
     ["a warning", { ...node("problems"), ...problem("memcached-dead", "warning") }, "Warning"],
     ["a critical problem", { ...node("problems"), ...problem("app-errors", "critical"), ...problem("memcached-dead", "warning") }, "Critical"],
     ["one of two nodes has lost its store", { ...node("problems"), ...node("ok", "c2"), ...problem("no-commands", "critical") }, "All is well"],
-    ["a single edge passes its checks", checks("", 1, 0), "All is well"],
-    ["a single edge has a problem", { ...checks("", 1, 0), ...problem("app-errors", "critical", edgeProblem) }, "Critical"],
+    ["a single edge", { meridian_edge_check_requests_total: 0 }, "No problems"],
+    ["a single edge has a problem", { meridian_edge_check_requests_total: 0, ...problem("app-errors", "critical", edgeProblem) }, "Critical"],
     ["no edge answers", { [up]: 0 }, "Critical"],
   ];
   evaluate(cases.map(([name, input, state]) => ({ name, input, expr: status, expected: { "{}": statusNames.indexOf(state) } })));

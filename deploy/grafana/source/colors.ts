@@ -12,7 +12,7 @@ const namesByColor: Record<string, string[]> = {
   "dark-green": ["revalidated", "ssd", "ready", "full"],
   "super-light-green": ["collapsed", "memcached"],
   [teal]: ["stale", "peer", "origin offload", "tls", "vary-miss", "no-store", "no-data"],
-  "blue": ["3xx", "miss", "uri-miss", "draining", "running", "recovering", "median", "from cache", "connect", "replaced", "notice", "stage", "private"],
+  "blue": ["No problems", "3xx", "miss", "uri-miss", "draining", "running", "recovering", "median", "from cache", "connect", "replaced", "notice", "stage", "private"],
   "super-light-blue": ["shield", "1xx", "tunnel", "purged", "soft-purged", "not-stored", "status"],
   "purple": ["pass", "origin", "99th percentile", "from origin", "first-byte", "bypass", "method", "no-lifetime"],
   [pink]: ["hit-for-miss", "wait", "set-cookie", "waiting"],

@@ -24,13 +24,13 @@ const failedChecks = `(0 * group${anyProblem('kind="name-servers-dead"')} + 1 or
 export const availability = `min(${[`${served} / ${ofUsers}`, `1 - ${failedChecks}`, `max(${edgeUp}) == 0`]
   .map((term, i) => `label_replace(${term}, "term", "${i}", "", "")`).join(" or ")})`;
 
-export const statusNames = ["All is well", "Unknown", "Warning", "Critical"];
+export const statusNames = ["All is well", "Unknown", "Warning", "Critical", "No problems"];
 export const status = firstOf("", [
   [3, `${openProblems('severity="critical"')} or max(${edgeUp}) == 0`],
   [2, openProblems('severity="warning"')],
   [0, 'meridian_control_fleet_status{status="ok"} == 1'],
-  // An edge without a control plane has only its own checks as evidence.
-  [0, `${all.rate("meridian_edge_outside_checks_total", "", 'result="passed"')} > 0 unless on () meridian_edge_control_up`],
+  // Edges without a control plane make no outside checks. The releases that report problems have this counter.
+  [4, "meridian_edge_check_requests_total unless on () meridian_edge_control_up"],
   [1, "vector(1)"],
 ]);
 
@@ -56,7 +56,8 @@ export const fleet: Board = {
   variables: [],
   top: [
     tiles(30, "Status", {
-      help: "`All is well`: outside checks pass, and no critical problem or warning is open. `Unknown`: no check has a result; `meridian status` says why.",
+      help: "`All is well`: outside checks pass, and no critical problem or warning is open. `Unknown`: no check has a result; `meridian status` says why. " +
+        "`No problems`: edges without a control plane have found none, but nothing checks them from outside.",
       empty: "Unknown", width: 4, height: 4, states: statusNames, queries: [query("status", status)] }),
     figure(31, "Availability", {
       help: "The lower of two shares: requests of users that got no 5xx and no 421 for a lost host, and outside checks (DNS, handshake, request) " +

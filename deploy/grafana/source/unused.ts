@@ -24,7 +24,7 @@ const byReason: Record<string, string[]> = {
   ],
   "A constant trickle. The results of checks and probes have panels.": [
     "meridian_control_neighbour_up", "meridian_control_outside_checks", "meridian_control_region_votes", "meridian_dns_neighbour_up",
-    "meridian_edge_check_requests_total", "meridian_edge_health_url_answers_total", "meridian_edge_observer_answers_total",
+    "meridian_edge_health_url_answers_total", "meridian_edge_observer_answers_total",
     "meridian_edge_origin_probes_total", "meridian_edge_region_seen",
   ],
   "For tuning the cache. The hit ratio, the reasons for misses and the tiers' states have panels.": [
