@@ -1,6 +1,6 @@
 # Alerts for edges, alone or in a fleet. `severity: page` wakes somebody, as users are hurt or will be soon. `ticket` can wait
 # for the morning. Nothing here fires for 4xx, a full cache or evictions, which are no faults. `runbook_url` begins with the external
-# label `meridian_docs`: the address at which you publish the folder docs.
+# label `docs_url`: the address at which you publish the folder docs.
 groups:
   # Requests that the edges fail: at most 0.05 % over 30 days, in each region by itself, so that a small one is not lost among the
   # others. Each alert needs a least number of events, so that a handful of requests wakes nobody.
@@ -27,7 +27,7 @@ groups:
           summary: >-
             The edges of {{ or $labels.region "the fleet" }} themselves fail {{ $value | humanizePercentage }} of all requests.
           runbook: docs/runbooks/edges.md#meridianedgefaults
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgefaults'
           panel: "/d/meridian-fleet?viewPanel=1"
       # It is gone in ten days, or just before the month ends.
       - alert: MeridianEdgeFaultsCreeping
@@ -46,7 +46,7 @@ groups:
           summary: >-
             The edges of {{ or $labels.region "the fleet" }} themselves have failed {{ $value | humanizePercentage }} of all requests over a long period.
           runbook: docs/runbooks/edges.md#meridianedgefaultscreeping
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaultscreeping'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgefaultscreeping'
           panel: "/d/meridian-fleet?viewPanel=1"
   # Hits whose first byte takes longer than 25 ms: at most 0.1 % over 30 days.
   - name: meridian-latency
@@ -63,7 +63,7 @@ groups:
           summary: >-
             {{ $value | humanizePercentage }} of the hits in {{ or $labels.region "the fleet" }} take longer than 25 ms.
           runbook: docs/runbooks/edges.md#meridianhitsslow
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhitsslow'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhitsslow'
           panel: '/d/meridian-region?viewPanel=2{{ with $labels.region }}&var-region={{ . }}{{ end }}'
   # Faults of one edge or site. A rule that ends in `unless` with a problem yields to that problem, and serves edges that report none.
   - name: meridian-edge
@@ -87,7 +87,7 @@ groups:
             {{ or $labels.edge $labels.instance }} serves clients and has had no event from the control plane for {{ $value | humanizeDuration }}.
             It may show what was purged.
           runbook: docs/runbooks/edges.md#meridianedgehearsnopurges
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgehearsnopurges'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgehearsnopurges'
           panel: '/d/meridian-region?viewPanel=6{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianCertificateEnds
         expr: meridian_edge_certificate_left_seconds < 3 * 86400
@@ -96,7 +96,7 @@ groups:
           summary: >-
             The certificate of {{ $labels.listener }} at {{ or $labels.edge $labels.instance }} ends in {{ $value | humanizeDuration }}.
           runbook: docs/runbooks/edges.md#meridiancertificateends
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancertificateends'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancertificateends'
           panel: '/d/meridian-region?viewPanel=17{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       # Certificates that edges have from the control plane are renewed when ten days are left.
       - alert: MeridianCertificateEndsSoon
@@ -106,7 +106,7 @@ groups:
           summary: >-
             The certificate of {{ $labels.listener }} at {{ or $labels.edge $labels.instance }} ends in {{ $value | humanizeDuration }}.
           runbook: docs/runbooks/edges.md#meridiancertificateendssoon
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancertificateendssoon'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancertificateendssoon'
           panel: '/d/meridian-region?viewPanel=17{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianRenewalFails
         expr: max(meridian_edge_acme_certificates{hosts="configured",state="ending"}) > 0
@@ -115,7 +115,7 @@ groups:
           summary: >-
             {{ $value }} certificates that come by ACME have less than a sixth of their life left. Run `meridian certificates`.
           runbook: docs/runbooks/edges.md#meridianrenewalfails
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianrenewalfails'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianrenewalfails'
           panel: "/d/meridian-region?viewPanel=18"
       - alert: MeridianHostWithoutCertificate
         expr: max(meridian_edge_acme_certificates{hosts="configured",state="missing"}) > 0
@@ -125,7 +125,7 @@ groups:
           summary: >-
             {{ $value }} hosts have not got their first certificate. Run `meridian certificates`.
           runbook: docs/runbooks/edges.md#meridianhostwithoutcertificate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhostwithoutcertificate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhostwithoutcertificate'
           panel: "/d/meridian-region?viewPanel=18"
       # An app's own 5xx is no failed request to the origin, so the second part counts what clients got. Edges that report problems name the
       # cause sooner.
@@ -145,7 +145,7 @@ groups:
           summary: >-
             Nearly all requests to the origins of {{ $labels.site }} fail. Tell the owner of the site.
           runbook: docs/runbooks/edges.md#meridiansitewithoutorigin
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
           panel: "/d/meridian-site?viewPanel=6&var-site={{ $labels.site }}"
       # Every second answer of the site's origins takes longer than 2.5 s.
       - alert: MeridianOriginSlow
@@ -160,7 +160,7 @@ groups:
             The origins of {{ $labels.site }} take longer than 2.5 s for {{ $value | humanizePercentage }} of their answers. Tell the
             owner of the site.
           runbook: docs/runbooks/edges.md#meridianoriginslow
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianoriginslow'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianoriginslow'
           panel: "/d/meridian-site?viewPanel=3&var-site={{ $labels.site }}"
       - alert: MeridianCacheDistrusted
         expr: meridian_edge_control_distrust == 1
@@ -170,7 +170,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} may lack purges, and asks the origin about everything that it has stored.
           runbook: docs/runbooks/edges.md#meridiancachedistrusted
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancachedistrusted'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancachedistrusted'
           panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianJournalFails
         expr: increase(meridian_edge_control_journal_failures_total[15m]) > 0
@@ -179,7 +179,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} cannot write its journal, so it acknowledges no purges.
           runbook: docs/runbooks/edges.md#meridianjournalfails
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianjournalfails'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianjournalfails'
           panel: '/d/meridian-region?viewPanel=50{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianSsdUnused
         expr: |
@@ -191,7 +191,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} stores nothing on its SSD.
           runbook: docs/runbooks/edges.md#meridianssdunused
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianssdunused'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianssdunused'
           panel: '/d/meridian-cache?viewPanel=30{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianLimitReached
         expr: sum by (instance, edge, region, limit) (increase(meridian_edge_limit_reached_total{limit=~"connections|fills|served_at_once|reserve"}[5m])) > 0
@@ -201,7 +201,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} turns requests away, because `{{ $labels.limit }}` is reached.
           runbook: docs/runbooks/edges.md#meridianlimitreached
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianlimitreached'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianlimitreached'
           panel: '/d/meridian-region?viewPanel=10{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianEdgeOverloaded
         expr: sum by (instance, edge, region, cause) (increase(meridian_edge_overload_shed_total[2m])) > 0
@@ -211,7 +211,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} is overloaded ({{ $labels.cause }}) and refuses requests.
           runbook: docs/runbooks/edges.md#meridianedgeoverloaded
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgeoverloaded'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgeoverloaded'
           panel: '/d/meridian-region?viewPanel=70{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianConfigRefused
         expr: |
@@ -223,7 +223,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} has refused its new configuration. The old one is in force until the edge starts again.
           runbook: docs/runbooks/edges.md#meridianconfigrefused
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianconfigrefused'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianconfigrefused'
           panel: "/d/meridian-changes?viewPanel=21"
       - alert: MeridianFewDescriptorsLeft
         expr: |
@@ -235,7 +235,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.
           runbook: docs/runbooks/edges.md#meridianfewdescriptorsleft
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianfewdescriptorsleft'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianfewdescriptorsleft'
           panel: '/d/meridian-region?viewPanel=16{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianLogLinesLost
         expr: increase(meridian_edge_log_lines_dropped_total[15m]) > 0
@@ -244,7 +244,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} loses lines of its access log.
           runbook: docs/runbooks/edges.md#meridianloglineslost
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianloglineslost'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianloglineslost'
           panel: '/d/meridian-region?viewPanel=50{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianSpansLost
         expr: increase(meridian_edge_spans_total{result="lost"}[15m]) > 0
@@ -254,7 +254,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} loses traces.
           runbook: docs/runbooks/edges.md#meridianspanslost
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianspanslost'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianspanslost'
           panel: '/d/meridian-region?viewPanel=50{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianNamesOutOfDate
         expr: meridian_edge_names_out_of_date_seconds > 3600
@@ -264,7 +264,7 @@ groups:
             {{ or $labels.edge $labels.instance }} uses addresses of origins that name servers have not confirmed for {{ $value | humanizeDuration
             }}.
           runbook: docs/runbooks/edges.md#meridiannamesoutofdate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannamesoutofdate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiannamesoutofdate'
           panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianAccessKeysUnusable
         expr: meridian_edge_access_sources_failing > 0
@@ -274,7 +274,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} cannot read keys or users that a site requires.
           runbook: docs/runbooks/edges.md#meridianaccesskeysunusable
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianaccesskeysunusable'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianaccesskeysunusable'
           panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianGeoFileUnusable
         expr: meridian_edge_geo_file_current == 0
@@ -284,7 +284,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} cannot read {{ $labels.file }}, and uses older data.
           runbook: docs/runbooks/edges.md#meridiangeofileunusable
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiangeofileunusable'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiangeofileunusable'
           panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
   # Of every program. These need jobs whose names begin with `meridian`.
   - name: meridian-programs
@@ -297,7 +297,7 @@ groups:
           summary: >-
             No edge of {{ $labels.job }} answers Prometheus.
           runbook: docs/runbooks/edges.md#meridiannoedge
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannoedge'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiannoedge'
           panel: "/d/meridian-fleet?viewPanel=12"
       - alert: MeridianDown
         expr: up{job=~"meridian.*"} == 0
@@ -307,7 +307,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} ({{ $labels.job }}) does not answer Prometheus.
           runbook: docs/runbooks/edges.md#meridiandown
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiandown'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiandown'
           panel: "/d/meridian-fleet?viewPanel=12"
       - alert: MeridianRestarts
         expr: |
@@ -318,7 +318,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} has started {{ $value }} times in 30 minutes.
           runbook: docs/runbooks/edges.md#meridianrestarts
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianrestarts'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianrestarts'
           panel: "/d/meridian-fleet?viewPanel=21"
       - alert: MeridianBug
         expr: increase(meridian_bugs_total[1h]) > 0
@@ -327,7 +327,7 @@ groups:
           summary: >-
             {{ or $labels.edge $labels.instance }} has detected an internal error.
           runbook: docs/runbooks/edges.md#meridianbug
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianbug'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianbug'
           panel: "/d/meridian-fleet?viewPanel=21"
       - alert: MeridianVersionsDiffer
         expr: count by (program) (count by (program, version) (meridian_build_info)) > 1
@@ -337,7 +337,7 @@ groups:
           summary: >-
             {{ $labels.program }} has run in {{ $value }} versions for a day.
           runbook: docs/runbooks/edges.md#meridianversionsdiffer
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianversionsdiffer'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianversionsdiffer'
           panel: "/d/meridian-fleet?viewPanel=20"
       # It always fires. If it does not arrive, alerts are not delivered.
       - alert: MeridianWatchdog
@@ -347,7 +347,7 @@ groups:
           summary: >-
             Alerts are delivered.
           runbook: docs/runbooks/edges.md#meridianwatchdog
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianwatchdog'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianwatchdog'
           panel: "/d/meridian-fleet?viewPanel=6"
   # One alert for each open problem of `meridian status`. Critical problems page. deploy/grafana/build makes these rules from
   # lib/wire/problems.def. The first rule merges the lists of the control nodes, and adds the problems of edges that no node hears.
@@ -368,7 +368,7 @@ groups:
           summary: "No name server answers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start `meridian-dns`. Users whose resolvers have no cached answer cannot reach any site."
           runbook: docs/runbooks/fleet.md#meridiannameserversdead
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannameserversdead'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannameserversdead'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianNameServerDead
         expr: meridian:problem_start_timestamp_seconds{kind="name-server-dead"}
@@ -377,7 +377,7 @@ groups:
           summary: "A name server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start `meridian-dns` on that machine, or remove the server from the zone."
           runbook: docs/runbooks/fleet.md#meridiannameserverdead
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannameserverdead'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannameserverdead'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianCheckFails
         expr: meridian:problem_start_timestamp_seconds{kind="host-not-resolved"}
@@ -386,7 +386,7 @@ groups:
           summary: "A host has no address at the name servers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read the log of the name servers, and compare `meridian map show` with the regions' `addresses`."
           runbook: docs/runbooks/edges.md#meridiancheckfails
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancheckfails'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianCheckFails
         expr: meridian:problem_start_timestamp_seconds{kind="region-unreachable"}
@@ -395,7 +395,7 @@ groups:
           summary: "A region accepts no connections{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the region's edges, and the firewall and load balancer in front of them."
           runbook: docs/runbooks/edges.md#meridiancheckfails
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancheckfails'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianNoCertificate
         expr: meridian:problem_start_timestamp_seconds{kind="no-certificate"}
@@ -404,7 +404,7 @@ groups:
           summary: "A host has no valid certificate{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian certificates`, or add a certificate for the host."
           runbook: docs/runbooks/edges.md#meridiannocertificate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannocertificate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiannocertificate'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianNoCertificate
         expr: meridian:problem_start_timestamp_seconds{kind="certificate-untrusted"}
@@ -413,7 +413,7 @@ groups:
           summary: "A host's certificate is not from a known CA{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Install a certificate of a public CA with its whole chain, or name your private CA in `outside_checks.ca`."
           runbook: docs/runbooks/edges.md#meridiannocertificate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiannocertificate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiannocertificate'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianCheckFails
         expr: meridian:problem_start_timestamp_seconds{kind="check-failed"}
@@ -422,7 +422,7 @@ groups:
           summary: "A site fails its outside check{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Request the URL with `meridian explain`."
           runbook: docs/runbooks/edges.md#meridiancheckfails
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiancheckfails'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianHostNotServed
         expr: meridian:problem_start_timestamp_seconds{kind="host-not-served"}
@@ -431,7 +431,7 @@ groups:
           summary: "Users request a host that no site serves any more{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Add the host to a site's `hosts` again, or run `meridian config rollback`."
           runbook: docs/runbooks/edges.md#meridianhostnotserved
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhostnotserved'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhostnotserved'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianAppErrors
         expr: meridian:problem_start_timestamp_seconds{kind="app-errors"}
@@ -440,7 +440,7 @@ groups:
           summary: "An app answers with server errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read the app's log. `meridian logs --site SITE` shows the requests."
           runbook: docs/runbooks/edges.md#meridianapperrors
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianapperrors'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianapperrors'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianOriginCertificate
         expr: meridian:problem_start_timestamp_seconds{kind="origin-certificate-invalid"}
@@ -449,7 +449,7 @@ groups:
           summary: "An origin's certificate is not valid{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Renew or replace the certificate on the origin."
           runbook: docs/runbooks/edges.md#meridianorigincertificate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianorigincertificate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianorigincertificate'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianOriginCertificate
         expr: meridian:problem_start_timestamp_seconds{kind="origin-certificate-expiring"}
@@ -458,7 +458,7 @@ groups:
           summary: "An origin's certificate expires soon{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Renew the certificate on the origin."
           runbook: docs/runbooks/edges.md#meridianorigincertificate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianorigincertificate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianorigincertificate'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianOriginNotResolved
         expr: meridian:problem_start_timestamp_seconds{kind="origin-not-resolved"}
@@ -467,7 +467,7 @@ groups:
           summary: "An origin's name has no address{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Restore the DNS record, or change the site's `origins`."
           runbook: docs/runbooks/edges.md#meridianoriginnotresolved
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianoriginnotresolved'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianoriginnotresolved'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianSiteWithoutOrigin
         expr: meridian:problem_start_timestamp_seconds{kind="origin-unreachable"}
@@ -476,7 +476,7 @@ groups:
           summary: "An origin does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check that the app runs, and that the edges can connect to it."
           runbook: docs/runbooks/edges.md#meridiansitewithoutorigin
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianOriginDegraded
         expr: meridian:problem_start_timestamp_seconds{kind="origin-degraded"}
@@ -485,7 +485,7 @@ groups:
           summary: "An origin has a fault, but users are still served{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Repair the origin before the remaining paths to the app fail too."
           runbook: docs/runbooks/edges.md#meridianorigindegraded
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianorigindegraded'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianorigindegraded'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianSiteUncacheable
         expr: meridian:problem_start_timestamp_seconds{kind="site-uncacheable"}
@@ -494,7 +494,7 @@ groups:
           summary: "A site's responses can no longer be cached{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check what the last deployment of the app changed. `meridian explain URL` names the header field."
           runbook: docs/runbooks/edges.md#meridiansiteuncacheable
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiansiteuncacheable'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiansiteuncacheable'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianMemcachedDead
         expr: meridian:problem_start_timestamp_seconds{kind="memcached-dead"}
@@ -503,7 +503,7 @@ groups:
           summary: "A memcached server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start memcached, or remove the server from the edge's configuration."
           runbook: docs/runbooks/edges.md#meridianmemcacheddead
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianmemcacheddead'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianmemcacheddead'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianGeoFileOld
         expr: meridian:problem_start_timestamp_seconds{kind="geo-file-old"}
@@ -512,7 +512,7 @@ groups:
           summary: "A GeoIP file is old{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Replace the file, for example with `meridian geo fetch`."
           runbook: docs/runbooks/edges.md#meridiangeofileold
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridiangeofileold'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiangeofileold'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianSsdUnused
         expr: meridian:problem_start_timestamp_seconds{kind="ssd-unusable"}
@@ -521,7 +521,7 @@ groups:
           summary: "An edge cannot use its SSD tier{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the disk and the permissions of `cache.ssd.path`. The edge retries by itself."
           runbook: docs/runbooks/edges.md#meridianssdunused
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianssdunused'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianssdunused'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianConfigRefused
         expr: meridian:problem_start_timestamp_seconds{kind="config-refused"}
@@ -530,7 +530,7 @@ groups:
           summary: "An edge has refused a configuration{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Correct the configuration, and apply or reload it again. The previous one is still in force."
           runbook: docs/runbooks/edges.md#meridianconfigrefused
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianconfigrefused'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianconfigrefused'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianClockWrong
         expr: meridian:problem_start_timestamp_seconds{kind="clock-wrong"}
@@ -539,7 +539,7 @@ groups:
           summary: "A clock is wrong{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Synchronize the machine's clock, for example with chrony or systemd-timesyncd."
           runbook: docs/runbooks/fleet.md#meridianclockwrong
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianclockwrong'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianclockwrong'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianRegionDead
         expr: meridian:problem_start_timestamp_seconds{kind="region-dead"}
@@ -548,7 +548,7 @@ groups:
           summary: "A region is dead{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian why REGION` shows what the observers see. Check the region's edges and network."
           runbook: docs/runbooks/fleet.md#meridianregiondead
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregiondead'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregiondead'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianRegionIll
         expr: meridian:problem_start_timestamp_seconds{kind="region-ill"}
@@ -557,7 +557,7 @@ groups:
           summary: "A region is degraded{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian why REGION` shows what the observers see."
           runbook: docs/runbooks/fleet.md#meridianregionill
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionill'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionill'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianRegionLosesEdges
         expr: meridian:problem_start_timestamp_seconds{kind="edges-gone"}
@@ -567,7 +567,7 @@ groups:
           summary: "Edges have stopped reporting{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start meridian-edge on these machines, or remove the edges with `meridian edge remove`."
           runbook: docs/runbooks/fleet.md#meridianregionlosesedges
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianNoCommands
         expr: meridian:problem_start_timestamp_seconds{kind="no-commands"}
@@ -577,7 +577,7 @@ groups:
           summary: "The control plane accepts no commands{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the control node's store: its disk, or etcd."
           runbook: docs/runbooks/fleet.md#meridiannocommands
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannocommands'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannocommands'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianEdgeFaults
         expr: meridian:problem_start_timestamp_seconds{kind="region-errors"}
@@ -586,7 +586,7 @@ groups:
           summary: "A region answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian top --by error --region REGION` shows the failing requests."
           runbook: docs/runbooks/edges.md#meridianedgefaults
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgefaults'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianEdgeFaults
         expr: meridian:problem_start_timestamp_seconds{kind="site-errors"}
@@ -595,7 +595,7 @@ groups:
           summary: "A site answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian logs --site SITE --status 5xx` shows the failing requests."
           runbook: docs/runbooks/edges.md#meridianedgefaults
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianedgefaults'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgefaults'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianPurgesLate
         expr: meridian:problem_start_timestamp_seconds{kind="edges-late"}
@@ -605,7 +605,7 @@ groups:
           summary: "Edges have not applied the newest purges{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Run `meridian doctor` on these machines, and read the edges' logs."
           runbook: docs/runbooks/fleet.md#meridianpurgeslate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianpurgeslate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianpurgeslate'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianHitsSlow
         expr: meridian:problem_start_timestamp_seconds{kind="edge-busy"}
@@ -615,7 +615,7 @@ groups:
           summary: "An edge is near its capacity{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Add an edge to the region, or give the edge more workers."
           runbook: docs/runbooks/edges.md#meridianhitsslow
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianhitsslow'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhitsslow'
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianRolloutStopped
         expr: meridian:problem_start_timestamp_seconds{kind="rollout-halted"}
@@ -624,7 +624,7 @@ groups:
           summary: "A roll-out is halted{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian config status`, then resume the roll-out or roll it back."
           runbook: docs/runbooks/fleet.md#meridianrolloutstopped
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianrolloutstopped'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianrolloutstopped'
           panel: "/d/meridian-fleet?viewPanel=38"
       # Kinds of a later release.
       - alert: MeridianProblem
@@ -634,6 +634,6 @@ groups:
           summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Run `meridian status`."
           runbook: docs/runbooks/edges.md#meridianproblem
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/edges.md#meridianproblem'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianproblem'
           panel: "/d/meridian-fleet?viewPanel=38"
       # end generated problems

@@ -18,7 +18,7 @@ groups:
           summary: >-
             {{ $value | humanizePercentage }} of the edges in {{ $labels.region }} do not report.
           runbook: docs/runbooks/fleet.md#meridianregionlosesedges
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
           panel: "/d/meridian-fleet?viewPanel=11"
       # A node that does not hear an edge does not know that it is late. One that gets an edge's reports late takes it for late, and
       # the others know better.
@@ -32,7 +32,7 @@ groups:
           summary: >-
             {{ $value }} edges in {{ $labels.region }} have not applied the newest purges for 5 minutes.
           runbook: docs/runbooks/fleet.md#meridianpurgeslate
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianpurgeslate'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianpurgeslate'
           panel: "/d/meridian-changes?viewPanel=2"
       - alert: MeridianRegionDead
         expr: |
@@ -43,7 +43,7 @@ groups:
           summary: >-
             {{ $labels.region }} is dead. Its clients go to other regions.
           runbook: docs/runbooks/fleet.md#meridianregiondead
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregiondead'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregiondead'
           panel: "/d/meridian-steering?viewPanel=1"
       - alert: MeridianRegionIll
         expr: |
@@ -55,7 +55,7 @@ groups:
           summary: >-
             {{ $labels.region }} is slow or fails, so its clients go to other regions.
           runbook: docs/runbooks/fleet.md#meridianregionill
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionill'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionill'
           panel: "/d/meridian-steering?viewPanel=1"
       - alert: MeridianRegionWithoutOrigins
         expr: max by (region) (meridian_control_region_origin_lost) == 1
@@ -65,7 +65,7 @@ groups:
           summary: >-
             No edge in {{ $labels.region }} gets answers from any origin.
           runbook: docs/runbooks/fleet.md#meridianregionwithoutorigins
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianregionwithoutorigins'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionwithoutorigins'
           panel: "/d/meridian-steering?viewPanel=19"
       - alert: MeridianAddressesLeftOut
         expr: max by (region) (meridian_control_region_address_faults{fault!="draining"}) > 0
@@ -75,7 +75,7 @@ groups:
           summary: >-
             Some addresses of {{ $labels.region }} get no clients, because they do not answer or fail for a site.
           runbook: docs/runbooks/fleet.md#meridianaddressesleftout
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianaddressesleftout'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianaddressesleftout'
           panel: "/d/meridian-steering?viewPanel=19"
   # The control plane.
   - name: meridian-control-plane
@@ -89,7 +89,7 @@ groups:
           summary: >-
             No outside check has had a result for 10 minutes, so an outage could go unnoticed. `meridian status` says why.
           runbook: docs/runbooks/fleet.md#meridianstatusunknown
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianstatusunknown'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianstatusunknown'
           panel: "/d/meridian-fleet?viewPanel=30"
       - alert: MeridianNoCommands
         expr: |
@@ -101,7 +101,7 @@ groups:
           summary: >-
             No node takes commands: nobody can purge or change the configuration.
           runbook: docs/runbooks/fleet.md#meridiannocommands
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannocommands'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannocommands'
           panel: "/d/meridian-control?viewPanel=1"
       - alert: MeridianNoLeader
         expr: (sum(meridian_control_leader) or vector(0)) < 1
@@ -111,7 +111,7 @@ groups:
           summary: >-
             The control plane has no leader. Purges work; roll-outs and steering stand still.
           runbook: docs/runbooks/fleet.md#meridiannoleader
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiannoleader'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannoleader'
           panel: "/d/meridian-control?viewPanel=1"
       # They are renewed long before.
       - alert: MeridianClusterCertificateEnds
@@ -121,7 +121,7 @@ groups:
           summary: >-
             The certificate "{{ $labels.what }}" of the control plane ends in {{ $value | humanizeDuration }}.
           runbook: docs/runbooks/fleet.md#meridianclustercertificateends
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianclustercertificateends'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianclustercertificateends'
           panel: "/d/meridian-control?viewPanel=6"
       - alert: MeridianCompactionFails
         expr: increase(meridian_control_compaction_failures_total[30m]) > 0
@@ -131,7 +131,7 @@ groups:
           summary: >-
             {{ $labels.instance }} cannot compact the log, which grows.
           runbook: docs/runbooks/fleet.md#meridiancompactionfails
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiancompactionfails'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiancompactionfails'
           panel: "/d/meridian-control?viewPanel=4"
       # A halted roll-out waits until somebody decides, and so does the alert.
       - alert: MeridianRolloutStopped
@@ -146,7 +146,7 @@ groups:
           summary: >-
             A new configuration was not rolled out ({{ $labels.step }}).
           runbook: docs/runbooks/fleet.md#meridianrolloutstopped
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianrolloutstopped'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianrolloutstopped'
           panel: "/d/meridian-changes?viewPanel=20"
       # No roll-out notices an edge that comes back, or joins, when the version is everywhere else.
       - alert: MeridianEdgeRefusesVersion
@@ -159,7 +159,7 @@ groups:
           summary: >-
             {{ $value }} edges have refused the fleet's configuration, and still run an older one.
           runbook: docs/runbooks/fleet.md#meridianedgerefusesversion
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridianedgerefusesversion'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianedgerefusesversion'
           panel: "/d/meridian-changes?viewPanel=20"
       - alert: MeridianDnsAlone
         expr: meridian_dns_control_up == 0
@@ -169,5 +169,5 @@ groups:
           summary: >-
             {{ $labels.instance }} answers from an old document, as no node of the control plane sends events.
           runbook: docs/runbooks/fleet.md#meridiandnsalone
-          runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/runbooks/fleet.md#meridiandnsalone'
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiandnsalone'
           panel: "/d/meridian-steering?viewPanel=40"

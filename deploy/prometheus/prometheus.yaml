@@ -5,7 +5,7 @@ global:
   scrape_interval: 15s
   evaluation_interval: 15s
   # The address at which you publish Meridian's folder docs. Each alert's `runbook_url` begins with it.
-  external_labels: { meridian_docs: "https://git.example.test/meridian/blob/main/docs" }
+  external_labels: { docs_url: "https://git.example.test/meridian/blob/main/docs" }
 scrape_configs:
   # Edges that have joined a control plane need no list here: docs/operate/monitoring.md has a job that discovers them.
   - job_name: meridian-edge

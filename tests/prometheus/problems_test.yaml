@@ -63,7 +63,7 @@ tests:
           - { labels: '{alertname="MeridianAppErrors",severity="page",kind="app-errors",site="shop",region="eu",subject="http://app",cause="The app answers 500."}', value: 1 }
   - name: "An alert's text has the place, the cause and the runbook's address"
     interval: 1m
-    external_labels: { meridian_docs: "https://docs.test" }
+    external_labels: { docs_url: "https://docs.test" }
     input_series:
       - { series: 'meridian_edge_problem_start_timestamp_seconds{edge="fra-1",region="eu",kind="new",severity="warning",subject="/dev/sda",cause="It is hot."}', values: '100x5' }
     alert_rule_test:

@@ -24,7 +24,7 @@ function rule(alert: string, selector: string, title: string, nextStep: string, 
     `    summary: ${JSON.stringify(`${title}${place}. {{ $labels.cause }}`)}`,
     `    description: ${JSON.stringify(`{{ with $labels.subject }}{{ . }}: {{ end }}${nextStep}`)}`,
     `    runbook: docs/${section}`,
-    `    runbook_url: '{{ or $externalLabels.meridian_docs "docs" }}/${section}'`,
+    `    runbook_url: '{{ or $externalLabels.docs_url "docs" }}/${section}'`,
     '    panel: "/d/meridian-fleet?viewPanel=38"',
   ].join("\n");
 }
