@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/fleet_tables.h"
 #include "config/site_overrides.h"
 #include "config/tables.h"
 
@@ -43,6 +44,8 @@ class TableComparer {
     is_equal_ = is_equal_ && member.size() == other.size();
     for (std::size_t i = 0; is_equal_ && i < member.size(); ++i) is_equal_ = are_equal(member[i], other[i]);
   }
+  // Skips the list `sites` of a fleet.
+  void blocks(std::string_view, std::vector<SiteConfig>&, std::size_t, std::size_t, std::string_view) {}
   void settings(const std::shared_ptr<const SiteOverrides>& member, std::string_view) {
     const std::shared_ptr<const SiteOverrides>& other = counterpart(member);
     is_equal_ = is_equal_ && (member == other ||
@@ -66,5 +69,9 @@ class TableComparer {
 }  // namespace
 
 bool is_same_site(const SiteConfig& a, const SiteConfig& b) { return TableComparer::are_equal(a, b); }
+
+bool is_same_apart_from_sites(const FleetConfig& a, const FleetConfig& b) {
+  return TableComparer::are_equal(a, b);
+}
 
 }  // namespace meridian::config

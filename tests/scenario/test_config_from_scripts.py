@@ -132,3 +132,8 @@ def test_roles_are_limited_to_sites(fleet, meridian, app):  # noqa: F811
         assert fleet.at.ask("POST", "/v1/config", {"document": text}, authorization)[0] == 403
     assert "stages" in fleet.config("apply", own_change, "--yes", "--stage", "all").stderr
     assert fleet.config("apply", own_change, "--yes", "--wait").returncode == 0 and fleet.version() == 2
+    # Neither change shows in `config diff`.
+    literal = document(app, shop=', request_headers: { X-Key: "{ secret: of-another }" }')
+    assert fleet.config("apply", literal, "--yes", "--wait").returncode == 0
+    assert "the secret of-another" in fleet.config("apply", literal.replace('"{ secret: of-another }"', "{ secret: of-another }"), "--yes").stderr
+    assert "other parts" in fleet.config("apply", "site_defaults: {}\n" + literal, "--yes").stderr
