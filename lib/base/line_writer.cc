@@ -33,10 +33,11 @@ class LineWriter::Queue {
   bool push(std::string_view lines) EXCLUDES(mutex_);
   bool wait_until_written(std::int64_t timeout_ms) EXCLUDES(mutex_);
   void request_reopen() EXCLUDES(mutex_);
-  void request_stop() EXCLUDES(mutex_);
+  // Returns false if the writer thread has not finished after `timeout_ms`.
+  bool stop_and_wait(std::int64_t timeout_ms) EXCLUDES(mutex_);
   std::uint64_t dropped_writes() const { return dropped_.load(std::memory_order_relaxed); }
   std::uint64_t take_lost_line_count() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
-  // The body of the writer thread. Returns after request_stop(), once the buffer is empty.
+  // The body of the writer thread. Returns after stop_and_wait(), once the buffer is empty.
   void write_until_stopped() EXCLUDES(mutex_);
 
  private:
@@ -57,6 +58,7 @@ class LineWriter::Queue {
   // If a reopen is pending, the offset in `pending_lines_` of the first line that goes to the new file.
   std::optional<std::size_t> reopen_at_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;
+  bool has_stopped_ GUARDED_BY(mutex_) = false;
   std::uint64_t queued_bytes_ GUARDED_BY(mutex_) = 0;
   std::uint64_t finished_bytes_ GUARDED_BY(mutex_) = 0;  // written, or lost to an error
   std::atomic<std::uint64_t> dropped_{0};
@@ -96,12 +98,15 @@ void LineWriter::Queue::request_reopen() {
   wake_.notify_one();
 }
 
-void LineWriter::Queue::request_stop() {
-  {
-    MutexLock lock(mutex_);
-    stopping_ = true;
-  }
+// Waits for the thread and not for the lines, because opening a FIFO without a reader blocks too.
+bool LineWriter::Queue::stop_and_wait(std::int64_t timeout_ms) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
+  MutexLock lock(mutex_);
+  stopping_ = true;
   wake_.notify_one();
+  while (!has_stopped_ && written_.wait_until(mutex_, deadline) != std::cv_status::timeout) {
+  }
+  return has_stopped_;
 }
 
 void LineWriter::Queue::write_until_stopped() {
@@ -115,7 +120,11 @@ void LineWriter::Queue::write_until_stopped() {
       written_.notify_all();
       lines.clear();
       while (pending_lines_.empty() && !reopen_at_ && !stopping_) wake_.wait(mutex_);
-      if (pending_lines_.empty() && stopping_) return;
+      if (pending_lines_.empty() && stopping_) {
+        has_stopped_ = true;
+        written_.notify_all();
+        return;
+      }
       lines.swap(pending_lines_);
       std::swap(reopen_at, reopen_at_);
     }
@@ -167,8 +176,7 @@ LineWriter::LineWriter(std::shared_ptr<Queue> queue)
     : queue_(std::move(queue)), thread_([queue = queue_] { queue->write_until_stopped(); }) {}
 
 LineWriter::~LineWriter() {
-  queue_->request_stop();
-  if (queue_->wait_until_written(kCloseTimeoutMs)) {
+  if (queue_->stop_and_wait(kCloseTimeoutMs)) {
     thread_.join();
   } else {
     thread_.detach();
