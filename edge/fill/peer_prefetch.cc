@@ -39,7 +39,7 @@ PeerPrefetch::~PeerPrefetch() {
 
 std::size_t PeerPrefetch::find_prefetchable_site(const http::RequestHead& head, SiteView& view) {
   std::size_t index = context_.sites().find_site_index(head.authority, view);
-  if (index == SiteTable::kNone) return index;
+  if (index >= SiteTable::kRegionHost) return SiteTable::kNone;
   const auto make_key = [&] {
     return http::make_cache_key(head.scheme, head.authority, head.path, view.sites[index]->uri_policy,
                                 key_) == http::UriError::kNone;
