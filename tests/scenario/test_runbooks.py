@@ -79,7 +79,7 @@ def test_commands_of_runbooks(fleet, page, etcd):  # noqa: F811
     fleet.reader.stands_for |= {
         "https://www.example.test/": fleet.reader.here("http://127.0.0.1:8080/"), "http://COLLECTOR:4318": collector.url, "EDGE": admin,
         "http://ETCD:2379": etcd(1).clients[0] if page == "fleet.md" else "", "REGION": "us", "NAME": "fra-1", "ORIGIN": "localhost"}
-    before = {"MeridianEdgeFaults": fleet.change, "MeridianRolloutStopped": fleet.halt}
+    before = {"MeridianEdgeFaults": fleet.change, "MeridianHostNotServed": fleet.change, "MeridianRolloutStopped": fleet.halt}
     typed, wrong = 0, []
     for alert, text in sections(page):
         before.get(alert, lambda: None)()
