@@ -48,6 +48,8 @@ FleetDiagnosis ProblemMonitor::diagnosis_for(const ApiToken& token, const std::o
   part.problems = combine_similar_problems(part.problems);
   if (site && part.missing_evidence.empty() && !origins_->contains(*site))
     part.missing_evidence = "The fleet's configuration has no site of this name.";
+  if (part.missing_evidence.empty() && has_full_report_)
+    part.missing_evidence = "An edge has more problems than it can report, so some sites' may be missing.";
   return part;
 }
 
@@ -67,6 +69,9 @@ void ProblemMonitor::evaluate() {
     edges.push_back({name, edge.region, &known.report, known.received_wall_ms});
   }
   is_settled_ = is_settled_ || evaluated_ms_ >= settled_ms_ || (joined > 0 && edges.size() == joined);
+  has_full_report_ = std::any_of(edges.begin(), edges.end(), [](const ReportingEdge& edge) {
+    return edge.report->problems.size() >= wire::kMaxReportedProblems;
+  });
   itemized_ = {};
   itemized_.checks = sum_outside_checks(edges);
   if (is_settled_ && log_.has_loaded_state()) {

@@ -66,6 +66,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   const HealthController& health_;
   const std::int64_t settled_ms_;  // end of the startup grace period
   bool is_settled_ = false;
+  bool has_full_report_ = false;  // true if an edge may have left problems out of its report
   std::shared_ptr<const OriginsBySite> origins_ = std::make_shared<const OriginsBySite>();
   ClockSkewTracker clocks_;
   NameServerRoster name_servers_;

@@ -12,6 +12,8 @@ using Presence = EdgeReports::Liveness;
 
 // Below this many requests per second, the error rate of a region or site is not significant.
 constexpr double kMinRequests = 1;
+// Three errors in the window of the edges' rates are no outage, however few requests a region has.
+constexpr double kMinRegionErrorsPerS = 0.35;
 constexpr double kMaxRegionErrors = 0.01;
 constexpr double kMaxSiteErrors = 0.05;
 constexpr std::uint64_t kMaxLoadPermille = 900;
@@ -106,7 +108,7 @@ void detect_edge_problems(const std::string& region, const RegionTotals& sum, co
 
 void detect_region_errors(const std::string& region, const RegionTotals& sum, std::vector<FleetProblem>& to) {
   const double errors = sum.requests_per_s >= kMinRequests ? sum.errors_per_s / sum.requests_per_s : 0;
-  if (errors < kMaxRegionErrors) return;
+  if (errors < kMaxRegionErrors || sum.errors_per_s < kMinRegionErrorsPerS) return;
   FleetProblem& problem = to.emplace_back(make_region_problem(
       wire::ProblemKind::kRegionErrors, region, "The region's edges answer with a status of 500 or above."));
   problem.share = errors;
@@ -130,10 +132,16 @@ std::vector<FleetProblem> detect_node_problems(const NodeProblemInput& input) {
   std::vector<FleetProblem> found;
   std::map<std::string, TroubledEdges> troubled = troubled_edges_by_region(input);
   for (const auto& [region, sum] : input.regions) {
+    const std::size_t first_of_region = found.size();
     const VerdictRecord* const kept = current_region_verdict(region, sum, input.state, input.has_health);
     if (kept != nullptr && kept->verdict.state != wire::RegionHealthState::kUp)
       found.push_back(make_verdict_problem(region, *kept));
     detect_edge_problems(region, sum, troubled[region], found);
+    // A drained region gets no clients, so its edges may be stopped for maintenance.
+    if (input.state.steering_state().drains().contains(region)) {
+      for (std::size_t i = first_of_region; i < found.size(); ++i)
+        found[i].severity = std::min(found[i].severity, wire::ProblemSeverity::kWarning);
+    }
     detect_region_errors(region, sum, found);
   }
   if (!input.is_current) {

@@ -27,8 +27,9 @@ std::string scope_of_observed(const wire::ObservedProblem& observed) {
   const bool is_shared =
       is_observed_kind(observed, {kRegionUnreachable, kNameServerDead, kNameServersDead}) ||
       (!observed.subject.empty() &&
-       is_observed_kind(observed, {kAppErrors, kOriginCertificateInvalid, kOriginCertificateExpiring,
-                                   kOriginNotResolved, kOriginUnreachable, kMemcachedDead, kGeoFileOld}));
+       is_observed_kind(
+           observed, {kAppErrors, kOriginCertificateInvalid, kOriginCertificateExpiring, kOriginNotResolved,
+                      kOriginUnreachable, kOriginDegraded, kMemcachedDead, kGeoFileOld}));
   return is_shared ? std::string() : observed.site;
 }
 

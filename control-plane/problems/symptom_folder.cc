@@ -1,6 +1,7 @@
 #include "control-plane/problems/symptom_folder.h"
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 #include <set>
 #include <string_view>
@@ -69,6 +70,9 @@ class FoldingPass {
   void fold(const FleetProblem& symptom, FleetProblem& cause) {
     drop(symptom);
     cause.severity = std::max(cause.severity, symptom.severity);
+    // Edges may differ about one origin, and each knows only the sites that it has had requests for.
+    if (is_origin_failure(cause) && symptom.subject == cause.subject)
+      cause.sites.insert(symptom.sites.begin(), symptom.sites.end());
     if (symptom.is(wire::ProblemKind::kEdgesUnreachable)) {
       cause.edge_names = symptom.edge_names;
       cause.edges = symptom.edges;
@@ -101,6 +105,15 @@ class FoldingPass {
   std::vector<bool> folded_;
 };
 
+// Returns true if the edge has found the problem by comparing a date with its clock. Reports carry the reason
+// only as text.
+bool has_date_as_cause(const FleetProblem& problem) {
+  constexpr std::array<std::string_view, 4> kWords = {"stale", "expired", "not yet valid",
+                                                      "not valid before"};
+  return std::any_of(kWords.begin(), kWords.end(),
+                     [&](std::string_view word) { return problem.cause.find(word) != std::string::npos; });
+}
+
 // An edge whose clock is wrong takes fresh responses for stale, and valid certificates for invalid.
 void fold_clock_symptoms(FoldingPass& pass) {
   using enum wire::ProblemKind;
@@ -112,7 +125,9 @@ void fold_clock_symptoms(FoldingPass& pass) {
        pass.open({kSiteUncacheable, kOriginCertificateInvalid, kNoCertificate})) {
     const std::vector<std::string>& edges = symptom->edge_names;
     const auto has_wrong_clock = [&](const std::string& edge) { return by_edge.contains(edge); };
-    if (edges.empty() || !std::all_of(edges.begin(), edges.end(), has_wrong_clock)) continue;
+    if (edges.empty() || !has_date_as_cause(*symptom) ||
+        !std::all_of(edges.begin(), edges.end(), has_wrong_clock))
+      continue;
     FleetProblem& clock = *by_edge[edges.front()];
     if (clock.sites.empty()) clock.add_detail("The edge also reports: " + symptom->cause);
     clock.sites.insert(symptom->sites.begin(), symptom->sites.end());
@@ -204,6 +219,8 @@ void SymptomFolder::fold_symptoms(std::vector<FleetProblem>& problems, const Ori
   pass.fold_by({kRegionIll}, {kNoCertificate, kRegionUnreachable, kEdgesUnreachable}, region_keys);
   pass.fold_by({kOriginUnreachable}, {kOriginNotResolved, kOriginCertificateInvalid}, subject_keys);
   pass.fold_by({kOriginCertificateExpiring}, {kOriginCertificateInvalid}, subject_keys);
+  pass.fold_by({kOriginDegraded},
+               {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable, kAppErrors}, subject_keys);
   // A misspelt host has no certificate either.
   pass.fold_by({kNoCertificate, kHostNotResolved}, {kHostNotServed}, site_keys);
   add_sites_of_failing_origins(pass, origins);

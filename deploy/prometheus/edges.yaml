@@ -128,7 +128,7 @@ groups:
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhostwithoutcertificate'
           panel: "/d/meridian-region?viewPanel=18"
       # An app's own 5xx is no failed request to the origin, so the second part counts what clients got. Edges that report problems name the
-      # cause sooner.
+      # cause sooner. The merged problem of a shared origin has no `site`, so the edges' own problems count too.
       - alert: MeridianSiteWithoutOrigin
         expr: |
           (
@@ -139,6 +139,8 @@ groups:
             and sum by (site) (increase(meridian_edge_site_requests_total{result=~"miss|pass|hit-for-miss",status="5xx"}[5m])) > 10
           )
           unless on (site) meridian:problem_start_timestamp_seconds{kind=~"app-errors|origin-.*",severity="critical"}
+          unless on (site) meridian_edge_problem_start_timestamp_seconds{kind=~"app-errors|origin-.*",severity="critical"}
+          unless on (site) label_replace(group(meridian:problem_start_timestamp_seconds{kind=~"app-errors|origin-.*",severity="critical"}), "site", "other", "", "")
         for: 2m
         labels: { severity: ticket }
         annotations:
@@ -581,6 +583,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianEdgeFaults
         expr: meridian:problem_start_timestamp_seconds{kind="region-errors"}
+        for: 1m
         labels: { kind: region-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A region answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
@@ -590,6 +593,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianEdgeFaults
         expr: meridian:problem_start_timestamp_seconds{kind="site-errors"}
+        for: 1m
         labels: { kind: site-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A site answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"

@@ -5,6 +5,20 @@
 #include <unordered_map>
 
 namespace meridian::edge {
+namespace {
+
+// The checked edge names a wildcard's certificate by the pattern, and both reports must merge into one
+// problem.
+std::string subject_of_failed_check(wire::ProblemKind kind, const config::CheckedHost& host) {
+  constexpr std::string_view kSampleLabel = "meridian-check.";
+  const bool is_wildcard = host.certificate != config::CheckedHost::Certificate::kForHost &&
+                           host.host.starts_with(kSampleLabel) && !host.server_name.empty();
+  return kind == wire::ProblemKind::kNoCertificate && is_wildcard
+             ? std::string("*.").append(host.host, kSampleLabel.size())
+             : host.host;
+}
+
+}  // namespace
 
 void CheckSchedule::assign(std::shared_ptr<const config::OutsideCheckPlan> plan,
                            const CheckAssignment& assignment, std::int64_t now_ms) {
@@ -189,7 +203,8 @@ std::vector<wire::ObservedProblem> CheckSchedule::problems(std::int64_t now_ms) 
       if ((kind == wire::ProblemKind::kCertificateUntrusted) != wants_warnings) continue;
       const config::CheckedHost& host = plan_->hosts[pair.host];
       if (kind != wire::ProblemKind::kHostNotResolved)
-        add(kind, {"", host.site, key.first.first, host.host, pair.failure.cause}, pair.failing_since_ms);
+        add(kind, {"", host.site, key.first.first, subject_of_failed_check(kind, host), pair.failure.cause},
+            pair.failing_since_ms);
       else if (unresolved.insert(host.dns_name).second)
         add(kind, {"", host.site, "", host.dns_name, pair.failure.cause}, pair.failing_since_ms);
     }

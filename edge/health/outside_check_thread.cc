@@ -48,8 +48,10 @@ void OutsideCheckThread::add_results_to(wire::EdgeStatusReport& report) const {
     const wire::ProblemDescription* const row = wire::find_problem_description(problem.kind);
     return row == nullptr ? wire::ProblemSeverity::kNotice : row->severity;
   };
-  std::stable_sort(report.problems.begin(), report.problems.end(),
-                   [&](const auto& a, const auto& b) { return severity(a) > severity(b); });
+  // The problems of many sites must not displace dead name servers or an unreachable region.
+  std::stable_sort(report.problems.begin(), report.problems.end(), [&](const auto& a, const auto& b) {
+    return severity(a) != severity(b) ? severity(a) > severity(b) : a.site.empty() && !b.site.empty();
+  });
   if (report.problems.size() > wire::kMaxReportedProblems) report.problems.resize(wire::kMaxReportedProblems);
 }
 

@@ -113,6 +113,8 @@ std::optional<DetectedProblem> MissingCertificateDetector::check_host(const Site
   if (!is_exact &&
       (pattern->kind == config::HostPattern::Kind::kAny || (config.acme && config.acme->on_demand)))
     return std::nullopt;
+  // Bots and browsers try HTTPS also for a site that is meant for plain HTTP.
+  if (!site.outside_check.needs_certificate && !site.https.only) return std::nullopt;
   if (!is_requested && !(is_exact && (site.https.only || has_only_tls_listeners(config))))
     return std::nullopt;
   problem.cause = "no certificate of the edge covers " + host;

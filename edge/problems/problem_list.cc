@@ -1,6 +1,11 @@
 #include "edge/problems/problem_list.h"
 
 #include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "lib/wire/text.h"
 
 namespace meridian::edge {
 namespace {
@@ -12,13 +17,13 @@ std::string problem_log_label(const DetectedProblem& problem) {
   return std::string(wire::describe_problem(problem.kind).name) + " (" + place + ")";
 }
 
-// Makes the cause one short line. Does not split a UTF-8 sequence, which would make a scrape invalid.
+// Makes the cause one short line of valid UTF-8. It may quote an origin, and one invalid byte in a label
+// makes Prometheus reject the whole scrape.
 void limit_problem_cause(std::string& cause) {
-  std::replace(cause.begin(), cause.end(), '\n', ' ');
-  std::size_t size = wire::kMaxProblemCauseBytes;
-  if (cause.size() <= size) return;
-  while (size > 0 && (static_cast<unsigned char>(cause[size]) & 0xc0U) == 0x80U) --size;
-  cause.resize(size);
+  std::replace_if(
+      cause.begin(), cause.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; },
+      ' ');
+  cause = wire::truncate_utf8(cause, wire::kMaxProblemCauseBytes);
 }
 
 }  // namespace
@@ -64,10 +69,18 @@ void ProblemList::publish() {
   for (const auto& [key, each] : tracked_) {
     if (each.is_confirmed) confirmed.push_back(&each.entry);
   }
-  std::stable_sort(confirmed.begin(), confirmed.end(), [](const Entry* a, const Entry* b) {
+  std::stable_sort(confirmed.begin(), confirmed.end(),
+                   [](const Entry* a, const Entry* b) { return a->since_ms < b->since_ms; });
+  // The many sites of one origin must not displace other causes, so repetitions of a subject go last.
+  std::set<std::pair<wire::ProblemKind, std::string_view>> subjects;
+  std::set<const Entry*> repeated;
+  for (const Entry* const each : confirmed) {
+    if (!subjects.emplace(each->problem.kind, each->problem.subject).second) repeated.insert(each);
+  }
+  std::stable_sort(confirmed.begin(), confirmed.end(), [&repeated](const Entry* a, const Entry* b) {
     const wire::ProblemSeverity first = wire::describe_problem(a->problem.kind).severity;
     const wire::ProblemSeverity second = wire::describe_problem(b->problem.kind).severity;
-    return first != second ? first > second : a->since_ms < b->since_ms;
+    return first != second ? first > second : !repeated.contains(a) && repeated.contains(b);
   });
   confirmed.resize(std::min(confirmed.size(), kMaxProblems));
   std::vector<Entry> entries;

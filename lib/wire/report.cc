@@ -221,7 +221,13 @@ std::string serialize(const EdgeStatusReport& report) {
     writer.key("log_format").number(report.older_node->log_format).end_object();
   }
   writer.end_object();
-  return text;
+  if (text.size() <= kMaxReportBytes || (report.areas.empty() && report.sites.empty())) return text;
+  // The members' limits add up to more than a node accepts. A refused report would make the edge look dead,
+  // so figures of traffic are left out.
+  EdgeStatusReport shorter = report;
+  if (shorter.areas.empty()) shorter.sites.clear();
+  shorter.areas.clear();
+  return serialize(shorter);
 }
 
 Result<EdgeStatusReport> parse_edge_status_report(std::string_view text) {

@@ -138,11 +138,28 @@ TEST_F(ProblemListTest, CheckThatFailsForOneObserverIsNoOutage) {
 TEST_F(ProblemListTest, WrongClockExplainsWhatItsEdgeReports) {
   add_edge("fra-1", "eu",
            {{"no-certificate", "shop", "us", "shop.test", "Expired.", 0},
-            {"site-uncacheable", "shop", "", "shop", "Stale.", 0}},
+            {"site-uncacheable", "shop", "", "shop", "Responses are stale at once.", 0}},
            600'000);
   add_edge("nyc-1", "us");
   EXPECT_EQ(listed(), Listing{"warning clock-wrong fra-1"});
   EXPECT_THAT(itemized()[0].detail, testing::StartsWith("The difference is 10 min."));
+}
+
+TEST_F(ProblemListTest, WrongClockDoesNotHideCausesWithoutADate) {
+  add_edge("fra-1", "eu", {{"site-uncacheable", "shop", "", "shop", "Responses have Set-Cookie.", 0}},
+           600'000);
+  EXPECT_EQ(listed(), (Listing{"warning clock-wrong fra-1", "warning site-uncacheable shop"}));
+}
+
+TEST_F(ProblemListTest, OriginThatEdgesJudgeDifferentlyIsOneProblemOfAllItsSites) {
+  add_edge("fra-1", "eu",
+           {{"origin-degraded", "shop", "", "http://app", "Refused.", 0},
+            {"origin-degraded", "blog", "", "http://app", "Refused.", 0}});
+  EXPECT_EQ(listed(), Listing{"warning origin-degraded http://app"});
+  add_edge("nyc-1", "us", {{"origin-unreachable", "pay", "", "http://app", "Refused.", 0}});
+  add_edge("sin-1", "ap", {{"origin-not-resolved", "wiki", "", "http://app", "No address.", 0}});
+  EXPECT_EQ(listed(), Listing{"critical origin-not-resolved http://app"});
+  EXPECT_THAT(itemized()[0].sites, testing::ElementsAre("blog", "pay", "shop", "wiki"));
 }
 
 TEST_F(ProblemListTest, NodesClockIsWrongIfMostEdgesDisagreeAlike) {

@@ -6,8 +6,8 @@ import type { ProblemKind } from "./problems.js";
 const recorded = "meridian:problem_start_timestamp_seconds";
 const generated = /(?<=^ *# begin generated problems\n)[^]*?(?=^ *# end generated problems$)/m;
 
-// A restart or a burst opens these problems for some seconds.
-const transientKinds = [...unanimousKinds, "edge-busy"];
+// A restart or a burst opens these problems for some seconds. Error rates also rise before an edge has confirmed their cause.
+const transientKinds = [...unanimousKinds, "edge-busy", "region-errors", "site-errors"];
 
 const place = ["site", "region", "edge"].map((label) => `{{ with $labels.${label} }}, ${label} {{ . }}{{ end }}`).join("");
 

@@ -49,5 +49,16 @@ TEST_F(ProblemListTest, ThousandsOfProblemsAreBoundedWithTheMostSevereFirst) {
   EXPECT_EQ(log.size(), ProblemList::kMaxLogLines + 1);
 }
 
+TEST_F(ProblemListTest, SitesOfOneOriginDoNotDisplaceALaterCause) {
+  DetectedProblems many;
+  many.reserve(301);
+  for (int i = 0; i < 300; ++i) many.push_back({wire::ProblemKind::kAppErrors, std::to_string(i), "o", "c"});
+  list.update(many);
+  clock.advance_ms(1000);
+  many.push_back({wire::ProblemKind::kOriginUnreachable, "shop", "other", "bad \xff\r"});
+  list.update(many);
+  EXPECT_EQ(list.for_report().at(1).cause, "bad ? ");
+}
+
 }  // namespace
 }  // namespace meridian::edge
