@@ -163,8 +163,11 @@ std::string format_status_problem(const doctor::ListedProblem& problem, std::int
   const std::string_view colour = problem.severity == wire::ProblemSeverity::kCritical  ? kBoldRed
                                   : problem.severity == wire::ProblemSeverity::kWarning ? kBoldYellow
                                                                                         : kBoldOnly;
-  std::string text = "\n" + in_colour(colour, std::string(name_of(problem.severity)) + ":", has_colours) +
-                     " " + replace_control_chars(problem.title + " (" + problem.kind + ")", '?') + "\n";
+  std::string text =
+      "\n" + in_colour(colour, std::string(name_of(problem.severity)) + ":", has_colours) + " " +
+      replace_control_chars(
+          problem.title == problem.kind ? problem.kind : problem.title + " (" + problem.kind + ")", '?') +
+      "\n";
   if (!problem.where.empty()) text += wrap_after_label("  Where: ", problem.where);
   text += "  Since: " + problem.since_text() + (problem.began_earlier ? " (more than " : " (") +
           format_problem_age(now_ms - problem.since_ms) + ")\n";

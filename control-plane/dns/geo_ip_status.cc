@@ -1,10 +1,9 @@
 #include "control-plane/dns/geo_ip_status.h"
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 
 #include "config/geo_warnings.h"
+#include "lib/base/calendar_date.h"
 
 namespace meridian::name_server {
 
@@ -39,11 +38,8 @@ std::vector<wire::NameServerReport::OldGeoFile> GeoIpStatus::old_files(std::int6
   std::vector<wire::NameServerReport::OldGeoFile> old;
   for (const geo::DatabaseReloader::WatchedFile& file : reloader_.watched_files()) {
     if (!geo::outdated_database_warning(file.database, file.path, wall_ms)) continue;
-    const auto built_s = static_cast<std::time_t>(file.database.built_s);
-    std::tm parts{};
-    std::array<char, 32> day{};
-    if (::gmtime_r(&built_s, &parts) != nullptr) std::strftime(day.data(), day.size(), "%Y-%m-%d", &parts);
-    old.push_back({file.path, "The data in " + file.path + " were built on " + day.data() + "."});
+    old.push_back({file.path, "the file was built on " + format_calendar_date(file.database.built_s * 1000) +
+                                  ", so networks that have moved since are located wrongly"});
   }
   return old;
 }

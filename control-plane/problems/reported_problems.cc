@@ -18,7 +18,8 @@ bool is_observed_kind(const wire::ObservedProblem& observed, std::initializer_li
 bool depends_on_observers_clock(const wire::ObservedProblem& observed) {
   using enum wire::ProblemKind;
   return is_observed_kind(observed, {kOriginCertificateExpiring, kGeoFileOld}) ||
-         (is_observed_kind(observed, {kNoCertificate}) && is_from_outside_check(observed));
+         (is_observed_kind(observed, {kNoCertificate, kCertificateUntrusted}) &&
+          is_from_outside_check(observed));
 }
 
 // Returns the site if the problem is the site's own, and "" if the sites that share its subject share it.

@@ -25,8 +25,11 @@ bool is_origin_failure(const FleetProblem& problem) {
                      {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable, kAppErrors});
 }
 
-// Each of these four functions returns the names under which a problem is a cause, or looks for its cause.
+// Each of these five functions returns the names under which a problem is a cause, or looks for its cause.
 std::vector<std::string> subject_keys(const FleetProblem& problem) { return {problem.subject}; }
+std::vector<std::string> scope_or_subject_keys(const FleetProblem& problem) {
+  return {problem.scope.empty() ? problem.subject : problem.scope};
+}
 std::vector<std::string> site_keys(const FleetProblem& problem) {
   return {problem.sites.begin(), problem.sites.end()};
 }
@@ -80,6 +83,7 @@ class FoldingPass {
       cause.add_detail(std::to_string(symptom.edges) + " of its " + std::to_string(symptom.total_edges) +
                        " edges have stopped reporting.");
     }
+    if (symptom.is(wire::ProblemKind::kRolloutHalted)) cause.add_detail("The roll-out is halted.");
     const bool has_rate = symptom.is(wire::ProblemKind::kSiteErrors)
                               ? cause.only_site() == symptom.subject
                               : symptom.is(wire::ProblemKind::kRegionErrors) && cause.sites.empty();
@@ -122,7 +126,7 @@ void fold_clock_symptoms(FoldingPass& pass) {
     if (!clock->edge_names.empty()) by_edge.emplace(clock->edge_names.front(), clock);
   }
   for (FleetProblem* const symptom :
-       pass.open({kSiteUncacheable, kOriginCertificateInvalid, kNoCertificate})) {
+       pass.open({kSiteUncacheable, kOriginCertificateInvalid, kOriginDegraded, kNoCertificate})) {
     const std::vector<std::string>& edges = symptom->edge_names;
     const auto has_wrong_clock = [&](const std::string& edge) { return by_edge.contains(edge); };
     if (edges.empty() || !has_date_as_cause(*symptom) ||
@@ -178,7 +182,9 @@ void fold_error_rates(FoldingPass& pass, bool has_origin_failure) {
 // Returns a key that is equal for problems that differ only in their host or file, or "" for other kinds.
 std::string shared_cause_key(const FleetProblem& problem) {
   using enum wire::ProblemKind;
-  if (!is_of_kinds(problem, {kNoCertificate, kHostNotResolved, kHostNotServed, kGeoFileOld})) return {};
+  if (!is_of_kinds(problem,
+                   {kNoCertificate, kCertificateUntrusted, kHostNotResolved, kHostNotServed, kGeoFileOld}))
+    return {};
   std::string key = problem.cause;
   if (const std::size_t at = key.find(problem.subject); at != std::string::npos)
     key.erase(at, problem.subject.size());
@@ -219,13 +225,14 @@ void SymptomFolder::fold_symptoms(std::vector<FleetProblem>& problems, const Ori
   pass.fold_by({kRegionIll}, {kNoCertificate, kRegionUnreachable, kEdgesUnreachable}, region_keys);
   pass.fold_by({kOriginUnreachable}, {kOriginNotResolved, kOriginCertificateInvalid}, subject_keys);
   pass.fold_by({kOriginCertificateExpiring}, {kOriginCertificateInvalid}, subject_keys);
-  pass.fold_by({kOriginDegraded},
-               {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable, kAppErrors}, subject_keys);
+  pass.fold_by({kCertificateUntrusted}, {kNoCertificate}, subject_keys);
+  pass.fold_by({kRolloutHalted}, {kConfigRefused}, scope_or_subject_keys);
   // A misspelt host has no certificate either.
   pass.fold_by({kNoCertificate, kHostNotResolved}, {kHostNotServed}, site_keys);
   add_sites_of_failing_origins(pass, origins);
   const ProblemKinds origin_failures = {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable,
                                         kAppErrors};
+  pass.fold_by({kOriginDegraded}, origin_failures, subject_keys);
   pass.fold_by({kSiteErrors, kCheckFailed, kSiteUncacheable}, origin_failures, site_keys);
   // Errors of an origin reach the clients of every region, also through a shield in another one.
   pass.fold_by({kRegionErrors}, origin_failures, fleet_keys);

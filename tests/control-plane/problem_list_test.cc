@@ -115,6 +115,15 @@ TEST_F(ProblemListTest, ErrorRateDoesNotReappearRightAfterItsCauseEnds) {
   EXPECT_EQ(listed(SymptomFolder::kErrorRateLagMs + 1), Listing{"critical site-errors shop"});
 }
 
+TEST_F(ProblemListTest, EdgesThatDifferAboutAnOriginGiveTheMoreSevereProblem) {
+  add_edge("fra-1", "eu",
+           {{"origin-degraded", "shop", "", "http://app", "Refused.", 0},
+            {"origin-degraded", "blog", "", "http://app", "Refused.", 0}});
+  EXPECT_EQ(listed(), Listing{"warning origin-degraded http://app"});
+  add_edge("nyc-1", "us", {{"origin-unreachable", "shop", "", "http://app", "Refused.", 0}});
+  EXPECT_EQ(listed(), Listing{"critical origin-unreachable http://app"});
+}
+
 TEST_F(ProblemListTest, DeadRegionExplainsItsSilentEdgesAndFailedChecks) {
   add_edge("nyc-1", "us", {{"region-unreachable", "", "eu", "eu", "Refused.", 0}});
   add_node_problem(wire::ProblemKind::kEdgesUnreachable, "eu");

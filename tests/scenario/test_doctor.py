@@ -422,6 +422,19 @@ def test_programs_in_another_network_namespace_are_left_alone(machine):
     assert not done.stdout and "no program of Meridian runs in this network namespace" in done.stderr
 
 
+def test_problems_of_an_edge_that_runs_without_a_file():
+    port, admin = free_ports(2)
+    with refusing() as nobody, own_machine(binary("meridian-edge"), "--listen", f"127.0.0.1:{port}", "--origin", f"http://{nobody}",
+                                           "--admin", f"127.0.0.1:{admin}") as there:
+        def is_named():
+            with Client(("127.0.0.1", port)) as client:
+                client.ask("/")
+            return found(examine(prefix=there)[1])
+
+        until(is_named)
+        expect(examine(prefix=there), "problems", "wrong", "An origin does not answer", nobody)
+
+
 def test_a_login_that_cannot_be_read(machine):
     """What is found on the machine is told all the same."""
     login = machine.folder / "login.json"

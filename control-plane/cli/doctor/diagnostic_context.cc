@@ -41,6 +41,11 @@ std::optional<RunningProgram> find_program_using(const std::string& file,
   return youngest == programs.rend() ? std::nullopt : std::optional(*youngest);
 }
 
+http::ServerEndpoint admin_endpoint(const SocketAddress& address) {
+  const bool is_v6 = address.family() == AF_INET6;
+  return {address.is_unspecified() ? (is_v6 ? "::1" : "127.0.0.1") : address.ip(), address.port(), nullptr};
+}
+
 // Builds the probe for the running edge's /readyz, or returns why the edge cannot be probed.
 Result<ServerProbeRequest> make_status_probe(const DiagnosticContext& subject) {
   const auto nowhere = [](std::string why) {
@@ -50,10 +55,7 @@ Result<ServerProbeRequest> make_status_probe(const DiagnosticContext& subject) {
   const config::AdminConfig& admin = subject.edge->admin;
   if (!admin.address.is_valid() || admin.address.port() == 0)
     return nowhere("the file has no `admin.address`");
-  const bool is_v6 = admin.address.family() == AF_INET6;
-  http::ServerEndpoint server{
-      admin.address.is_unspecified() ? (is_v6 ? "::1" : "127.0.0.1") : admin.address.ip(),
-      admin.address.port(), nullptr};
+  http::ServerEndpoint server = admin_endpoint(admin.address);
   if (admin.has_tls) {
     // The admin listener presents a certificate issued by the cluster CA.
     TlsClientOptions options;
@@ -81,6 +83,21 @@ void store_status(const ProbeResponse& answer, DiagnosticContext& subject) {
 }
 
 }  // namespace
+
+Result<DiagnosticContext> load_context_without_file(const RunningProgram& program) {
+  DiagnosticContext subject;
+  subject.running_program = program;
+  if (program.name != "meridian-edge") return subject;
+  const Result<SocketAddress> admin = SocketAddress::parse(program.admin_address);
+  if (!admin || admin->port() == 0) {
+    subject.status_error = "the command line has no --admin address";
+    return subject;
+  }
+  const auto answers = probe_servers({{admin_endpoint(*admin), "/readyz"}}, {});
+  if (!answers) return Failure(answers.error());
+  store_status(answers->front(), subject);
+  return subject;
+}
 
 Result<DiagnosticContext> load_diagnostic_context(const std::string& file,
                                                   const std::vector<RunningProgram>& programs) {

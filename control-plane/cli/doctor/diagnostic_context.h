@@ -50,6 +50,9 @@ struct DiagnosticContext {
 [[nodiscard]] Result<DiagnosticContext> load_diagnostic_context(const std::string& file,
                                                                 const std::vector<RunningProgram>& programs);
 
+// Returns the facts about a process whose configuration file is unknown. An edge is asked for its status.
+[[nodiscard]] Result<DiagnosticContext> load_context_without_file(const RunningProgram& program);
+
 // Returns the PEM CA certificates of the cluster that an edge has joined, or "" if it has not joined or the
 // file is unreadable.
 std::string read_cluster_ca_pem(const config::EdgeConfig& config);

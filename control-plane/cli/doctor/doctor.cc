@@ -22,15 +22,18 @@ Result<void> examine(const std::string& file, const std::vector<RunningProgram>&
   return {};
 }
 
-// Runs only the machine checks for a program whose configuration file is unknown.
-void examine_without_config(const RunningProgram& program, DoctorReport& to) {
+// Runs the checks that need no configuration file.
+Result<void> examine_without_config(const RunningProgram& program, DoctorReport& to) {
   const std::string name = program.name + " (process " + program.process + ")";
-  DiagnosticContext subject;
-  subject.running_program = program;
-  run_checks(subject, name, to.findings);
+  const Result<DiagnosticContext> subject = load_context_without_file(program);
+  if (!subject) return Failure(subject.error());
+  run_checks(*subject, name, to.findings);
   to.findings.set_current_check("configuration", name);
   if (!program.why_no_file.empty()) to.findings.add_inconclusive(program.why_no_file);
+  if (!subject->status_error.empty())
+    to.findings.add_inconclusive("cannot ask the edge for its problems: " + subject->status_error);
   to.examined.push_back(name);
+  return {};
 }
 
 }  // namespace
@@ -44,11 +47,9 @@ Result<void> diagnose_local_machine(DoctorReport& to) {
   std::erase_if(programs, [](const RunningProgram& program) { return program.has_other_network; });
   for (const RunningProgram& program : programs) {
     if (std::find(to.examined.begin(), to.examined.end(), program.file) != to.examined.end()) continue;
-    if (program.file.empty()) {
-      examine_without_config(program, to);
-    } else if (auto examined = examine(program.file, programs, to); !examined) {
-      return examined;
-    }
+    auto examined =
+        program.file.empty() ? examine_without_config(program, to) : examine(program.file, programs, to);
+    if (!examined) return examined;
   }
   return {};
 }

@@ -31,6 +31,10 @@ bool has_same_cause(const DiagnosticFinding& own, const ListedProblem& problem) 
     return own.check == "clock" || (own.check == "clocks" && mentions_name(own.what, problem.subject));
   if (problem.is(kNoCommands)) return own.check == "nodes" && own.level == Severity::kError;
   if (problem.is(kMemcachedDead)) return own.check == "memcached" && mentions_name(own.what, problem.subject);
+  if (problem.is(kSsdUnusable))
+    return own.check == "ssd" || (is_status && own.what.starts_with("the tier ssd is "));
+  if (problem.is(kConfigRefused))
+    return own.check == "configuration" && mentions_name(own.what, problem.subject);
   if (problem.is(kGeoFileOld))
     return own.check == "geo" && mentions_name(own.what, problem.subject) &&
            mentions_name(own.what, "days old");
@@ -38,12 +42,13 @@ bool has_same_cause(const DiagnosticFinding& own, const ListedProblem& problem) 
     return (own.check == "certificate-names" && mentions_name(own.what, problem.subject)) ||
            (is_status && mentions_name(own.what, "expired") && mentions_name(problem.cause, "expired"));
   }
-  if (problem.is(kOriginNotResolved) && is_status) {
+  if ((problem.is(kOriginNotResolved) || problem.is(kOriginDegraded)) && is_status) {
     const std::string_view authority = http::split_url(problem.subject).authority;
     if (mentions_name(own.what, authority.substr(0, authority.rfind(':')))) return true;
   }
   const bool is_origin = problem.is(kOriginNotResolved) || problem.is(kOriginUnreachable) ||
-                         problem.is(kOriginCertificateInvalid) || problem.is(kAppErrors);
+                         problem.is(kOriginCertificateInvalid) || problem.is(kOriginDegraded) ||
+                         problem.is(kAppErrors);
   return is_origin && (own.check == "origins" || is_status) && mentions_name(own.what, problem.subject);
 }
 

@@ -61,7 +61,8 @@ std::string_view check_name_of(const ListedProblem& problem) {
   if (problem.is(kNoCommands)) return "nodes";
   if (problem.is(kMemcachedDead)) return "memcached";
   if (problem.is(kGeoFileOld)) return "geo";
-  return problem.is(kRolloutHalted) ? "configuration" : "";
+  if (problem.is(kSsdUnusable)) return "edge-status";
+  return problem.is(kRolloutHalted) || problem.is(kConfigRefused) ? "configuration" : "";
 }
 
 }  // namespace

@@ -66,9 +66,12 @@ ListedProblem read_listed_problem(const wire::Json& json) {
        {wire::ProblemSeverity::kNotice, wire::ProblemSeverity::kWarning, wire::ProblemSeverity::kCritical}) {
     if (json_member_text(json, "severity") == name_of(each)) problem.severity = each;
   }
-  problem.cause = json_member_text(json, "cause");
-  if (const std::string detail = json_member_text(json, "detail"); !detail.empty())
-    problem.cause.append(problem.cause.ends_with('.') ? " " : ". ").append(detail);
+  for (const std::string& sentence : {json_member_text(json, "cause"), json_member_text(json, "detail")}) {
+    if (sentence.empty()) continue;
+    problem.cause.append(problem.cause.empty() ? "" : " ")
+        .append(sentence)
+        .append(sentence.ends_with('.') ? "" : ".");
+  }
   problem.since_ms = static_cast<std::int64_t>(number_of_member(json, "since_ms"));
   problem.began_earlier = json.find("before") != nullptr && json.find("before")->as_bool();
   return problem;

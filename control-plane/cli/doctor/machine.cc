@@ -61,21 +61,40 @@ std::vector<std::string> read_command_line(std::string_view process) {
   return arguments;
 }
 
-std::string config_in(const std::vector<std::string>& arguments) {
-  constexpr std::string_view kOption = "--config";
+std::string flag_value_in(const std::vector<std::string>& arguments, std::string_view flag) {
   for (std::size_t i = 1; i < arguments.size(); ++i) {
     const std::string_view argument = arguments[i];
-    if (argument == kOption && i + 1 < arguments.size()) return arguments[i + 1];
-    if (argument.starts_with(kOption) && argument.size() > kOption.size() && argument[kOption.size()] == '=')
-      return std::string(argument.substr(kOption.size() + 1));
+    if (argument == flag && i + 1 < arguments.size()) return arguments[i + 1];
+    if (argument.starts_with(flag) && argument.size() > flag.size() && argument[flag.size()] == '=')
+      return std::string(argument.substr(flag.size() + 1));
   }
   return {};
+}
+
+// Returns true if the process was started with a join token, which supplies keys that its file may lack.
+bool is_started_to_join(std::string_view process, const std::vector<std::string>& arguments) {
+  if (!flag_value_in(arguments, "--join").empty() || !flag_value_in(arguments, "--join-file").empty())
+    return true;
+  std::ifstream file(proc_folder(process) + "environ", std::ios::binary);
+  for (std::string variable; std::getline(file, variable, '\0');) {
+    if (variable.starts_with("MERIDIAN_JOIN=")) return true;
+  }
+  return false;
 }
 
 // Finds the process's --config file. Verifies it through /proc/PID/root, because in a container the same path
 // is a different file.
 void find_config(RunningProgram& program) {
-  std::string path = config_in(read_command_line(program.process));
+  const std::vector<std::string> arguments = read_command_line(program.process);
+  std::string path = flag_value_in(arguments, "--config");
+  program.admin_address = flag_value_in(arguments, "--admin");
+  if (is_started_to_join(program.process, arguments)) {
+    const bool has_default_listeners = path.empty() && flag_value_in(arguments, "--listen").empty() &&
+                                       flag_value_in(arguments, "--listen-tls").empty();
+    if (has_default_listeners && program.admin_address.empty()) program.admin_address = "127.0.0.1:9180";
+    if (!path.empty()) program.why_no_file = path + " is not checked, because a join token completes it";
+    return;
+  }
   if (path.empty()) return;
   const std::string folder = proc_folder(program.process);
   std::error_code failed;

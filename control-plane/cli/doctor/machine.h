@@ -28,6 +28,7 @@ struct RunningProgram {
   std::string name = {};     // executable name, such as "meridian-edge"
   std::string file = {};  // configuration file; "" if there is none or it is inaccessible (see `why_no_file`)
   std::string why_no_file = {};
+  std::string admin_address = {};  // the admin listener that the command line implies; "" if it names none
   // `mappings` and `is_replaced` are nullopt if they cannot be read. Reading them for another user's process
   // requires root.
   std::optional<std::uint64_t> mappings = {};  // number of memory mappings

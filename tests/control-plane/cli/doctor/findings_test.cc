@@ -35,8 +35,8 @@ TEST(Findings, SummaryClaimsNothingWithoutEvidence) {
 
 TEST(Findings, CauseSeenByDoctorEdgeAndFleetIsListedOnce) {
   const auto list = wire::Json::parse(
-      R"({"problems":[{"kind":"origin-unreachable","site":"shop","subject":"http://app:80","cause":"Refused.",)"
-      R"("since_ms":86400000}]})");
+      R"({"problems":[{"kind":"origin-unreachable","site":"shop","subject":"http://app:80",)"
+      R"("cause":"Refused.","since_ms":86400000}]})");
   ASSERT_TRUE(list);
   DiagnosticFindings findings;
   findings.set_current_check("origins", "edge.yaml");
