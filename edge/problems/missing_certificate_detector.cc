@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "config/site_overrides.h"
 #include "edge/problems/host_pattern_text.h"
 #include "lib/base/calendar_date.h"
 #include "lib/net/address.h"
@@ -115,8 +116,10 @@ std::optional<DetectedProblem> MissingCertificateDetector::check_host(const Site
     return std::nullopt;
   // Bots and browsers try HTTPS also for a site that is meant for plain HTTP.
   if (!site.outside_check.needs_certificate && !site.https.only) return std::nullopt;
-  if (!is_requested && !(is_exact && (site.https.only || has_only_tls_listeners(config))))
-    return std::nullopt;
+  // A site that is bound to some regions needs no certificate in the others.
+  const bool expects_https =
+      is_exact && config::allows_all_regions(site) && (site.https.only || has_only_tls_listeners(config));
+  if (!is_requested && !expects_https) return std::nullopt;
   problem.cause = "no certificate of the edge covers " + host;
   return problem;
 }
