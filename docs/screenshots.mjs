@@ -6,7 +6,7 @@ import path from 'node:path';
 
 const [modules, executablePath, picture, url, tokenFile] = process.argv.slice(2);
 const { chromium } = createRequire(path.resolve(modules, 'package.json'))('playwright-core');
-const width = 1200;
+const width = tokenFile ? 1280 : 1200;
 const browser = await chromium.launch({
   executablePath,
   // Text without coloured edges compresses better.
@@ -21,7 +21,11 @@ try {
     await page.getByLabel('Token').fill(readFileSync(tokenFile, 'utf8').trim());
     await page.locator('form button[type=submit]').click();
     await page.getByText(/live, \d/).waitFor();
-    await page.waitForTimeout(5000); // for the charts
+    await page.getByRole('slider').first().waitFor();
+    await page.waitForTimeout(2000); // for the map
+    const charts = await page.locator('.charts').boundingBox();
+    const footer = await page.locator('footer').boundingBox();
+    await page.setViewportSize({ width, height: Math.ceil(charts.y + charts.height + footer.height) + 16 });
   } else {
     const chart = await page.locator('section', { hasText: 'Serving region over time' }).boundingBox();
     await page.setViewportSize({ width, height: Math.ceil(chart.y + chart.height) + 12 });

@@ -19,6 +19,13 @@ async function barriers(page, axe, options) {
   return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`);
 }
 
+// The title changes after the page is painted. waitForFunction() polls with eval(), which the content security policy refuses.
+async function titleMatches(page, pattern) {
+  for (const deadline = Date.now() + patienceMs; !pattern.test(await page.title()); await page.waitForTimeout(20)) {
+    assert.ok(Date.now() < deadline, `the title does not match ${pattern}`);
+  }
+}
+
 // `tool`: the command line tool with the fleet's login. `modules`: the folder with the packages of npm. `edgeUrl`: an edge of the fleet.
 export async function consoleCases(cases, browser, tool, modules, edgeUrl) {
   const axe = readFileSync(`${modules}/node_modules/axe-core/axe.min.js`, 'utf8');
@@ -187,10 +194,7 @@ export async function consoleCases(cases, browser, tool, modules, edgeUrl) {
     const asked = "fetch('/v1/purges', { method: 'POST', headers: { 'Meridian-Console': '1' }, body: '{\"all\":true}' }).then((answer) => answer.status)";
     assert.equal(await viewer.page.evaluate(asked), 403);
     await viewer.page.getByRole('button', { name: 'Sign out' }).click();
-    // waitForFunction() polls with eval(), which the console's content security policy refuses.
-    for (const deadline = Date.now() + patienceMs; (await viewer.page.title()) !== 'Sign in · Meridian'; await viewer.page.waitForTimeout(20)) {
-      assert.ok(Date.now() < deadline, 'the sign-in page does not appear');
-    }
+    await titleMatches(viewer.page, /^Sign in · Meridian$/);
     await viewer.end();
   });
 
@@ -265,7 +269,7 @@ export async function consoleCases(cases, browser, tool, modules, edgeUrl) {
     await page.context().setOffline(true);
     await sees(/does not answer/);
     await page.getByText('All is well').waitFor({ state: 'hidden' });
-    assert.match(await page.title(), /^■/);
+    await titleMatches(page, /^■/);
     await page.context().setOffline(false);
     await page.getByText(/does not answer/).first().waitFor({ state: 'hidden' });
   });
@@ -288,7 +292,7 @@ export async function consoleOfLoss(cases, browser, tool, region) {
     assert.equal(await headline.locator('time').getAttribute('datetime'), since);
     await visit.page.getByText('Runbook', { exact: true }).first().click();
     await visit.page.getByText('meridian why REGION').first().waitFor({ timeout: patienceMs });
-    assert.match(await visit.page.title(), /^■ Now/);
+    await titleMatches(visit.page, /^■ Now/);
   });
   await visit.end();
 }

@@ -35,7 +35,8 @@ class LocalPod:
                 file = place / version / path
                 file.parent.mkdir(parents=True, exist_ok=True)
                 file.write_bytes(content)
-                file.chmod(volume.get("projected", {}).get("defaultMode", 0o644))
+                # In a pod, root owns these files and the program reads them as a member of their group. Here the program owns them.
+                file.chmod(volume.get("projected", {}).get("defaultMode", 0o644) & ~0o070)
             if files:
                 (place / "..next").symlink_to(version)
                 (place / "..next").replace(place / "..data")

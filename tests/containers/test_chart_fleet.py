@@ -38,7 +38,7 @@ class Release:
         api, query, admin = free_ports(3)
         self.values = {
             "fleet": {"config": {
-                "regions": [{"name": "eu", "addresses": ["127.0.0.1"]}],
+                "regions": [{"name": "eu", "country": "DE", "addresses": ["127.0.0.1"]}],
                 "steering": {"zone": "cdn.example.test", "name_servers": [{"name": "ns1.cdn.example.test", "addresses": ["127.0.0.1"]}]},
                 "outside_checks": {"dns_port": query},
                 "sites": [{"name": "shop", "hosts": [HOST], "origins": [{"url": origin_url}]}]}},
