@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 #include "config/check_parts.h"
@@ -70,6 +71,7 @@ class ZoneLayoutBuilder {
       problems_.add_error(path,
                           "zone " + quote_for_error_message(text) + " is already used by " + first->second);
     definitions_for(*zone).record = path;
+    zone_texts_.push_back(zone->to_string());
     return is_new;
   }
 
@@ -238,13 +240,20 @@ class ZoneLayoutBuilder {
       glue_.emplace(server->wire_format());
   }
 
+  // A cheap test that excludes most hosts, of which there may be tens of thousands.
+  bool may_be_in_a_zone(std::string_view host) const {
+    return host.ends_with('.') || std::any_of(zone_texts_.begin(), zone_texts_.end(),
+                                              [&](const std::string& zone) { return host.ends_with(zone); });
+  }
+
   void add_hosts(std::size_t index) {
     const SiteConfig& site = config_.sites[index];
     for (std::size_t i = 0; i < site.hosts.size(); ++i) {
       const HostPattern& host = site.hosts[i];
       if (host.kind == HostPattern::Kind::kAny) continue;
+      if (!records_.empty()) hosts_.insert(host.name);
+      if (site.region_redirect.host.empty() && !may_be_in_a_zone(host.name)) continue;
       const std::string path = config_path_with_index(config_path_with_index("sites", index) + ".hosts", i);
-      hosts_.insert(host.name);
       add_host(host.kind == HostPattern::Kind::kWildcard ? "*." + host.name : host.name, index, "", path);
       const std::string tail = region_host_suffix(site, host);
       if (tail.empty()) continue;
@@ -355,8 +364,9 @@ class ZoneLayoutBuilder {
   ByDnsName<std::string> zones_;        // configuration path of each zone
   ByDnsName<std::string> delegations_;  // configuration path of each delegation's first NS record
   ByDnsName<NameDefinitions> uses_;
-  std::set<std::string, std::less<>> glue_;  // the targets of NS records, in wire format
-  std::set<std::string> hosts_;              // host names of all sites
+  std::set<std::string, std::less<>> glue_;     // the targets of NS records, in wire format
+  std::unordered_set<std::string_view> hosts_;  // host names of all sites; only records need them
+  std::vector<std::string> zone_texts_;
   std::vector<OwnedRecord> records_;
   DnsZoneLayout layout_;
 };

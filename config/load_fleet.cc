@@ -219,22 +219,30 @@ bool is_replaced(const FleetMember& leaving, const std::vector<FleetMember>& mem
 
 }  // namespace
 
-Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name, Warnings& warnings) {
+Result<std::shared_ptr<const FleetConfig>> parse_shared_fleet_config(std::string_view text,
+                                                                     const std::string& name,
+                                                                     Warnings& warnings) {
   static RecentFleetConfigs recent;
-  if (const auto known = recent.find(text)) {
-    warnings = known->warnings_named(name);
-    return known->config;
+  std::shared_ptr<const RecentFleetConfigs::Entry> entry = recent.find(text);
+  if (entry == nullptr) {
+    Diagnostics problems(name);
+    auto parsed = std::make_shared<RecentFleetConfigs::Entry>();
+    read_fleet(text, problems, parsed->config);
+    if (!problems.empty()) return to_config_failure(problems);
+    parsed->text = text;
+    parsed->name = name;
+    parsed->warnings = collect_rule_warnings(parsed->config.sites, problems);
+    entry = std::move(parsed);
+    if (entry->config.sites.size() >= process_site_parse_cache().min_sites()) recent.add(entry);
   }
-  Diagnostics problems(name);
-  FleetConfig config;
-  read_fleet(text, problems, config);
-  if (!problems.empty()) return to_config_failure(problems);
-  warnings = collect_rule_warnings(config.sites, problems);
-  if (config.sites.size() >= process_site_parse_cache().min_sites()) {
-    recent.add(std::make_shared<const RecentFleetConfigs::Entry>(
-        RecentFleetConfigs::Entry{std::string(text), name, config, warnings}));
-  }
-  return config;
+  warnings = entry->warnings_named(name);
+  return std::shared_ptr<const FleetConfig>(entry, &entry->config);
+}
+
+Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name, Warnings& warnings) {
+  const auto shared = parse_shared_fleet_config(text, name, warnings);
+  if (!shared) return Failure(shared.error());
+  return **shared;
 }
 
 Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name) {

@@ -43,6 +43,10 @@ class SitesByHostPattern {
 std::vector<std::string> lost_host_warnings(const FleetConfig& before, const FleetConfig& after,
                                             std::vector<std::string> requested_hosts) {
   constexpr std::size_t kMaxNamed = 20;
+  const auto has_same_hosts = [](const SiteConfig& a, const SiteConfig& b) { return a.hosts == b.hosts; };
+  if (std::equal(before.sites.begin(), before.sites.end(), after.sites.begin(), after.sites.end(),
+                 has_same_hosts))
+    return {};
   const SitesByHostPattern old_sites(before);
   const SitesByHostPattern new_sites(after);
   const auto is_kept = [&](const std::string& host) {

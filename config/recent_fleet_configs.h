@@ -36,4 +36,9 @@ class RecentFleetConfigs {
   std::array<std::shared_ptr<const Entry>, 2> entries_ GUARDED_BY(mutex_);  // most recently used first
 };
 
+// Like parse_fleet_config(), but returns a recent result without copying it.
+[[nodiscard]] Result<std::shared_ptr<const FleetConfig>> parse_shared_fleet_config(std::string_view text,
+                                                                                   const std::string& name,
+                                                                                   Warnings& warnings);
+
 }  // namespace meridian::config

@@ -4,6 +4,7 @@
 
 #include "config/acme_settings.h"
 #include "config/fleet_config.h"
+#include "config/recent_fleet_configs.h"
 #include "config/warnings.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "lib/base/logger.h"
@@ -28,8 +29,9 @@ void add_settings_for_problems(const config::FleetConfig& fleet, FleetSettings& 
 
 Result<FleetSettings> parse_fleet_settings(const std::string& document) {
   config::Warnings warnings;
-  const Result<config::FleetConfig> fleet = config::parse_fleet_config(document, "document", warnings);
-  if (!fleet) return Failure(fleet.error());
+  const auto parsed = config::parse_shared_fleet_config(document, "document", warnings);
+  if (!parsed) return Failure(parsed.error());
+  const std::shared_ptr<const config::FleetConfig>& fleet = *parsed;
   for (const std::string& warning : warnings) process_logger().warning(warning);
   FleetSettings settings;
   settings.health = extract_health_probe_settings(*fleet);

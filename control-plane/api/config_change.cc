@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
+#include <memory>
 
 #include "config/fleet_diff.h"
 #include "config/lost_hosts.h"
 #include "config/origin_addresses.h"
+#include "config/recent_fleet_configs.h"
 #include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
@@ -61,13 +63,20 @@ void write_change(const config::FleetConfigChange& change, std::size_t& budget, 
   to.end_object();
 }
 
+std::shared_ptr<const config::FleetConfig> share_stored_fleet_config(const ConfigVersion* version) {
+  if (version != nullptr && version->text != nullptr) {
+    config::Warnings unread;
+    auto read = config::parse_shared_fleet_config(*version->text,
+                                                  "version " + std::to_string(version->number), unread);
+    if (read) return *std::move(read);
+  }
+  return std::make_shared<const config::FleetConfig>();
+}
+
 }  // namespace
 
 config::FleetConfig parse_stored_fleet_config(const ConfigVersion* version) {
-  if (version == nullptr || version->text == nullptr) return {};
-  Result<config::FleetConfig> read =
-      config::parse_fleet_config(*version->text, "version " + std::to_string(version->number));
-  return read ? *std::move(read) : config::FleetConfig();
+  return *share_stored_fleet_config(version);
 }
 
 Failure unknown_name_error(const std::string& sentence, const std::set<std::string>& known) {
@@ -204,7 +213,8 @@ std::string rollout_plan_json(const ConfigHistory& history, const ValidatedConfi
                               std::span<const RolloutEdgeStatus> edges,
                               const std::vector<std::string>& requested_hosts) {
   const ConfigVersion* const newest = history.newest();
-  const config::FleetConfig before = parse_stored_fleet_config(newest);
+  const std::shared_ptr<const config::FleetConfig> stored = share_stored_fleet_config(newest);
+  const config::FleetConfig& before = *stored;
   const auto changes = config::diff_fleet_configs(before, wanted.document);
   std::string text;
   wire::JsonWriter writer(text);

@@ -23,6 +23,8 @@ std::string subject_of_failed_check(wire::ProblemKind kind, const config::Checke
 void CheckSchedule::assign(std::shared_ptr<const config::OutsideCheckPlan> plan,
                            const CheckAssignment& assignment, std::int64_t now_ms) {
   const std::shared_ptr<const config::OutsideCheckPlan> old_plan = std::exchange(plan_, std::move(plan));
+  without_address_ = assignment.without_address;
+  if (old_plan != nullptr && plan_ != nullptr && update_in_place(*old_plan, assignment, now_ms)) return;
   std::unordered_map<std::string_view, const config::CheckedHost*> old_hosts;
   if (old_plan != nullptr) {
     for (const config::CheckedHost& host : old_plan->hosts) old_hosts.emplace(host.host, &host);
@@ -30,7 +32,7 @@ void CheckSchedule::assign(std::shared_ptr<const config::OutsideCheckPlan> plan,
   std::map<Key, Pair> old_pairs = std::exchange(pairs_, {});
   std::map<TargetKey, Target> old_targets = std::exchange(targets_, {});
   for (auto& queue : queues_) queue.clear();
-  without_address_ = assignment.without_address;
+  shares_ = assignment.shares;
   for (const CheckAssignment::Share& share : assignment.shares) {
     const TargetKey target_key{share.target.region, share.target.is_own_listener};
     Target& target = targets_[target_key] = std::move(old_targets[target_key]);
@@ -55,6 +57,36 @@ void CheckSchedule::assign(std::shared_ptr<const config::OutsideCheckPlan> plan,
         enqueue(key, pair, pair.queue, std::min(pair.due_ms, now_ms + plan_->settings.interval_ms));
     }
   }
+}
+
+bool CheckSchedule::update_in_place(const config::OutsideCheckPlan& old_plan,
+                                    const CheckAssignment& assignment, std::int64_t now_ms) {
+  const auto is_same_host = [](const config::CheckedHost& a, const config::CheckedHost& b) {
+    return a.host == b.host;
+  };
+  const auto is_same_share = [](const CheckAssignment::Share& a, const CheckAssignment::Share& b) {
+    return a.target.region == b.target.region && a.target.is_own_listener == b.target.is_own_listener &&
+           a.target.urls == b.target.urls && a.target.own_url_count == b.target.own_url_count &&
+           a.hosts == b.hosts;
+  };
+  if (old_plan.settings != plan_->settings ||
+      !std::equal(old_plan.hosts.begin(), old_plan.hosts.end(), plan_->hosts.begin(), plan_->hosts.end(),
+                  is_same_host) ||
+      !std::equal(shares_.begin(), shares_.end(), assignment.shares.begin(), assignment.shares.end(),
+                  is_same_share))
+    return false;
+  for (const CheckAssignment::Share& share : shares_) {
+    for (const std::size_t index : share.hosts) {
+      const config::CheckedHost& host = plan_->hosts[index];
+      if (host == old_plan.hosts[index]) continue;
+      const Key key{{share.target.region, share.target.is_own_listener}, host.host};
+      Pair& pair = pairs_.at(key);
+      if (pair.is_running) continue;
+      queues_[pair.queue].erase({pair.due_ms, key});
+      enqueue(key, pair, kUrgent, now_ms);
+    }
+  }
+  return true;
 }
 
 void CheckSchedule::enqueue(const Key& key, Pair& pair, Queue queue, std::int64_t due_ms) {

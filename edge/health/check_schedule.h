@@ -68,12 +68,17 @@ class CheckSchedule {
     std::string cause;
   };
   std::int64_t confirmation_delay_ms() const { return plan_->settings.interval_ms / 3; }
+  // The cheap form of assign() for a change that adds, removes and moves no check. Returns false, and changes
+  // nothing, for any other change.
+  bool update_in_place(const config::OutsideCheckPlan& old_plan, const CheckAssignment& assignment,
+                       std::int64_t now_ms);
   void enqueue(const Key& key, Pair& pair, Queue queue, std::int64_t due_ms);
   std::optional<Key> pop_due(std::int64_t now_ms);
   static std::vector<std::string> urls_to_try(Pair& pair, const Target& target);
   void record_unreachable(Target& target, const CheckOutcome& outcome, std::int64_t now_ms) const;
 
   std::shared_ptr<const config::OutsideCheckPlan> plan_;
+  std::vector<CheckAssignment::Share> shares_;
   std::map<Key, Pair> pairs_;
   std::map<TargetKey, Target> targets_;
   std::array<std::set<std::pair<std::int64_t, Key>>, kQueueCount> queues_;  // ordered by due time
