@@ -72,7 +72,9 @@ Result<std::optional<std::string>> read_private_file(const std::string& path, st
   if (file.number < 0 && errno == ENOENT) return std::nullopt;
   struct stat info {};
   if (file.number < 0 || ::fstat(file.number, &info) != 0) return io_failure(path, "cannot be read", errno);
-  if ((info.st_mode & 077U) != 0)
+  // A file owned by root may be group-readable, because Kubernetes mounts secrets that way.
+  const bool is_mounted_secret = info.st_uid == 0 && ::geteuid() != 0;
+  if ((info.st_mode & (is_mounted_secret ? 037U : 077U)) != 0)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path + ": other users can read this file; run chmod 600 on it");
   Result<std::string> text = read_bounded_fd(file.number, path, max_bytes);

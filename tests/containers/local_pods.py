@@ -58,7 +58,7 @@ class LocalPod:
         return re.sub(r"https://[\w.-]+\.svc:", "https://localhost:", re.sub(r"(?<=: ):(?=\d)", "127.0.0.1:", text))
 
     def _start(self, container: dict, command: list[str]) -> Process:
-        fields = {"metadata.name": self.name, "status.podIP": "127.0.0.1", "metadata.labels['batch.kubernetes.io/controller-uid']": f"uid-{self.name}"}
+        fields = {"metadata.name": self.name, "status.podIP": "127.0.0.1"}
         env = {"MERIDIAN_LOGIN": "/var/lib/meridian/login.json"}  # as in the image
         env |= {each["name"]: each.get("value") or fields[each["valueFrom"]["fieldRef"]["fieldPath"]] for each in container.get("env", [])}
         program, *arguments = (self._localized(re.sub(r"\$\((\w+)\)", lambda found: env[found[1]], word)) for word in command)

@@ -11,7 +11,6 @@
 {{ include "meridian.container" . }}
 env:
   - { name: MERIDIAN_LOGIN, value: /var/lib/meridian/login.json }
-  - { name: JOB_UID, valueFrom: { fieldRef: { fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']" } } }
 resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 1Gi } }
 volumeMounts:
   - { name: fleet, mountPath: /etc/meridian, readOnly: true }
@@ -24,7 +23,10 @@ volumeMounts:
 # About 20 minutes of retries, for a control plane that is still starting.
 backoffLimit: 8
 podFailurePolicy:
-  rules: [ { action: FailJob, onExitCodes: { containerName: check, operator: In, values: [1, 2] } } ]
+  rules:
+    - { action: FailJob, onExitCodes: { containerName: check, operator: In, values: [1, 2] } }
+    # A retry would roll out a version again that was just rolled back. Status 3, an unknown outcome, is retried.
+    - { action: FailJob, onExitCodes: { containerName: apply, operator: In, values: [1, 2, 4] } }
 template:
   metadata:
     labels:
@@ -53,8 +55,6 @@ template:
           - --yes
           - --wait
           - --timeout={{ .Values.fleet.timeout }}
-          # All pods of a Job share this idempotency key, so a retry cannot repeat a version that was rolled back.
-          - --key=$(JOB_UID)
           - --message=Helm release {{ .Release.Namespace }}/{{ .Release.Name }}
         {{- include "meridian.fleetContainer" . | nindent 8 }}
     volumes:
