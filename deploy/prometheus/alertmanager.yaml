@@ -32,5 +32,9 @@ inhibit_rules:
   - source_matchers: [alertname="MeridianRegionIll"]
     target_matchers: ['alertname=~"Meridian(EdgeFaults|HitsSlow)"']
     equal: [region]
+  # To an edge whose clock is ahead, every response has expired.
+  - source_matchers: [alertname="MeridianClockWrong"]
+    target_matchers: [alertname="MeridianSiteUncacheable"]
+    equal: [region]
   - source_matchers: [alertname="MeridianNoCommands"]
     target_matchers: ['alertname=~"Meridian(NoLeader|DnsAlone|StatusUnknown)"']

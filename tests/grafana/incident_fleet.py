@@ -149,8 +149,12 @@ class Fleet:
         return ran.stdout
 
     def certify_origin(self, days):
+        """The certificate has a lifetime of 90 days, of which `days` are left."""
+        files = self.ca.issue("origin", addresses="DNS:api.origin.test")
+        subprocess.run(["faketime", "-f", f"{days - 90:+}d", "openssl", "x509", "-req", "-in", "origin.csr", "-CA", "ca.pem", "-CAkey", "ca.key",
+                        "-days", "90", "-extfile", "origin.ext", "-out", "origin.pem"], cwd=self.ca.folder, check=True, capture_output=True)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(*self.ca.issue("origin", addresses="DNS:api.origin.test", days=days))
+        context.load_cert_chain(*files)
         self.apps["api"].tls = context
 
     def certify_edges(self, sites):

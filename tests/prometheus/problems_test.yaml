@@ -72,7 +72,7 @@ tests:
         exp_alerts:
           - exp_labels: { edge: fra-1, region: eu, kind: new, severity: ticket, subject: /dev/sda, cause: It is hot. }
             exp_annotations:
-              summary: Problem new, region eu, edge fra-1. It is hot.
+              summary: "Problem new, region eu, edge fra-1: It is hot."
               description: "/dev/sda: Run `meridian status`."
               runbook: docs/runbooks/edges.md#meridianproblem
               runbook_url: https://docs.test/runbooks/edges.md#meridianproblem

@@ -36,7 +36,7 @@ export function colorOf(name: string): string {
 
 // Edges and regions have names that no table knows. Grafana's palettes would make some of them red or green, and its shades of one color are hard to
 // tell apart. So the first and the last character of a name choose a neutral color, which is the same on every panel.
-const neutral = ["blue", "purple", teal, pink, sand, "super-light-blue", "#6a6af0"];
+const neutral = ["blue", "purple", "#6a6af0", pink, teal, "super-light-blue", "#5f7f9f"];
 const characters = (remainder: number) => [..."abcdefghijklmnopqrstuvwxyz0123456789"].filter((_, i) => i % neutral.length === remainder).join("");
 
 /** Pairs of a regular expression for names and their color. */

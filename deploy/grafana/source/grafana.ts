@@ -98,7 +98,7 @@ function figure(panel: Panel): Visualization {
       colorMode: common.BigValueColorMode.Value,
       graphMode: common.BigValueGraphMode.Area,
       textMode: common.BigValueTextMode.Value,
-      justifyMode: common.BigValueJustifyMode.Center,
+      justifyMode: common.BigValueJustifyMode.Auto,
       wideLayout: false,
       text: { valueSize: 34 },
     } satisfies Partial<stat.Options>,

@@ -85,7 +85,10 @@ export const sites: Board = {
               `sum by (target) (max by (target, instance) (${site.of("meridian_edge_origin_breaker", 'state="open"')} or ${site.of("meridian_edge_origin_ejected")}))`,
               { steps: [{ color: "text" }, { from: 1, color: "red" }] }),
             query("Health check", `ceil(${site.min("meridian_edge_origin_health", "target", 'state="down"')})`, { states: ["up", "down"] }),
-            query("Certificate expires in", `${site.min("meridian_edge_origin_certificate_expiry_timestamp_seconds", "target")} - time()`,
+            query("Certificate expires in",
+              // The metric keeps the date of the last valid certificate.
+              `${site.min("meridian_edge_origin_certificate_expiry_timestamp_seconds", "target")} - time() unless on (target) ` +
+              `label_replace(${site.of(edgeProblem, 'kind="origin-certificate-invalid"')}, "target", "$1", "subject", "(.*)")`,
               { unit: "s", steps: expirySteps }),
           ] }),
         events(6, "Failed requests to origins", {
@@ -97,11 +100,11 @@ export const sites: Board = {
             query("{{target}}", failedShare),
           ] }),
         lines(10, "Mean time by phase", {
-          help: "`wait`: for a free connection. `connect` and `tls`: the network. `first-byte`: the app. The graph has a gap while most requests fail, " +
+          help: "`wait`: for a free connection. `connect` and `tls`: the network. `first-byte`: the app. The graph has a gap while over 5 % of the requests fail, " +
             "because a failed handshake would look like a slow connection.",
           empty: "No request to its origins has succeeded", unit: "s", softMax: 0.1, names: ["wait", "connect", "tls", "first-byte"],
           queries: [query("{{phase}}", `${site.rate("meridian_edge_origin_phase_seconds_sum", "phase")} / ` +
-            `(${site.rate("meridian_edge_origin_phase_seconds_count", "phase")} > 0) unless on () ${site.rate(originFailures, "")} > ${site.rate(originRequests, "")} / 2`)] }),
+            `(${site.rate("meridian_edge_origin_phase_seconds_count", "phase")} > 0) unless on () ${site.rate(originFailures, "")} > ${site.rate(originRequests, "")} / 20`)] }),
         lines(12, "Concurrent requests", {
           help: "Requests that keep `waiting` mean that the origins cannot keep up: make the app faster, or raise the origin's `connections`.",
           empty: noOriginRequests, softMax: 5, stacked: true, decimals: 0,
