@@ -1,9 +1,14 @@
+#include <unistd.h>
+
 #include <filesystem>
 #include <system_error>
 
 #include "config/check_parts.h"
 #include "config/values.h"
+#include "lib/base/bounded_file.h"
 #include "lib/http/url_parts.h"
+#include "lib/net/certificates.h"
+#include "lib/wire/join.h"
 
 namespace meridian::config {
 namespace {
@@ -33,7 +38,7 @@ void check_link(ControlLinkConfig& control, Diagnostics& problems) {
     all_tls = all_tls && is_tls;
     servers.check_unique(control.servers[i], path, "server");
   }
-  if (!control.data_folder.empty()) check_folder_exists(control.data_folder, "control.data", problems);
+  if (!control.data_folder.empty()) check_data_folder(control.data_folder, "control.data", problems);
   if (!control.ca_file.empty()) check_file_readable(control.ca_file, "control.ca", problems);
   if (!control.token_file.empty()) check_file_readable(control.token_file, "control.token", problems);
   if (!control.ca_file.empty() && !any_tls)
@@ -50,6 +55,41 @@ bool is_digest(std::string_view text) {
 }
 
 }  // namespace
+
+void check_data_folder(const std::string& folder, const std::string& path, Diagnostics& problems) {
+  std::error_code error;
+  if (std::filesystem::exists(folder, error)) return check_folder_exists(folder, path, problems);
+  std::filesystem::path parent = std::filesystem::absolute(folder, error);
+  while (parent.has_relative_path() && !std::filesystem::exists(parent, error)) parent = parent.parent_path();
+  if (std::filesystem::is_directory(parent, error) && ::access(parent.c_str(), W_OK | X_OK) == 0) return;
+  problems.add_error(path, "cannot create " + quote_for_error_message(folder) + ", because " +
+                               quote_for_error_message(parent.string()) + " is not a writable folder");
+}
+
+std::string name_in_edge_certificate(const std::string& data_folder) {
+  const Result<std::string> pem = read_bounded_file((data_folder + "/").append(kIdentityFile), kMaxPemBytes);
+  const Result<CertificateInfo> certificate = pem ? read_certificate(*pem) : Failure(pem.error());
+  return certificate ? certificate->common_name : "";
+}
+
+void supply_edge_name(EdgeConfig& config, Diagnostics& problems) {
+  if (config.peers ? !config.peers->self.empty() : config.name != EdgeConfig().name) return;
+  std::string name;
+  if (is_cluster_member(config)) {
+    name = name_in_edge_certificate(config.control->data_folder);
+    // Reading from a pipe would consume the token.
+    std::error_code error;
+    if (name.empty() && std::filesystem::is_regular_file(config.control->join_token_file, error)) {
+      const auto token =
+          wire::parse_join_token(read_first_line(config.control->join_token_file).value_or(""));
+      if (token) name = token->edge;
+    }
+  }
+  if (!name.empty())
+    (config.peers ? *config.peers : config.peers.emplace()).self = name;
+  else if (config.peers && !problems.has_error_at("peers.self") && !problems.has_error_at("peers"))
+    problems.add_invalid_value("peers.self", "nothing", describe_value_syntax(Token{}));
+}
 
 bool is_cluster_member(const EdgeConfig& config) {
   if (!has_control_plane(config)) return false;

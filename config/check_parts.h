@@ -37,6 +37,12 @@ bool is_loopback(const SocketAddress& address);
 
 // Reports a problem unless `folder` is an existing folder.
 void check_folder_exists(const std::string& folder, const std::string& path, Diagnostics& problems);
+// Reports a problem unless `folder` is a folder, or the program can create it.
+void check_data_folder(const std::string& folder, const std::string& path, Diagnostics& problems);
+
+// Sets `peers.self` from the edge's certificate or one-time join token if the file names the edge nowhere.
+// Reports a problem if `peers` still has no name.
+void supply_edge_name(EdgeConfig& config, Diagnostics& problems);
 
 // Reports a problem unless `file` is a readable regular file.
 void check_file_readable(const std::string& file, const std::string& path, Diagnostics& problems);

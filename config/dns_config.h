@@ -43,6 +43,9 @@ struct FleetZoneConfig {
   std::uint32_t checksum = 0;  // hash of the configuration text
   std::uint32_t serial = 0;    // SOA serial number, set by the name server
 };
+// The end of the error for a fleet configuration that is valid, but has no zone.
+inline constexpr std::string_view kZoneIsMissing =
+    "steering.zone is missing: set it to the zone that meridian-dns is to serve";
 [[nodiscard]] Result<FleetZoneConfig> load_fleet_zone_config(const std::string& path);
 [[nodiscard]] Result<FleetZoneConfig> parse_fleet_zone_config(std::string_view text, const std::string& name);
 

@@ -1,5 +1,7 @@
 #include "config/check.h"
+#include "config/check_parts.h"
 #include "config/incremental_site_reader.h"
+#include "config/join_options.h"
 #include "config/warnings.h"
 #include "config/yaml_reader.h"
 #include "lib/wire/text.h"
@@ -16,14 +18,22 @@ std::string hash_config_text(std::string_view text) {
   return hex;
 }
 
-Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, bool is_file,
-                             Warnings& warnings) {
+Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, bool is_file, Warnings& warnings,
+                             const ConfigCompletion<EdgeConfig>& complete = nullptr) {
+  static constexpr std::string_view kSupplied[] = {"peers.self", "listen", "control.data"};
   Diagnostics problems(name);
   ConfigReadState state{problems, parent_directory(name)};
   state.sources = {VariableMode::kExpand, true, is_file ? name : ""};
+  // Only the name has a source without --join.
+  state.supplied_keys = std::span(kSupplied).first(complete ? std::size(kSupplied) : 1);
   EdgeConfig config;
   config.source = wire::truncate_utf8(name, name.size());
-  if (read_yaml_with_sites_into(text, state, config)) apply_defaults_and_validate(config, problems);
+  if (!read_yaml_with_sites_into(text, state, config) || (complete && !problems.empty()))
+    return to_config_failure(problems);
+  if (const auto completed = complete ? complete(config) : Result<void>(); !completed)
+    return Failure(completed.error());
+  supply_edge_name(config, problems);
+  apply_defaults_and_validate(config, problems);
   config.version = hash_config_text(std::string(text).append(state.sources.included_text));
   if (!problems.empty()) return to_config_failure(problems);
   warn_unused_client_ip_headers(config, problems);
@@ -53,6 +63,14 @@ Result<EdgeConfig> load_edge_config(const std::string& path, Warnings& warnings)
   return load_config_file(path, [&](std::string_view text, const std::string& name) {
     return read_edge(text, name, true, warnings);
   });
+}
+
+Result<EdgeConfig> load_joining_edge_config(const std::string& path, Warnings& warnings,
+                                            const ConfigCompletion<EdgeConfig>& complete) {
+  const auto read = [&](std::string_view text, const std::string& name) {
+    return read_edge(text, name, !path.empty(), warnings, complete);
+  };
+  return path.empty() ? read("{}", "flags") : load_config_file(path, read);
 }
 
 Result<EdgeConfig> load_edge_config(const std::string& path) {

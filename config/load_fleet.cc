@@ -130,7 +130,8 @@ void split_addresses(FleetRegionConfig& region) {
 void warn_of_missing_health(const FleetConfig& config, Diagnostics& problems) {
   if (config.health || config.regions.size() < 2) return;
   constexpr std::string_view kWarning =
-      "without `health` a dead region keeps its clients; add `health: {}` at the top level";
+      "without `health` a dead region keeps its clients; add `health: {}` at the top level, unless the "
+      "control plane has `default_health`";
   const auto steered = std::find_if(config.regions.begin(), config.regions.end(),
                                     [](const auto& region) { return !region.addresses.empty(); });
   if (config.steering && !config.steering->zone.empty())

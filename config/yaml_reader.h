@@ -2,6 +2,7 @@
 
 #include <yaml-cpp/yaml.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,6 +47,8 @@ struct ConfigReadState {
   std::optional<SiteConfig> default_site = {};
   DocumentSources sources = {};
   bool allows_secrets = false;  // true for the fleet configuration
+  // Paths of required keys that the file may omit, because the loader has another source for them.
+  std::span<const std::string_view> supplied_keys = {};
 
   // If not 0, the number of elements in `sites`, which the reader then leaves to its caller.
   std::size_t separately_read_sites = 0;
@@ -54,7 +57,8 @@ struct ConfigReadState {
 
   // Returns a state with the same settings that reports to `other`.
   ConfigReadState with_diagnostics(Diagnostics& other) const {
-    return {other, folder, misplaced_keys, misplaced_message, default_site, sources, allows_secrets};
+    return {other,        folder,  misplaced_keys, misplaced_message,
+            default_site, sources, allows_secrets, supplied_keys};
   }
 };
 
@@ -171,9 +175,13 @@ class YamlMappingReader {
   YAML::Node consume_key(std::string_view key, bool required, Describe&& allowed) {
     known_.push_back(key);
     const YAML::Node node = find_value(key);
-    if (!node.IsDefined() && required && !is_partial_)
+    if (!node.IsDefined() && required && !is_partial_ && !is_supplied(key))
       state_.problems.add_invalid_value(full_key_path(key), "nothing", allowed());
     return node;
+  }
+  bool is_supplied(std::string_view key) const {
+    const auto& paths = state_.supplied_keys;
+    return std::find(paths.begin(), paths.end(), full_key_path(key)) != paths.end();
   }
   YAML::Node find_value(std::string_view key);
   // Like consume_key(), for a value that must be a mapping. Reports any other value and returns an undefined

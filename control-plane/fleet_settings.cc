@@ -44,6 +44,10 @@ Result<FleetSettings> parse_fleet_settings(const std::string& document) {
                                    server.addresses.end());
   }
   add_settings_for_problems(*fleet, settings);
+  settings.has_zone = fleet->steering && !fleet->steering->zone.empty();
+  settings.admission.has_acme = fleet->acme.has_value();
+  for (const config::FleetRegionConfig& region : fleet->regions)
+    settings.admission.region_addresses[region.name] = region.addresses;
   if (fleet->acme) {
     std::vector<std::string> regions;
     regions.reserve(fleet->regions.size());
@@ -72,7 +76,7 @@ void FleetSettingsReader::reload_if_changed(const ClusterState& state) {
                      [this, version = version_](Result<FleetSettings> settings) {
                        if (version != version_) return;
                        if (!settings) return log_parse_error(settings.error());
-                       settings->version = version;
+                       settings->version = settings->admission.version = version;
                        changed_(*settings);
                      });
 }

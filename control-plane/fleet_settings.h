@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "control-plane/api/admission_policy.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/problems/name_server_roster.h"
@@ -27,6 +28,8 @@ struct FleetSettings {
   std::vector<SocketAddress> name_servers;         // the addresses in `steering.name_servers`
   std::vector<DeclaredNameServer> declared_name_servers;
   std::shared_ptr<const OriginsBySite> origins;
+  bool has_zone = false;
+  AdmissionSettings admission;
 };
 
 // Parses the fleet configuration whenever a new version has been rolled out to all edges. A version that

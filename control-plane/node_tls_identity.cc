@@ -58,6 +58,7 @@ void NodeTlsIdentity::refresh_certificates() {
     if (own_) schedule_refresh(renew_ms_ - now_ms);
     return;
   }
+  has_settled_ = true;
   TlsServerOptions options = given_;
   options.client_ca_pem = trusted;
   options.allow_unverified_clients = true;

@@ -33,6 +33,9 @@ class NodeTlsIdentity final : private LogObserver {
   NodeTlsIdentity(const NodeTlsIdentity&) = delete;
   NodeTlsIdentity& operator=(const NodeTlsIdentity&) = delete;
 
+  // Returns true once the node has written the CA file and can serve, or has logged why it cannot.
+  bool has_settled() const { return has_settled_; }
+
  private:
   void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
     refresh_certificates();
@@ -49,6 +52,7 @@ class NodeTlsIdentity final : private LogObserver {
   const std::string ca_file_;
   const std::optional<ClusterCertOptions> own_;
   std::string trusted_;
+  bool has_settled_ = false;
   // When the node's certificate was issued, and when it is due for renewal.
   std::int64_t signed_ms_ = 0, renew_ms_ = 0;
   Timer timer_;

@@ -27,6 +27,7 @@ void ObserverRoutes::handle(RouteId route, const ApiRequest& request) {
   const Result<std::uint16_t> port = probe::parse_observer_registration(request.call->body());
   if (!port) return request.respond(problem_response(400, "invalid-request", port.error().context));
   roster_->record_registration(peer_ip, loop_.now_ms(), loop_.wall_ms());
+  if (on_registration_) on_registration_();
   ApiResponse answer;
   answer.body = serialize(registry_.register_observer(request.call->peer(), *port, loop_.clock().mono_ms()));
   request.respond(answer);

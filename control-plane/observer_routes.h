@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -25,6 +26,8 @@ class ObserverRoutes final : public RouteHandler {
   }
   // Call before the first request. `roster` must outlive the listener.
   void set_roster(NameServerRoster& roster) { roster_ = &roster; }
+  // Sets a callback for every registration of a name server.
+  void set_registration_callback(std::function<void()> callback) { on_registration_ = std::move(callback); }
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
@@ -33,6 +36,7 @@ class ObserverRoutes final : public RouteHandler {
   EventLoop& loop_;
   ObserverRegistry registry_;
   NameServerRoster* roster_ = nullptr;
+  std::function<void()> on_registration_;
 };
 
 }  // namespace meridian::control

@@ -1,15 +1,23 @@
 #include "control-plane/options.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <filesystem>
+#include <vector>
 
 #include "config/values.h"
+#include "control-plane/init_options.h"
+#include "lib/base/private_file.h"
+#include "lib/base/state_folder.h"
 #include "lib/base/version.h"
+#include "lib/wire/fleet_join.h"
 
 namespace meridian::control {
 namespace {
 
 constexpr std::string_view kDescription =
     "meridian-control: the control plane of a Meridian fleet.\n\n"
+    "  meridian-control init\n"
     "  meridian-control --listen 127.0.0.1:7400 --data /var/lib/meridian-control\n"
     "  meridian-control --config control.yaml\n";
 
@@ -20,7 +28,8 @@ constexpr std::string_view kFooter =
     "The program prints its address as 'listening on ADDRESS:PORT'. See docs/operate/control-plane.md.";
 
 struct Flags {
-  std::string file, listen, data, node, restore;
+  std::string file, listen, data, node, restore, command;
+  std::vector<std::string> advertised;
   bool check = false;
   LogOptions log;
 };
@@ -49,8 +58,57 @@ Checked with_flags(config::ControlConfig config, const Flags& flags) {
   return {std::move(config), "", 0, flags.log};
 }
 
+// Loads the file of `meridian-control init`, after writing it at the first run.
+Checked load_or_write_initial_config(const Flags& flags) {
+  if (!flags.restore.empty()) return refused("init cannot be combined with --restore");
+  SocketAddress listen = *SocketAddress::from_ip("0.0.0.0", 7400);
+  if (const std::string problem = config::parse_address_option("--listen", flags.listen, listen);
+      !problem.empty())
+    return refused(problem);
+  for (const std::string& host : flags.advertised) {
+    const bool is_name =
+        host.find_first_of(":[]") == std::string::npos && wire::is_join_server_url("https://" + host);
+    if (!is_name && !SocketAddress::from_ip(host, 0))
+      return refused("--advertise: found '" + host +
+                     "', allowed: a host name or an IP address, without a port");
+  }
+  std::error_code error;
+  const std::string data =
+      std::filesystem::absolute(flags.data.empty() ? default_state_folder("meridian-control") : flags.data,
+                                error)
+          .string();
+  const std::string file = flags.file.empty() ? data + "/control.yaml" : flags.file;
+  const bool is_new = !std::filesystem::exists(file, error);
+  const std::string text = is_new ? make_initial_config_text(listen, data, flags.advertised, flags.node) : "";
+  Result<config::ControlConfig> loaded =
+      is_new ? config::parse_control_config(text, file) : config::load_control_config(file);
+  if (!loaded) return {std::nullopt, loaded.error().context + "\n", 2};
+  if (!loaded->tls || !loaded->tls->own) return refused("init needs `tls: { own: true }` in " + file);
+  for (const std::string& host : flags.advertised) {
+    if (std::find(loaded->tls->names.begin(), loaded->tls->names.end(), host) == loaded->tls->names.end())
+      return refused("--advertise counts only at the first start; change `tls.names` and `nodes` in " + file);
+  }
+  Checked checked = with_flags(*std::move(loaded), flags);
+  if (!checked.config || !is_new || flags.check) return checked;
+  Result<void> written = create_private_folder(std::filesystem::absolute(file, error).parent_path().string());
+  if (written) written = write_private_file(file, text);
+  return written ? checked : Checked{std::nullopt, "meridian-control: " + written.error().context + "\n", 1};
+}
+
 void add_options(CLI::App& app, Flags& flags) {
   app.footer(std::string(kFooter));
+  CLI::Option* const init =
+      app.add_option(
+             "command", flags.command,
+             "init: create the configuration, the CA and a login, print the commands that join machines, "
+             "and run; safe to repeat")
+          ->check(CLI::IsMember({"init"}));
+  app.add_option("--advertise", flags.advertised,
+                 "with init: name or address at which other machines reach this node; repeatable; default: "
+                 "its own address")
+      ->type_name("HOST")
+      ->allow_extra_args(false)
+      ->needs(init);
   app.add_option("--config", flags.file, "configuration file (docs/reference/control.md)");
   app.add_option("--listen", flags.listen, "address:port of the API; with port 0 the kernel chooses a port");
   app.add_option("--data", flags.data, "folder for this node's data");
@@ -70,6 +128,7 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   CLI::App app{std::string(kDescription), "meridian-control"};
   add_options(app, flags);
   if (auto end = config::parse_cli_arguments(app, argc, argv)) return {*end, ""};
+  if (!flags.command.empty()) return {load_or_write_initial_config(flags), "", flags.check, true};
   if (flags.file.empty()) return {with_flags({}, flags), flags.restore, flags.check};
   Result<config::ControlConfig> loaded = config::load_control_config(flags.file);
   if (!loaded) return {{std::nullopt, loaded.error().context + "\n", 2}, ""};

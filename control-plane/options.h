@@ -10,6 +10,7 @@ namespace meridian::control {
 struct CommandLine : config::CommandLineResult<config::ControlConfig> {
   std::string restore;  // path of a backup to restore before exiting; empty for a normal start
   bool check = false;   // true for --check
+  bool is_init = false;
 };
 // Parses the command line and the configuration file that it names. Flags override the file.
 CommandLine parse_command_line(int argc, const char* const* argv);

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <filesystem>
 #include <optional>
 #include <utility>
 
@@ -17,7 +15,7 @@
 #include "control-plane/store/log_restore.h"
 #include "control-plane/store/sqlite_store.h"
 #include "lib/base/logger.h"
-#include "lib/base/private_file.h"
+#include "lib/base/state_folder.h"
 #include "lib/base/systemd.h"
 #include "lib/base/version.h"
 #include "lib/net/systemd_watchdog.h"
@@ -33,24 +31,6 @@ std::string machine_name() {
   std::array<char, 256> name{};
   if (gethostname(name.data(), name.size() - 1) != 0 || name[0] == '\0') return "control";
   return std::string(name.data()).substr(0, kMaxNameBytes);
-}
-
-// Creates a directory and its missing parents. Fsyncs each parent, because a crash that loses the directory
-// entry loses the log too.
-Result<void> make_folder(const std::filesystem::path& path) {
-  std::error_code error;
-  if (std::filesystem::is_directory(path, error)) return {};
-  const std::filesystem::path parent =
-      path.has_filename() ? path.parent_path() : path.parent_path().parent_path();
-  if (!parent.empty() && parent != path) {
-    if (auto made = make_folder(parent); !made) return made;
-  }
-  std::filesystem::create_directory(path, error);
-  if (!error) std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
-  if (!error && sync_directory(parent.empty() ? "." : parent.string())) return {};
-  if (!error) error = std::error_code(errno, std::generic_category());
-  return fail(ErrorCode::kIo, ErrorSource::kOperator,
-              "cannot create " + path.string() + ": " + error.message());
 }
 
 std::string node_name(const config::ControlConfig& config) {
@@ -111,7 +91,10 @@ Result<std::unique_ptr<ControlNodeProcess>> ControlNodeProcess::create(const con
   if (!loop) return Failure(loop.error());
   program->loop_ = *std::move(loop);
   program->resolver_ = Resolver::create(*program->loop_, {});
-  if (const auto made = make_folder(config.data_folder); !made) return Failure(made.error());
+  if (const auto made = create_private_folder(config.data_folder); !made) return Failure(made.error());
+  Result<PresharedSecrets> preshared = load_preshared_secrets(config);
+  if (!preshared) return Failure(preshared.error());
+  program->preshared_ = *std::move(preshared);
   if (const auto opened = program->open_log_store(); !opened) return Failure(opened.error());
   if (const auto opened = program->load_cluster_key(); !opened) return Failure(opened.error());
   program->create_components();
@@ -182,8 +165,10 @@ void ControlNodeProcess::create_components() {
   leadership_ = std::make_unique<LeaderElection>(
       *loop_, *store_, *log_, LeaderElection::RetentionWindow{config_.log_window, config_.log_bytes},
       LeaderElection::Options{thread_.get(), complain});
-  bootstrap_ = std::make_unique<AdminTokenBootstrap>(*loop_, *log_, *leadership_,
-                                                     config_.data_folder + "/admin.token");
+  bootstrap_ = std::make_unique<AdminTokenBootstrap>(
+      *loop_, *log_, *leadership_,
+      preshared_.admin_token ? config_.admin_token_file : config_.data_folder + "/admin.token",
+      preshared_.admin_token);
   streams_ = std::make_unique<EdgeEventStreams>(*loop_, *log_, stream_limits(config_));
   rollout_ = std::make_unique<RolloutController>(*loop_, *log_, *leadership_, config_.edge_silence_ms,
                                                  [this] { return edge_statuses_for_rollout(); });
@@ -203,6 +188,7 @@ void ControlNodeProcess::create_components() {
   load_ = std::make_unique<ClientLoadAggregator>(*loop_, *log_, *leadership_, *reports_);
   maps_ = std::make_unique<SteeringMapController>(*loop_, *log_, *leadership_, *load_, map_thread_.get());
   create_acme_components();
+  create_join_components();
   settings_ = std::make_unique<FleetSettingsReader>(*log_, *thread_, [this](const FleetSettings& settings) {
     health_->set_rules(settings.health ? std::optional(settings.health->rules) : std::nullopt);
     if (node_votes_ != nullptr) node_votes_->set_health_settings(settings.health);
@@ -211,6 +197,8 @@ void ControlNodeProcess::create_components() {
     problems_->set_origins(settings.origins);
     maps_->set_fleet_inputs({settings.version, settings.steering, settings.health.has_value()});
     certificates_->set_acme_settings(settings.acme);
+    joins_->set_settings(settings.admission);
+    if (certificate_controller_ != nullptr) certificate_controller_->set_needs_name_server(settings.has_zone);
     if (acme_secrets_ != nullptr) acme_secrets_->set_settings(settings.acme);
   });
   drains_ = std::make_unique<DrainExpiryController>(*loop_, *log_, *leadership_);
@@ -254,6 +242,8 @@ void ControlNodeProcess::create_components() {
                                     targets_.get(),
                                     live_.get()};
   parts.observers = observers_.get();
+  parts.joins = joins_.get();
+  parts.has_default_health = config_.has_default_health;
   parts.console = console_.get();
   parts.overview = overview_.get();
   parts.traffic = traffic_.get();
@@ -283,6 +273,29 @@ void ControlNodeProcess::create_acme_components() {
   acme_secrets_ = std::make_unique<AcmeSecretResolver>(
       *log_, *secret_cipher_,
       [this](AcmeSecretResolver::Settings acme) { certificate_controller_->set_settings(std::move(acme)); });
+  observers_->set_registration_callback([this] { certificate_controller_->on_name_server_seen(); });
+}
+
+void ControlNodeProcess::create_join_components() {
+  gone_edges_ = std::make_unique<GoneEdgeDetector>(
+      *reports_, GoneEdgeDetector::Limits{config_.leave_after_stop_ms, config_.leave_after_silence_ms,
+                                          config_.edge_silence_ms});
+  departures_ = std::make_unique<EdgeDepartureController>(
+      *loop_, *log_, *leadership_, *gone_edges_, std::min<std::int64_t>(config_.leave_after_stop_ms, 1000));
+  const auto oldest_node = [this] {
+    return find_most_outdated_node(*reports_, log_->state()->membership().edges(), loop_->now_ms());
+  };
+  joins_ = std::make_unique<JoinRoutes>(
+      JoinRoutes::Dependencies{*loop_, *log_, *gone_edges_, cluster_ca_.get(), thread_.get(),
+                               config::origin_address_rules(config_.listen, config_.allow_origins),
+                               oldest_node},
+      JoinRoutes::Options{config_.certificate_life_ms, config_.join_token_life_ms, config_.nodes,
+                          preshared_.join_secrets, name_server_key_});
+}
+
+bool ControlNodeProcess::is_starting() const {
+  if (cluster_ca_ == nullptr || log_->has_fatal_error()) return false;
+  return !log_->has_loaded_state() || !identity_->has_settled() || !log_->state()->has_admin_token();
 }
 
 Result<void> ControlNodeProcess::start_health_observer() {
@@ -311,6 +324,7 @@ Result<void> ControlNodeProcess::load_cluster_key() {
   sessions_ = std::make_unique<ConsoleSessions>(key && *key ? **key : own, config_.tls.has_value());
   observers_ = std::make_unique<ObserverRoutes>(*loop_, key ? *key : std::nullopt);
   if (!config_.tls) return {};
+  if (*key) name_server_key_ = derive_key(**key, "name servers");
   if (*key) cluster_ca_ = std::make_unique<ClusterCa>(**key);
   if (*key) secrets_ = std::make_unique<CertificateSecrets>(**key);
   if (*key) secret_cipher_ = std::make_unique<SecretCipher>(**key);

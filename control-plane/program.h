@@ -9,6 +9,7 @@
 #include "control-plane/api/certificate_routes.h"
 #include "control-plane/api/console_routes.h"
 #include "control-plane/api/edge_routes.h"
+#include "control-plane/api/join_routes.h"
 #include "control-plane/api/live_routes.h"
 #include "control-plane/api/overview_routes.h"
 #include "control-plane/api/problem_monitor.h"
@@ -27,12 +28,14 @@
 #include "control-plane/leader/ca_rotation_controller.h"
 #include "control-plane/leader/client_load_aggregator.h"
 #include "control-plane/leader/drain_expiry_controller.h"
+#include "control-plane/leader/edge_departure_controller.h"
 #include "control-plane/leader/fleet_certificate_controller.h"
 #include "control-plane/leader/steering_map_controller.h"
 #include "control-plane/leader/token_expiry_controller.h"
 #include "control-plane/node_health_observer.h"
 #include "control-plane/node_tls_identity.h"
 #include "control-plane/observer_routes.h"
+#include "control-plane/preshared_secrets.h"
 #include "control-plane/store/sqlite_log_file.h"
 #include "lib/net/connect.h"
 
@@ -50,6 +53,9 @@ class ControlNodeProcess {
 
   const SocketAddress& listen_address() const { return server_->address(); }
   EventLoop& loop() { return *loop_; }
+  ClusterLog& cluster_log() { return *log_; }
+  // Returns true while a node with a cluster CA still waits for ca.pem or the first administrator's token.
+  bool is_starting() const;
   std::string log_store_description() const { return store_->description(); }
 
   // Runs the event loop until begin_shutdown() has completed.
@@ -71,6 +77,7 @@ class ControlNodeProcess {
   [[nodiscard]] Result<void> load_cluster_key();
   void create_components();
   void create_acme_components();
+  void create_join_components();
   [[nodiscard]] Result<void> start_health_observer();
   void warn_if_cluster_log_unhealthy();
   std::vector<RolloutEdgeStatus> edge_statuses_for_rollout() const;
@@ -79,6 +86,8 @@ class ControlNodeProcess {
 
   // Members are in dependency order: each may use those declared before it.
   const config::ControlConfig config_;
+  PresharedSecrets preshared_;
+  Aes256Gcm::Key name_server_key_ = {};
   std::shared_ptr<TlsClientContext> etcd_tls_;  // nullptr if no etcd endpoint uses https
   std::unique_ptr<stats::MetricsRegistry> registry_;
   std::unique_ptr<EventLoop> loop_;
@@ -114,6 +123,9 @@ class ControlNodeProcess {
   std::unique_ptr<SteeringMapController> maps_;
   std::unique_ptr<NodeHealthObserver> node_votes_;  // nullptr if this node does not probe regions
   std::unique_ptr<ObserverRoutes> observers_;
+  std::unique_ptr<GoneEdgeDetector> gone_edges_;
+  std::unique_ptr<EdgeDepartureController> departures_;
+  std::unique_ptr<JoinRoutes> joins_;
   std::unique_ptr<FleetSettingsReader> settings_;
   std::unique_ptr<DrainExpiryController> drains_;
   std::unique_ptr<TokenExpiryController> token_expiry_;

@@ -2,8 +2,11 @@
 
 #include <csignal>
 #include <cstdio>
+#include <optional>
 
+#include "control-plane/fleet_init.h"
 #include "control-plane/options.h"
+#include "control-plane/preshared_secrets.h"
 #include "control-plane/program.h"
 #include "control-plane/restore.h"
 #include "control-plane/startup_check.h"
@@ -15,6 +18,12 @@
 namespace meridian::control {
 namespace {
 
+constexpr std::int64_t kStartPollMs = 10;
+// A node announces its address after these times even without a CA, so that a store that is down or full does
+// not look like a hung start.
+constexpr std::int64_t kMaxWaitForEtcdMs = 2000;
+constexpr std::int64_t kMaxWaitForCaMs = 20'000;
+
 CertificateFileWatcher::Paths node_certificate_paths(const config::ControlConfig& config) {
   CertificateFileWatcher::Paths paths;
   if (config.tls && !config.tls->own) paths.files = {config.tls->certificate_file, config.tls->key_file};
@@ -23,7 +32,7 @@ CertificateFileWatcher::Paths node_certificate_paths(const config::ControlConfig
   return paths;
 }
 
-int serve(const config::ControlConfig& config) {
+int serve(const config::ControlConfig& config, bool is_init) {
   SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1});
   start_process_log_thread();
   auto program = ControlNodeProcess::create(config);
@@ -42,9 +51,25 @@ int serve(const config::ControlConfig& config) {
                                              [&program] { (*program)->reload_certificates(); });
   log_started_version();
   process_logger().info("the log is in " + (*program)->log_store_description());
-  std::printf("listening on %s\n", (*program)->listen_address().to_string().c_str());
-  std::fflush(stdout);
-  notify_systemd("READY=1");
+  ControlNodeProcess& node = **program;
+  std::optional<FleetInitializer> initializer;
+  const std::int64_t started_ms = node.loop().clock().mono_ms();
+  std::optional<Timer> poll;
+  const auto announce = [&] {
+    const bool lacks_etcd = config.etcd && !node.cluster_log().is_up_to_date();
+    const std::int64_t waited_ms = node.loop().clock().mono_ms() - started_ms;
+    if (node.is_starting() && (is_init || waited_ms < (lacks_etcd ? kMaxWaitForEtcdMs : kMaxWaitForCaMs)))
+      return poll->arm(kStartPollMs);
+    if (is_init && node.cluster_log().state()->membership().signing_ca() != nullptr)
+      initializer.emplace(node.loop(), node.cluster_log(), config, node.listen_address().port());
+    const std::string login = initializer ? initializer->write_login() : "";
+    std::printf("listening on %s\n%s", node.listen_address().to_string().c_str(), login.c_str());
+    std::fflush(stdout);
+    notify_systemd("READY=1");
+    if (initializer) initializer->print_join_commands();
+  };
+  poll.emplace(node.loop(), announce);
+  announce();
   (*program)->run();
   return 0;
 }
@@ -60,7 +85,8 @@ int restore_and_report(const config::ControlConfig& config, const std::string& b
 }
 
 int check_and_report(const config::ControlConfig& config) {
-  const Result<std::string> warnings = check_startup(config);
+  const Result<PresharedSecrets> secrets = load_preshared_secrets(config);
+  const Result<std::string> warnings = secrets ? check_startup(config) : Failure(secrets.error());
   if (!warnings) {
     std::fprintf(stderr, "%s\n", warnings.error().context.c_str());
     return 2;
@@ -79,7 +105,7 @@ int run(int argc, char** argv) {
   configure_process_logger("meridian-control", line.log);
   if (line.config && !line.restore.empty()) return restore_and_report(*line.config, line.restore);
   if (line.config && line.check) return check_and_report(*line.config);
-  if (line.config) return serve(*line.config);
+  if (line.config) return serve(*line.config, line.is_init);
   std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;
 }

@@ -1,6 +1,8 @@
 #include "edge/options.h"
 
 #include <CLI/CLI.hpp>
+#include <cstdlib>
+#include <sstream>
 
 #include "lib/base/version.h"
 
@@ -10,7 +12,8 @@ namespace {
 constexpr std::string_view kDescription =
     "meridian-edge: a caching reverse proxy.\n\n"
     "  meridian-edge --listen 127.0.0.1:8080 --origin http://127.0.0.1:3000\n"
-    "  meridian-edge --config edge.yaml\n";
+    "  meridian-edge --config edge.yaml\n"
+    "  meridian-edge --join TOKEN\n";
 
 constexpr std::string_view kFooter =
     "\nSignals: SIGHUP reloads the configuration. SIGUSR1 reopens the access log. SIGTERM and SIGINT finish "
@@ -24,17 +27,46 @@ void add_options(CLI::App& app, CommandLineFlags& flags) {
   app.footer(std::string(kFooter));
   auto* file = app.add_option("--config", flags.config,
                               "Configuration file (YAML); docs/reference/configuration.md lists all keys");
-  auto* listen =
-      app.add_option("--listen", flags.listen, "Address and port to listen on, if there is no --config")
-          ->capture_default_str();
+  app.add_option("--listen", flags.listen,
+                 "Address and port to listen on, with --origin or --join (then :80)")
+      ->capture_default_str();
   auto* origin = app.add_option("--origin", flags.origin,
                                 "Url of the origin, if there is no --config, such as http://127.0.0.1:3000");
-  auto* admin = app.add_option(
-      "--admin", flags.admin, "Address and port for /metrics, /healthz and /readyz, if there is no --config");
-  for (CLI::Option* option : {listen, origin, admin}) option->excludes(file);
+  app.add_option("--admin", flags.admin,
+                 "Address and port for /metrics, /healthz and /readyz, with --origin or --join");
+  origin->excludes(file);
+  config::add_join_options(app, flags.join);
+  app.add_option("--region", flags.region,
+                 "with --join: region of the edge; default: the token's, or the one that lists its address");
+  app.add_option("--address", flags.addresses,
+                 "with --join: IP address or URL at which clients reach the edge; repeatable; also read from "
+                 "$MERIDIAN_ADDRESS; default: its address on the route to the control plane")
+      ->allow_extra_args(false);
+  app.add_option("--listen-tls", flags.listen_tls,
+                 "with --join: address and port for HTTPS; default: :443, unless other listeners are given");
+  app.add_option(
+      "--peer", flags.peer,
+      "with --join: address and port at which other edges reach it; default: its address, port 7443");
+  app.add_option("--label", flags.labels, "with --join: label of the edge, name=value; repeatable")
+      ->allow_extra_args(false);
   app.add_flag("--check", flags.check, "Check the configuration, print all mistakes, and exit");
   config::add_log_options(app, flags.log);
   app.set_version_flag("--version", format_version_line("meridian-edge"));
+}
+
+// Returns the error for options that contradict each other, or "" if there is none.
+std::string find_option_conflict(const CLI::App& app, const CommandLineFlags& flags) {
+  if (flags.joins) return flags.origin.empty() ? "" : "--origin excludes --join";
+  for (const char* const name : {"--listen", "--admin"}) {
+    if (app.count(name) > 0 && !flags.config.empty()) return std::string("--config excludes ") + name;
+  }
+  std::string option = config::first_join_option(flags.join);
+  for (const char* const name : {"--region", "--address", "--listen-tls", "--peer", "--label"}) {
+    if (app.count(name) > 0) option = name;
+  }
+  if (!option.empty()) return option + " needs --join";
+  return flags.config.empty() && flags.origin.empty() ? "set --config FILE or --origin URL, or --join TOKEN"
+                                                      : "";
 }
 
 }  // namespace
@@ -44,8 +76,16 @@ config::CommandLineResult<CommandLineFlags> parse_command_line(int argc, const c
   CLI::App app{std::string(kDescription), "meridian-edge"};
   add_options(app, flags);
   if (const auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
-  if (flags.config.empty() && flags.origin.empty())
-    return config::usage_error("meridian-edge", "set --config FILE or --origin URL; see --help");
+  flags.joins = flags.origin.empty() ? config::has_join_token(flags.join)
+                                     : app.count("--join") + app.count("--join-file") > 0;
+  if (const std::string conflict = find_option_conflict(app, flags); !conflict.empty())
+    return config::usage_error("meridian-edge", conflict + "; see --help");
+  if (flags.joins && app.count("--listen") == 0) flags.listen.clear();
+  if (const char* const words = std::getenv("MERIDIAN_ADDRESS");
+      words != nullptr && flags.addresses.empty()) {
+    std::istringstream stream(words);
+    for (std::string word; stream >> word;) flags.addresses.push_back(word);
+  }
   return {flags, "", 0};
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "config/command_line.h"
+#include "config/join_options.h"
 #include "lib/base/logger.h"
 
 namespace meridian::edge {
@@ -14,6 +16,11 @@ struct CommandLineFlags {
   std::string listen = "127.0.0.1:8080";
   std::string origin;
   std::string admin;
+  // With --join, `listen` is empty unless it was given.
+  bool joins = false;
+  config::JoinFlags join;
+  std::string region, listen_tls, peer;
+  std::vector<std::string> addresses, labels;
   bool check = false;
   LogOptions log;
 };

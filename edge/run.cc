@@ -12,6 +12,7 @@
 #include "config/memory_limit.h"
 #include "config/warnings.h"
 #include "edge/admin/admin.h"
+#include "edge/join_setup.h"
 #include "edge/listen/listener_tls.h"
 #include "edge/options.h"
 #include "edge/origins/client_certificates.h"
@@ -20,6 +21,7 @@
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/upgrade/upgrade.h"
 #include "lib/base/logger.h"
+#include "lib/base/state_folder.h"
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 #include "lib/net/systemd_watchdog.h"
@@ -31,10 +33,10 @@ constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR
 
 // Loads the configuration from the file or the flags. `logged` holds the warnings of the previous load;
 // warnings are logged again only if they have changed.
-Result<config::EdgeConfig> load(const CommandLineFlags& flags, config::Warnings& logged) {
-  if (!flags.config.empty()) {
+Result<config::EdgeConfig> load(const CommandLineFlags& flags, JoinSetup& join, config::Warnings& logged) {
+  if (flags.joins || !flags.config.empty()) {
     config::Warnings warnings = logged;
-    auto loaded = config::load_edge_config(flags.config, warnings);
+    auto loaded = flags.joins ? join.load(warnings) : config::load_edge_config(flags.config, warnings);
     if (std::exchange(logged, warnings) != warnings) {
       for (const std::string& warning : warnings) process_logger().warning(warning);
     }
@@ -67,6 +69,8 @@ class SignalHandler {
     if (signal == SIGUSR2) return upgrade();
     drain();
   }
+  // Returns true if another process of this edge has taken over.
+  bool has_handed_over() const { return has_handed_over_; }
 
  private:
   void reload() {
@@ -113,6 +117,7 @@ class SignalHandler {
 
   void hand_over() {
     process_logger().info("upgraded: the new process serves, and this one drains");
+    has_handed_over_ = true;
     server_.hand_over_to_successor();
     if (admin_ != nullptr) admin_->hand_over_socket();
     finish();
@@ -137,6 +142,7 @@ class SignalHandler {
   Server& server_;
   AdminApi* admin_;
   BinaryUpgrade& upgrade_;
+  bool has_handed_over_ = false;
 };
 
 void log_machine_warnings(config::EdgeConfig& config) {
@@ -156,7 +162,8 @@ void log_machine_warnings(config::EdgeConfig& config) {
 
 int check(const CommandLineFlags& flags) {
   config::Warnings logged;
-  auto config = load(flags, logged);
+  JoinSetup join(flags);
+  auto config = load(flags, join, logged);
   if (!config) {
     std::fprintf(stderr, "%s\n", config.error().context.c_str());
     return 1;
@@ -184,8 +191,8 @@ int check(const CommandLineFlags& flags) {
   return 0;
 }
 
-int serve(const CommandLineFlags& flags, const std::string& program,
-          const std::vector<std::string>& arguments) {
+int serve(const CommandLineFlags& flags, JoinSetup& join, const std::string& program,
+          const std::vector<std::string>& arguments, bool& has_handed_over) {
   SignalWatch::block_signals(kSignals);
   start_process_log_thread();
   const auto give_up = [](const Error& error) {
@@ -197,8 +204,12 @@ int serve(const CommandLineFlags& flags, const std::string& program,
   PredecessorProcess predecessor;
   InheritedSockets inherited = predecessor.inherited_sockets();
   config::Warnings logged;
-  auto first = load(flags, logged);
+  auto first = load(flags, join, logged);
   if (!first) return give_up(first.error());
+  Result<void> prepared =
+      first->control ? create_private_folder(first->control->data_folder) : Result<void>();
+  if (prepared && flags.joins) prepared = join.write_files();
+  if (!prepared) return give_up(prepared.error());
   std::unique_ptr<AdminApi> admin;
   std::optional<ListenSocket> admin_socket;
   if (first->admin.address.is_valid()) {
@@ -207,7 +218,7 @@ int serve(const CommandLineFlags& flags, const std::string& program,
     admin_socket = *std::move(socket);
   }
   auto server = Server::start(
-      **loop, [flags, logged]() mutable { return load(flags, logged); }, std::move(inherited),
+      **loop, [flags, &join, logged]() mutable { return load(flags, join, logged); }, std::move(inherited),
       process_logger(), &predecessor);
   if (!server) return give_up(server.error());
   if (admin_socket) {
@@ -232,6 +243,7 @@ int serve(const CommandLineFlags& flags, const std::string& program,
   const SystemdWatchdog heartbeat(**loop, (*server)->workers().loops(), watchdog_interval_ms());
   (*loop)->run();
   admin.reset();
+  has_handed_over = handler.has_handed_over();
   return 0;
 }
 
@@ -249,7 +261,13 @@ int run(int argc, char** argv) {
   if (line.config->check) return check(*line.config);
   std::error_code ignored;
   std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored).string();
-  return serve(*line.config, program, std::vector<std::string>(argv, argv + argc));
+  JoinSetup join(*line.config);
+  bool has_handed_over = false;
+  const int status =
+      serve(*line.config, join, program, std::vector<std::string>(argv, argv + argc), has_handed_over);
+  // The server is destroyed by now, so no report follows the notice.
+  if (status == 0 && line.config->joins && !has_handed_over) join.report_clean_stop();
+  return status;
 }
 
 }  // namespace meridian::edge

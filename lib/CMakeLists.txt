@@ -7,7 +7,7 @@ set_target_properties(unit_version PROPERTIES UNITY_BUILD OFF ARCHIVE_OUTPUT_DIR
 add_dependencies(unit_version version_source)
 
 meridian_module(meridian_base UNIT lib_hot DIR base
-  COLD bounded_file crash_report markup private_file systemd
+  COLD bounded_file crash_report markup private_file state_folder systemd
   LINK unit_version PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # Chosen at run time, where the processor has it.
@@ -15,7 +15,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     SKIP_PRECOMPILE_HEADERS ON)
 endif()
 meridian_module(meridian_wire UNIT lib_hot DIR wire
-  COLD area_traffic edge_condition event event_stream_parser fault_summary fleet_config fleet_entries edge_record_view hot_object join json_object_reader json_format
+  COLD area_traffic edge_condition event event_stream_parser fault_summary fleet_config fleet_entries fleet_join edge_record_view hot_object join json_object_reader json_format
     rate_limit_usage steering_map_assembler managed_certificate name_server_report problem_catalogue purge purge_retention region_drain report rollout_plan secret site_traffic verdict
   LINK meridian_base)
 meridian_module(meridian_stats UNIT lib_hot DIR stats
@@ -24,12 +24,12 @@ meridian_module(meridian_stats UNIT lib_hot DIR stats
 meridian_module(meridian_health UNIT lib_cold DIR health LINK meridian_wire)
 meridian_module(meridian_net UNIT lib_hot DIR net
   COLD acme_keys certificate_info certificate_inspector certificate_request certificate_summary certificates client_ca_store
-    certificate_file_watcher dns_channel dns_client hosts_file listen_socket
+    certificate_file_watcher dns_channel dns_client hosts_file listen_socket local_address
     tls_record_splitter resolv_conf revocation_lists service_records srv_resolver x509
   LINK meridian_base PkgConfig::LIBEVENT PkgConfig::CARES OpenSSL::SSL)
 meridian_module(meridian_dns UNIT lib_hot DIR dns LINK meridian_base meridian_net)
 meridian_module(meridian_http UNIT lib_hot DIR http
-  COLD client metrics_renderer page_server
+  COLD blocking_post client metrics_renderer page_server
   LINK meridian_base meridian_net meridian_stats ZLIB::ZLIB)
 meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_http PkgConfig::NGHTTP2)
 meridian_module(meridian_coding UNIT lib_hot DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "control-plane/api/name_server_access.h"
 #include "control-plane/api/node_routes.h"
 #include "lib/http/bearer.h"
 
@@ -142,6 +143,9 @@ ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiReques
   if (!route.access.role)
     return refuse(401, "certificate", "This route needs the certificate of an edge, on a TLS connection.");
   if (AuthResult unknown = authenticate(request); unknown.refusal) return unknown;
+  if (is_name_server_token(request.token))
+    return is_name_server_route(route) ? AuthResult()
+                                       : refuse(403, "role", "A name server may not use this route.");
   if (request.token.role < *route.access.role) {
     return refuse(403, "role",
                   "This route needs the role " + std::string(name_of(*route.access.role)) + "; the " +

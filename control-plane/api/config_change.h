@@ -57,6 +57,7 @@ struct ValidatedConfig {
   ConfigRequest request;
   config::FleetConfig document;
   wire::RolloutPlan plan;
+  bool has_added_health = false;
 };
 // Parses and validates a request, which can take a second for a large configuration. `origins` restricts
 // origin addresses; nullptr allows any. On failure, returns the error response for the client.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "control-plane/api/computation.h"
+#include "control-plane/api/default_health.h"
 #include "control-plane/api/purge_request.h"
 #include "control-plane/api/secret_usage.h"
 #include "control-plane/api/site_change_permission.h"
@@ -84,9 +85,12 @@ void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
 // may run on another thread.
 auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiRequest& request) {
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
-          token = request.token, oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
+          adds_health = parts.has_default_health, token = request.token,
+          oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
     Expected<ValidatedConfig, ApiResponse> wanted =
         validate_config_request(*body, origins.get(), state->membership().edges());
+    if (wanted && adds_health && (!oldest || oldest->node.log_format > wire::kFirstLogFormat))
+      wanted->has_added_health = add_default_health(wanted->request.document, wanted->document);
     if (wanted && token.is_site_scoped()) {
       const config::FleetConfig before = parse_stored_fleet_config(state->config_history().newest());
       if (const auto refusal = refuse_change_beyond_token_sites(token, before, *wanted))
@@ -184,8 +188,9 @@ void ConfigRoutes::preview_config_rollout(const ApiRequest& request) {
     const auto wanted = check();
     if (!wanted) return wanted.error();
     const ConfigHistory& config = state->config_history();
-    return with_etag(json_answer(rollout_plan_json(config, *wanted, edges, hosts)),
-                     config.current_fleet_config().latest_version_number());
+    std::string text = rollout_plan_json(config, *wanted, edges, hosts);
+    if (wanted->has_added_health) text.insert(1, R"("adds_health":true,)");
+    return with_etag(json_answer(std::move(text)), config.current_fleet_config().latest_version_number());
   };
   run_in_background(plans_, parts_.thread, request, plan,
                     [request](const ApiResponse& answer) { request.respond(answer); });

@@ -34,6 +34,7 @@ class ConfigRoutes final : public RouteHandler {
     OldestNode oldest_node = nullptr;
     // Returns the hosts with recent traffic; nullptr if this node receives no edge reports.
     HostList requested_hosts = nullptr;
+    bool has_default_health = false;  // see add_default_health()
   };
   // `max_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)

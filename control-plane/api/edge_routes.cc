@@ -260,7 +260,22 @@ void EdgeRoutes::modify_edge(const ApiRequest& request) {
   regions_.validate_region(request, *wanted->region, go_on);
 }
 
+bool EdgeRoutes::forget_departed_edge(const ApiRequest& request) {
+  if (log_.state()->joins().find_departed(request.id) == nullptr) return false;
+  const auto make = [name = request.id](const ClusterState&) -> Change {
+    return {std::string(JoinState::kForgottenKind), make_join_name_payload(name)};
+  };
+  commit_log_change(request, make, [request](const AppendReceipt& receipt) {
+    ApiResponse answer;
+    wire::JsonWriter(answer.body).begin_object().key("seq").number(receipt.seq).end_object();
+    answer.body += '\n';
+    request.respond(answer);
+  });
+  return true;
+}
+
 void EdgeRoutes::remove_edge(const ApiRequest& request) {
+  if (forget_departed_edge(request)) return;
   commit_edge_change(
       request,
       [](const EdgeRecord& edge) -> Change {
@@ -275,6 +290,10 @@ void EdgeRoutes::remove_edge(const ApiRequest& request) {
 }
 
 void EdgeRoutes::revoke_certificates(const ApiRequest& request) {
+  if (log_.state()->joins().find_departed(request.id) != nullptr)
+    return request.respond(
+        problem_response(404, "no-such-edge",
+                         "This edge has left the fleet. `meridian edge remove` keeps it from returning."));
   commit_edge_change(
       request,
       [](const EdgeRecord& edge) -> Change {

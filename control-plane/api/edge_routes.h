@@ -78,6 +78,9 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   void commit_new_edge(const ApiRequest& request, EdgeRecord edge);
   void modify_edge(const ApiRequest& request);
   void remove_edge(const ApiRequest& request);
+  // Bars an edge that has left the fleet from returning. Returns false, without responding, for any other
+  // edge.
+  bool forget_departed_edge(const ApiRequest& request);
   void revoke_certificates(const ApiRequest& request);
   void issue_join_token(const ApiRequest& request);
   void handle_join(const ApiRequest& request);

@@ -94,7 +94,8 @@ std::string serialize_redacted(const LogEntry& entry) {
                                                             SecretState::kSetKind,
                                                             CertificateState::kAccountKind,
                                                             CertificateState::kRecordKind};
-  if (std::find(kWithSecrets.begin(), kWithSecrets.end(), entry.kind) == kWithSecrets.end())
+  if (entry.kind != JoinState::kTokenKind &&
+      std::find(kWithSecrets.begin(), kWithSecrets.end(), entry.kind) == kWithSecrets.end())
     return serialize(entry);
   LogEntry shown = entry;
   const Result<wire::Json> json = wire::Json::parse(entry.payload);

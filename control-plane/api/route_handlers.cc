@@ -7,11 +7,12 @@ RouteHandlers::RouteHandlers(const Dependencies& parts)
       log_({parts.loop, parts.store, parts.log, parts.streams, parts.thread, parts.logger}, parts.log_limits),
       purges_(parts.loop, parts.log, parts.rates, parts.purge_thread),
       tokens_(parts.loop, parts.log, parts.oldest_node),
-      config_(
-          {parts.log, parts.rollout, parts.thread, parts.origins, parts.oldest_node, parts.requested_hosts},
-          parts.config_checks),
+      config_({parts.log, parts.rollout, parts.thread, parts.origins, parts.oldest_node,
+               parts.requested_hosts, parts.has_default_health},
+              parts.config_checks),
       backup_(parts.copier, parts.thread, parts.logger),
       edges_(parts.edges),
+      joins_(parts.joins),
       receipts_(parts.receipts),
       regions_(parts.regions),
       steering_(parts.steering),
@@ -36,6 +37,7 @@ RouteHandlerTable RouteHandlers::handlers_by_route_group() {
   set(RouteGroup::kTokens, &tokens_);
   set(RouteGroup::kConfig, &config_);
   set(RouteGroup::kEdges, edges_);
+  set(RouteGroup::kJoins, joins_);
   set(RouteGroup::kBackup, &backup_);
   set(RouteGroup::kRegions, regions_);
   set(RouteGroup::kSteering, steering_);

@@ -53,6 +53,8 @@ class RouteHandlers {
     ConfigRoutes::OldestNode oldest_node = nullptr;
     ConfigRoutes::HostList requested_hosts = nullptr;
     RouteHandler* observers = nullptr;
+    RouteHandler* joins = nullptr;
+    bool has_default_health = false;
   };
   explicit RouteHandlers(const Dependencies& parts);
 
@@ -68,6 +70,7 @@ class RouteHandlers {
   ConfigRoutes config_;
   BackupRoutes backup_;
   RouteHandler* const edges_;
+  RouteHandler* const joins_;
   RouteHandler* const receipts_;
   RouteHandler* const regions_;
   RouteHandler* const steering_;

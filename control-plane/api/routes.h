@@ -28,6 +28,7 @@ enum class RouteGroup : std::uint8_t {
   kTokens,
   kConfig,
   kEdges,
+  kJoins,
   kBackup,
   kRegions,
   kSteering,
@@ -40,7 +41,7 @@ enum class RouteGroup : std::uint8_t {
   kSecrets,
   kObservers
 };
-inline constexpr std::size_t kRouteGroups = 18;
+inline constexpr std::size_t kRouteGroups = static_cast<std::size_t>(RouteGroup::kObservers) + 1;
 
 // The callers that may use a route.
 struct RouteAccess {

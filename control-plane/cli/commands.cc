@@ -14,6 +14,7 @@
 #include "control-plane/cli/explain.h"
 #include "control-plane/cli/fleet_map.h"
 #include "control-plane/cli/geo_commands.h"
+#include "control-plane/cli/join_commands.h"
 #include "control-plane/cli/live_commands.h"
 #include "control-plane/cli/log_commands.h"
 #include "control-plane/cli/map_commands.h"
@@ -171,6 +172,7 @@ Result<void> run_cli_command(const CliOptions& options) {
       return print_resource_names(**session, options);
     default:
       if (is_edge_command(options.command)) return run_edge_command(**session, options);
+      if (is_join_token_command(options.command)) return run_join_token_command(**session, options);
       return run_config_command(**session, options);
   }
 }

@@ -61,6 +61,9 @@ struct CliOptions {
     kEdgeRevoke,
     kAuthorityShow,
     kAuthorityRotate,
+    kJoinTokenMake,
+    kJoinTokenList,
+    kJoinTokenRevoke,
     kRegionList,
     kRegionDrain,
     kRegionRestore,
@@ -113,6 +116,11 @@ struct CliOptions {
   bool is_new_region = false;  // accept a region that is not in the fleet configuration yet
   std::vector<std::string> addresses, labels;
   std::optional<std::uint64_t> weight;
+  // Options of `meridian join-token` and `meridian edge add`, which also use `token_file`.
+  struct Join {
+    bool name_servers = false;
+    bool exist_ok = false;
+  } join;
   // Options of `meridian region drain`.
   std::optional<std::int64_t> for_ms;
   bool force = false;

@@ -21,11 +21,18 @@ constexpr std::int64_t kRolloutPollMs = 300;
 constexpr std::string_view kDriftMessage = "the document differs from the newest version";
 
 // Reads the configuration file, validates it and returns its text. Validation is done locally, so that error
-// messages can include the file name.
-Result<std::string> checked_document(const CliOptions& options, ApiSession* session = nullptr) {
+// messages can include the file name. If `health_warning` is given, it receives the warning about a missing
+// `health` block, which the control plane may add.
+Result<std::string> checked_document(const CliOptions& options, ApiSession* session = nullptr,
+                                     std::string* health_warning = nullptr) {
   Result<config::FleetDocument> document = read_fleet_document(options.file);
   if (!document) return Failure(document.error());
-  for (const std::string& warning : document->warnings) std::cerr << "meridian: " << warning << '\n';
+  for (const std::string& warning : document->warnings) {
+    if (health_warning != nullptr && warning.find("without `health` a dead region") != std::string::npos)
+      *health_warning = warning;
+    else
+      std::cerr << "meridian: " << warning << '\n';
+  }
   if (session != nullptr) {
     if (const auto found = check_secrets_exist(*session, *document); !found) return Failure(found.error());
   }
@@ -59,12 +66,15 @@ struct PlannedChange {
   wire::Json plan;
 };
 Result<PlannedChange> fetch_plan(ApiSession& session, const CliOptions& options) {
-  const Result<std::string> document = checked_document(options, &session);
+  std::string health_warning;
+  const Result<std::string> document = checked_document(options, &session, &health_warning);
   if (!document) return Failure(document.error());
   Result<std::string> body = request_body(options, *document);
   if (!body) return Failure(body.error());
   Result<wire::Json> plan = session.request_json("POST", "/v1/config/plan", *body);
   if (!plan) return Failure(plan.error());
+  if (!health_warning.empty() && plan->find("adds_health") == nullptr)
+    std::cerr << "meridian: " << health_warning << '\n';
   if (const wire::Json* const warnings = plan->find("warnings")) {
     for (const wire::Json& warning : warnings->items())
       std::cerr << "meridian: warning: " << replace_control_chars(warning.text(), ' ') << '\n';

@@ -1,7 +1,6 @@
 #include "control-plane/cli/edge_commands.h"
 
-#include <cstdio>
-
+#include "control-plane/cli/join_commands.h"
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/table.h"
 
@@ -65,25 +64,38 @@ Result<std::string> edge_body(const CliOptions& options, bool is_new) {
   return body;
 }
 
-Result<void> show_token(const CliOptions& options, const Result<wire::Json>& made) {
+Result<void> request_token(ApiSession& session, const CliOptions& options, const std::string& path,
+                           const std::string& body = "") {
+  if (auto checked = check_join_token_file(options); !checked) return checked;
+  const Result<wire::Json> made = session.request_json("POST", path, body);
   if (!made) return Failure(made.error());
-  if (options.json) {
-    print(made->to_text() + "\n");
-    return {};
-  }
-  // Print only the token to standard output, so that it can be redirected to a file.
-  std::fprintf(
-      stderr,
-      "Write this join token to the file that control.join_token names on the edge. The token admits this "
-      "edge alone, works once, and is not shown again.\n");
-  print(json_member_text(*made, "token") + "\n");
+  return deliver_join_token(
+      options, *made,
+      "Write this join token to the file that control.join_token names on the edge, or start the edge with "
+      "--join-file and --server. The token admits this edge alone, works once, and is not shown again.");
+}
+
+// Implements --exist-ok for an edge that is declared already.
+Result<void> accept_existing_edge(ApiSession& session, const CliOptions& options, const wire::Json& edge) {
+  if (const std::string region = json_member_text(edge, "region"); region != options.region)
+    return make_user_error(options.name + " exists in region " + region + "; `meridian edge set` moves it");
+  // Keep a pending token, which may be on its way to the edge, unless its file is lost.
+  const bool has_token =
+      edge.find("token_until_ms") != nullptr && (options.token_file.empty() || has_join_token_file(options));
+  if (json_member_text(edge, "state") == "not-joined" && !has_token)
+    return request_token(session, options, edge_api_path(options, "/token"));
+  report_existing_entry(options, edge);
   return {};
 }
 
 Result<void> add_edge(ApiSession& session, const CliOptions& options) {
   const auto body = edge_body(options, true);
   if (!body) return Failure(body.error());
-  return show_token(options, session.request_json("POST", "/v1/edges" + region_query(options), *body));
+  if (options.join.exist_ok) {
+    if (const auto edge = session.request_json("GET", edge_api_path(options)))
+      return accept_existing_edge(session, options, *edge);
+  }
+  return request_token(session, options, "/v1/edges" + region_query(options), *body);
 }
 
 Result<void> set_edge(ApiSession& session, const CliOptions& options) {
@@ -209,7 +221,7 @@ Result<void> run_edge_command(ApiSession& session, const CliOptions& options) {
     case Command::kEdgeShow:
       return show_edge(session, options);
     case Command::kEdgeToken:
-      return show_token(options, session.request_json("POST", edge_api_path(options, "/token")));
+      return request_token(session, options, edge_api_path(options, "/token"));
     case Command::kEdgeList:
       return list_edges(session, options);
     case Command::kEdgeDrain:

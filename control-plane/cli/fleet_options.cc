@@ -51,6 +51,44 @@ void add_config_changes(CLI::App& config, CliOptions& options) {
   }
 }
 
+void add_token_file_option(CLI::App& command, CliOptions& options) {
+  command.add_option("--token-file", options.token_file, "write the token to this file, with mode 600");
+}
+
+void add_join_token_commands(CLI::App& app, CliOptions& options) {
+  CLI::App* const tokens =
+      app.add_subcommand("join-token", "manage the reusable tokens with which edges and name servers join");
+  tokens->require_subcommand(1);
+  CLI::App* const make =
+      tokens->add_subcommand("make", "make a token that admits any number of machines, and print it once");
+  CLI::App* const revoke = tokens->add_subcommand("revoke", "revoke a token; machines that have joined stay");
+  for (CLI::App* const command : {make, revoke})
+    command->add_option("name", options.name, "name of the join token")->required();
+  CLI::Option* const region =
+      make->add_option("--region", options.region, "admit only edges of this region")->type_name("REGION");
+  make->add_flag("--new-region", options.is_new_region,
+                 "accept a region that the fleet's configuration does not have yet")
+      ->needs(region);
+  make->add_flag("--name-servers", options.join.name_servers, "admit name servers instead of edges")
+      ->excludes(region);
+  make->add_option("--expires", options.for_ms,
+                   "how long the token works; default: the node's join_token_life")
+      ->type_name("DURATION")
+      ->transform(CLI::Validator(convert_duration_to_ms, ""));
+  make->add_option(
+          "--server", options.servers,
+          "https://host:port at which machines reach a control node; repeatable; default: the node's "
+          "`nodes`, or else the address of this login")
+      ->allow_extra_args(false);
+  make->add_flag("--exist-ok", options.join.exist_ok, "succeed if such a token exists and has not expired");
+  add_token_file_option(*make, options);
+  make->callback([&] { options.command = Command::kJoinTokenMake; });
+  revoke->callback([&] { options.command = Command::kJoinTokenRevoke; });
+  tokens->add_subcommand("list", "list the join tokens without their secrets")->callback([&] {
+    options.command = Command::kJoinTokenList;
+  });
+}
+
 CLI::Option* add_databases(CLI::App& command, CliOptions& options) {
   return command
       .add_option("--geo", options.databases,
@@ -127,8 +165,14 @@ void add_edge_commands(CLI::App& app, CliOptions& options) {
     command->add_option("--weight", options.weight, "the edge's share of the keys of its region, 1 to 1000");
   }
   named("show", "show what is declared about an edge, and what the edge reports", Command::kEdgeShow);
-  named("token", "print a new join token for an edge, for example when the first has expired",
-        Command::kEdgeToken);
+  add->add_flag(
+      "--exist-ok", options.join.exist_ok,
+      "succeed if the edge exists; it gets a new token only if it has not joined and has no usable one");
+  add_token_file_option(*add, options);
+  add_token_file_option(
+      *named("token", "print a new join token for an edge, for example when the first has expired",
+             Command::kEdgeToken),
+      options);
   CLI::App* const list = edge->add_subcommand("list", "list the edges with what they report");
   list->add_option("--region", options.region, "list only edges of this region")->type_name("REGION");
   list->callback([&] { options.command = Command::kEdgeList; });
@@ -137,6 +181,7 @@ void add_edge_commands(CLI::App& app, CliOptions& options) {
   named("remove", "remove an edge and close its connections", Command::kEdgeRemove);
   named("revoke", "revoke the certificates of an edge; the edge stays declared and can join again",
         Command::kEdgeRevoke);
+  add_join_token_commands(app, options);
   CLI::App* const authority =
       app.add_subcommand("authority", "manage the cluster's own certificate authority");
   authority->require_subcommand(1);

@@ -12,6 +12,7 @@
 #include "control-plane/cli/output.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/private_file.h"
+#include "lib/base/state_folder.h"
 #include "lib/wire/json_object_reader.h"
 
 namespace meridian::cli {
@@ -33,11 +34,7 @@ void read_more_servers(wire::JsonObjectReader& fields, SavedLogin& login) {
 
 }  // namespace
 
-std::string default_login_path() {
-  if (const char* named = std::getenv("MERIDIAN_LOGIN"); named != nullptr && *named != '\0') return named;
-  const char* const home = std::getenv("HOME");
-  return std::string(home == nullptr ? "." : home) + "/.config/meridian/login.json";
-}
+std::string default_login_path() { return default_login_file(); }
 
 Result<SavedLogin> read_login(const std::string& path) {
   struct stat info {};

@@ -102,7 +102,8 @@ void add_state_and_log(CLI::App& app, CliOptions& options) {
   log->add_option(
       "--kind", options.kind,
       "list only entries of this kind: purge, dead-letter, config, config-part, rollout, edge, edge-added, "
-      "edge-token, authority, authority-key, token, token-revoked, leader, era, verdict, map, region-drain, "
+      "edge-token, edge-forgotten, join-token, join-token-revoked, "
+      "authority, authority-key, token, token-revoked, leader, era, verdict, map, region-drain, "
       "client-load, acme-account, certificate, certificate-wanted, certificate-removed");
   log->add_option("--author", options.author, "list only entries by the token or node of this name");
   log->add_flag("--follow", options.follow, "keep running, and print new entries as they come");

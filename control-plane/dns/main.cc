@@ -1,19 +1,37 @@
 #include <csignal>
 #include <cstdio>
+#include <optional>
 
 #include "control-plane/dns/options.h"
 #include "control-plane/dns/program.h"
 #include "lib/base/crash_report.h"
 #include "lib/base/logger.h"
+#include "lib/base/state_folder.h"
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 
 namespace {
 
 using meridian::SignalWatch;
+using meridian::name_server::DnsJoinPlan;
 using meridian::name_server::DnsServerProgram;
 
-int run(const meridian::config::DnsConfig& config) {
+meridian::Result<void> prepare_data_folders(const meridian::config::DnsConfig& config,
+                                            const std::optional<DnsJoinPlan>& join) {
+  if (config.observe && !config.observe->data_folder.empty()) {
+    if (auto made = meridian::create_private_folder(config.observe->data_folder); !made) return made;
+  }
+  if (!config.control) return {};
+  if (auto made = meridian::create_private_folder(config.control->data_folder); !made || !join) return made;
+  return join_control_plane(*join, *config.control);
+}
+
+int run(const meridian::config::DnsConfig& config, const std::optional<DnsJoinPlan>& join) {
+  // Joining may wait for the control plane, so SIGTERM must still end the process.
+  if (const auto prepared = prepare_data_folders(config, join); !prepared) {
+    meridian::process_logger().error(prepared.error().context);
+    return 1;
+  }
   SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1});
   meridian::start_process_log_thread();
   auto program = DnsServerProgram::create(config);
@@ -44,9 +62,10 @@ int main(int argc, char** argv) {
   meridian::install_crash_report("meridian-dns");
   // Block SIGHUP early, so that a reload signal during startup does not terminate the process.
   SignalWatch::block_signals({SIGHUP, SIGUSR1});
-  const auto line = meridian::name_server::parse_command_line(argc, argv);
+  std::optional<DnsJoinPlan> join;
+  const auto line = meridian::name_server::parse_command_line(argc, argv, join);
   meridian::configure_process_logger("meridian-dns", line.log);
-  if (line.config) return run(*line.config);
+  if (line.config) return run(*line.config, join);
   std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;
 }

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::string_view kDescription =
     "meridian-dns: tells clients the addresses of the region that serves them best.\n\n"
+    "  meridian-dns --join TOKEN\n"
     "  meridian-dns --config dns.yaml\n"
     "  dig @192.0.2.53 shop.cdn.example.test\n";
 
@@ -23,13 +24,22 @@ constexpr std::string_view kFooter =
 
 struct Flags {
   std::string file;
+  DnsJoinFlags joining;
   bool check = false;
   LogOptions log;
 };
 
 void add_options(CLI::App& app, Flags& flags) {
   app.footer(std::string(kFooter));
-  app.add_option("--config", flags.file, "configuration file (docs/reference/dns.md)")->required();
+  app.add_option("--config", flags.file, "configuration file (docs/reference/dns.md)");
+  config::add_join_options(app, flags.joining.join);
+  app.add_option(
+         "--listen", flags.joining.listen,
+         "with --join: address and port to answer at; repeatable; default: port 53 of its address on the "
+         "route to the control plane")
+      ->allow_extra_args(false);
+  app.add_option("--admin", flags.joining.admin,
+                 "with --join: address and port for /metrics, /healthz and /readyz");
   app.add_flag("--check", flags.check,
                "check the configuration and the document that it names, print their errors, and exit");
   config::add_log_options(app, flags.log);
@@ -63,12 +73,29 @@ config::CommandLineResult<config::DnsConfig> check_config_files(const config::Dn
 
 }  // namespace
 
-config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const char* const* argv) {
+config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const char* const* argv,
+                                                                std::optional<DnsJoinPlan>& join) {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-dns"};
   add_options(app, flags);
   if (auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
-  Result<config::DnsConfig> loaded = config::load_dns_config(flags.file);
+  const bool joins = config::has_join_token(flags.joining.join);
+  std::string option = config::first_join_option(flags.joining.join);
+  for (const char* const name : {"--listen", "--admin"}) {
+    if (app.count(name) > 0) option = name;
+  }
+  if (!joins && (flags.file.empty() || !option.empty()))
+    return config::usage_error(
+        "meridian-dns",
+        (option.empty() ? "--config is required without --join" : option + " needs --join") + "; see --help");
+  const auto complete = [&](config::DnsConfig& config) -> Result<void> {
+    Result<DnsJoinPlan> plan = complete_dns_config(flags.joining, config);
+    if (!plan) return Failure(plan.error());
+    join = *std::move(plan);
+    return {};
+  };
+  Result<config::DnsConfig> loaded =
+      joins ? config::load_joining_dns_config(flags.file, complete) : config::load_dns_config(flags.file);
   if (!loaded) return {std::nullopt, loaded.error().context + "\n", 2};
   if (!flags.check) return {*std::move(loaded), "", 0, flags.log};
   return check_config_files(*loaded);

@@ -61,7 +61,8 @@ Result<void> DnsServerProgram::init_zone() {
   if (Result<void> read = load_cookie_secret(); !read) return read;
   publish_zone();  // Publish the cookie secret now: queries need it before there is a zone.
   zones_ = std::make_unique<ZoneUpdater>(*loop_, [this](std::shared_ptr<const Zone> zone) {
-    ++zones_accepted_;
+    if (++zones_accepted_ == 1)
+      process_logger().info("answering for the zone " + zone_config_->fleet.steering->zone);
     zone_ = std::move(zone);
     publish_zone();
   });
@@ -132,6 +133,12 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
 
 bool DnsServerProgram::apply_control_plane_update(std::string_view text, const std::string& name) {
   Result<config::FleetZoneConfig> new_config = config::parse_fleet_zone_config(text, name);
+  // A name server may start before the version with its zone has been rolled out.
+  if (!new_config && zone_config_ == nullptr &&
+      new_config.error().context.ends_with(config::kZoneIsMissing)) {
+    process_logger().info(name + " has no `steering.zone`; waiting for a version that has one");
+    return false;
+  }
   if (!new_config) {
     log_rejected_config(new_config.error());
     return false;

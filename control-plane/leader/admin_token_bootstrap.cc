@@ -8,11 +8,13 @@
 namespace meridian::control {
 
 AdminTokenBootstrap::AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, LeaderElection& leadership,
-                                         std::string token_file)
+                                         std::string token_file,
+                                         const std::optional<ApiTokenWithSecret>& chosen)
     : log_(log),
       leadership_(leadership),
       token_file_(std::move(token_file)),
-      new_token_(make_api_token("first-admin", TokenRole::kAdmin, {})),
+      new_token_(chosen ? *chosen : make_api_token("first-admin", TokenRole::kAdmin, {})),
+      is_chosen_(chosen.has_value()),
       retry_(loop, [this] { create_token_if_needed(); }) {
   log_.add_observer(*this);
 }
@@ -23,8 +25,9 @@ void AdminTokenBootstrap::create_token_if_needed() {
   const bool is_due = leadership_.is_leader() && log_.state()->leader_epoch() == leadership_.epoch() &&
                       !log_.state()->has_admin_token() && !running_ && !retry_.is_armed();
   if (!is_due) return;
-  if (const auto written = write_private_file(token_file_, new_token_.text + "\n"); !written)
-    return schedule_retry(written.error().context);
+  const Result<void> written =
+      is_chosen_ ? Result<void>() : write_private_file(token_file_, new_token_.text + "\n");
+  if (!written) return schedule_retry(written.error().context);
   running_ = true;
   LogCommand command;
   command.kind = "token";

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "control-plane/cluster/cluster_log.h"
@@ -15,7 +16,9 @@ class AdminTokenBootstrap final : private LogObserver {
   // Delay between attempts.
   static constexpr std::int64_t kRetryMs = 1000;
 
-  AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, LeaderElection& leadership, std::string token_file);
+  // If the operator has chosen the token, `token_file` holds it already and is not written.
+  AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, LeaderElection& leadership, std::string token_file,
+                      const std::optional<ApiTokenWithSecret>& chosen = std::nullopt);
   ~AdminTokenBootstrap();
   AdminTokenBootstrap(const AdminTokenBootstrap&) = delete;
   AdminTokenBootstrap& operator=(const AdminTokenBootstrap&) = delete;
@@ -34,6 +37,7 @@ class AdminTokenBootstrap final : private LogObserver {
   // The admin token to create. All attempts use the same token, because an attempt whose response was lost
   // may have succeeded.
   const ApiTokenWithSecret new_token_;
+  const bool is_chosen_;
   bool running_ = false;
   bool has_logged_error_ = false;
   Timer retry_;

@@ -1,5 +1,6 @@
 #include "control-plane/leader/fleet_certificate_controller.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "lib/net/certificates.h"
@@ -9,13 +10,18 @@ namespace {
 
 // Polling interval for leadership, because no log entry announces the end of a lease.
 constexpr std::int64_t kLeaseCheckMs = 1000;
+// Time for a new edge or name server to load the configuration, before failed first orders are retried.
+constexpr std::int64_t kEarlyRetryDelayMs = 2000;
+// Let's Encrypt allows five failed validations per host and hour.
+constexpr std::uint64_t kMaxEarlyRetries = 3;
 
 }  // namespace
 
 FleetCertificateController::FleetCertificateController(Dependencies deps)
     : deps_(std::move(deps)),
       soon_(deps_.loop, [this] { reconcile(); }),
-      timer_(deps_.loop, [this] { reconcile(); }) {
+      timer_(deps_.loop, [this] { reconcile(); }),
+      early_retry_(deps_.loop, [this] { retry_missing_certificates(); }) {
   deps_.log.add_observer(*this);
 }
 
@@ -27,6 +33,24 @@ void FleetCertificateController::set_settings(std::shared_ptr<const acme::AcmeSe
     acme_controller_.reset();
   revision_ = 0;
   soon_.schedule();
+}
+
+void FleetCertificateController::on_entries_applied(const std::shared_ptr<const ClusterState>&,
+                                                    std::span<const LogEntry> entries) {
+  soon_.schedule();
+  const bool has_join = std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) {
+    return entry.kind == "edge" && entry.payload.find(R"("join":true)") != std::string::npos;
+  });
+  if (has_join && acme_controller_ != nullptr) early_retry_.arm(kEarlyRetryDelayMs);
+}
+
+void FleetCertificateController::on_name_server_seen() {
+  if (!std::exchange(has_seen_name_server_, true)) early_retry_.arm(kEarlyRetryDelayMs);
+}
+
+void FleetCertificateController::retry_missing_certificates() {
+  if (acme_controller_ != nullptr && (has_seen_name_server_ || !needs_name_server_))
+    acme_controller_->retry_missing_certificates(kMaxEarlyRetries);
 }
 
 void FleetCertificateController::reconcile() {

@@ -34,12 +34,17 @@ class FleetCertificateController final : private LogObserver, private acme::Cert
 
   // Sets the ACME settings; nullptr if the fleet configuration has no `acme`.
   void set_settings(std::shared_ptr<const acme::AcmeSettings> settings);
+  // Sets whether the fleet's own name servers resolve its hosts. No order can succeed before one of them is
+  // up.
+  void set_needs_name_server(bool needs) { needs_name_server_ = needs; }
+  // Call whenever a name server has contacted this node. The first call retries failed first orders.
+  void on_name_server_seen();
   const acme::OrderCounts& acme_order_counts() const { return counts_; }
 
  private:
-  void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
-    soon_.schedule();
-  }
+  void on_entries_applied(const std::shared_ptr<const ClusterState>&,
+                          std::span<const LogEntry> entries) override;
+  void retry_missing_certificates();
   void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { soon_.schedule(); }
   void save(const acme::Record& record, Done done) override;
   void remove(const std::string& name) override;
@@ -57,8 +62,11 @@ class FleetCertificateController final : private LogObserver, private acme::Cert
   std::uint64_t revision_ = 0;  // revision of the last record passed to `acme_controller_`
   bool is_creating_account_ = false;
   std::string last_logged_error_;
+  bool needs_name_server_ = false;
+  bool has_seen_name_server_ = false;
   DeferredCall soon_;
   Timer timer_;
+  Timer early_retry_;
 };
 
 }  // namespace meridian::control

@@ -41,6 +41,9 @@ const ClusterState::EntryKind* ClusterState::find_entry_kind(std::string_view na
       {"edge", true, &ClusterState::apply_membership_entry},
       {"edge-added", false, &ClusterState::apply_membership_entry},
       {"edge-token", false, &ClusterState::apply_membership_entry},
+      {JoinState::kTokenKind, false, &ClusterState::apply_join_entry},
+      {JoinState::kRevokedKind, false, &ClusterState::apply_join_entry},
+      {JoinState::kForgottenKind, false, &ClusterState::apply_join_entry},
       {"authority-key", false, &ClusterState::apply_membership_entry},
       {"authority", true, &ClusterState::apply_membership_entry},
       {"dead-letter", false, &ClusterState::apply_membership_entry},
@@ -172,7 +175,13 @@ bool ClusterState::apply_token_revoked_entry(const LogEntry& entry) {
 
 bool ClusterState::apply_membership_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
-  return json && members_.apply_log_entry(entry.kind, *json, entry.seq, entry.time_ms);
+  if (!json) return false;
+  const wire::Json* const name = json->find("left") == nullptr ? nullptr : json->find("name");
+  const EdgeRecord* const leaving = name == nullptr ? nullptr : members_.find_edge(name->text());
+  std::optional<EdgeRecord> departing = leaving == nullptr ? std::nullopt : std::optional(*leaving);
+  if (!members_.apply_log_entry(entry.kind, *json, entry.seq, entry.time_ms)) return false;
+  joins_.on_membership_changed(entry, *json, std::move(departing));
+  return true;
 }
 
 bool ClusterState::apply_leader_change_entry(const LogEntry& entry) {

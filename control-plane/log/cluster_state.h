@@ -11,6 +11,7 @@
 #include "control-plane/log/config_history.h"
 #include "control-plane/log/cow_list.h"
 #include "control-plane/log/idempotency_key_cache.h"
+#include "control-plane/log/join_state.h"
 #include "control-plane/log/log_entry.h"
 #include "control-plane/log/membership.h"
 #include "control-plane/log/region_verdicts.h"
@@ -88,6 +89,8 @@ class ClusterState {
   // Returns the cluster membership: the edges and the CAs that sign their certificates. It also holds the
   // edges' reports of purges that they could not parse (UnparsablePurgeReport).
   const Membership& membership() const { return members_; }
+  // Returns the reusable join tokens, and the edges that joined with them.
+  const JoinState& joins() const { return joins_; }
 
   // Returns the current health verdicts: which regions are degraded, dead or partly unreachable.
   const RegionVerdicts& region_health_verdicts() const { return verdicts_; }
@@ -149,6 +152,7 @@ class ClusterState {
   bool apply_new_era_entry(const LogEntry& entry);
   bool apply_config_entry(const LogEntry& entry);
   bool apply_membership_entry(const LogEntry& entry);
+  bool apply_join_entry(const LogEntry& entry) { return joins_.apply(entry); }
   bool apply_health_verdict_entry(const LogEntry& entry) { return verdicts_.apply(entry); }
   bool apply_steering_map_entry(const LogEntry& entry) { return steering_.apply_steering_map_entry(entry); }
   bool apply_region_drain_entry(const LogEntry& entry) { return steering_.apply_region_drain_entry(entry); }
@@ -170,6 +174,7 @@ class ClusterState {
   CowList<wire::PurgeRetentionPolicy::Item> purges_;
   std::shared_ptr<const ConfigHistory> config_;
   Membership members_;
+  JoinState joins_;
   RegionVerdicts verdicts_;
   SteeringState steering_;
   CertificateState certificates_;

@@ -47,6 +47,7 @@ std::string ClusterState::to_snapshot_json() const {
     writer.begin_array().number(token.seq).raw_json(serialize(token)).end_array();
   writer.end_array();
   members_.write_snapshot_json(writer);
+  joins_.write_snapshot_json(writer);
   writer.key("purges").begin_array();
   for (std::size_t i = 0; i < purges_.size(); ++i) {
     const wire::RetainedPurge& purge = *purges_[i];
@@ -99,6 +100,7 @@ Result<ClusterState> ClusterState::parse(std::string_view text) {
   }
   state.tokens_ = std::move(tokens);
   state.members_.read_snapshot_json(fields);
+  state.joins_.read_snapshot_json(fields);
   if (const wire::Json* const all = rows(fields, "purges", kMaxPurges, 3, 1)) {
     for (const wire::Json& row : all->items()) {
       const Result<wire::Purge> purge = wire::parse_purge(row.items()[1]);

@@ -106,17 +106,20 @@ bool Membership::apply_join_token_entry(const wire::Json& payload, std::uint64_t
 bool Membership::apply_edge_change_entry(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms) {
   const wire::Json* const name = payload.find("name");
   const wire::Json* const was = payload.find("was");
-  const EdgeRecord* const known = name == nullptr ? nullptr : find_edge(name->text());
+  const EdgeRecord* known = name == nullptr ? nullptr : find_edge(name->text());
+  static const EdgeRecord kUndeclared;
+  if (known == nullptr && payload.find("admitted") != nullptr && edges_->size() < kMaxEdges)
+    known = &kUndeclared;
   if (known == nullptr || was == nullptr || was->number() != known->seq) return false;
   if (payload.find("removed") != nullptr) {
     wire::JsonObjectReader fields(payload, "");
-    fields.mark_member_known("name"), fields.mark_member_known("was");
+    fields.mark_member_known("name"), fields.mark_member_known("was"), fields.mark_member_known("left");
     if (!fields.read_bool("removed") || !fields.finish_validation()) return false;
     edges_.mutable_value().erase(name->text());
     if (since_ms_->contains(name->text())) since_ms_.mutable_value().erase(name->text());
     return true;
   }
-  Result<EdgeRecord> changed = parse_edge_record(payload, {"was", "join", "revoked"});
+  Result<EdgeRecord> changed = parse_edge_record(payload, {"was", "join", "revoked", "admitted", "declared"});
   if (!changed) return false;
   if (payload.find("revoked") == nullptr) changed->token = known->token;
   if (payload.find("join") != nullptr && changed->token) changed->token->used_key = changed->key;

@@ -53,6 +53,7 @@ struct UnparsablePurgeReport {
 //                   with "join": true    the edge has joined, which consumes its token
 //                   with "revoked": true its token is revoked too
 //                   or removes it: {"name", "was", "removed": true}
+//                   JoinState describes the members "admitted", "declared" and "left"
 //   authority-key   creates a CA: {"number", "certificate", "cross", "sealed"}
 //   authority       publishes the CAs: {"was", "signs", "trusted": [{"number", "certificate", "cross"}]}
 //   dead-letter     reports an unparsable purge: {"edge", "purge", "to", "why"}

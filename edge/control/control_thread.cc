@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "edge/control/join_files.h"
 #include "edge/tiers/ssd/disk.h"
 #include "lib/base/bounded_file.h"
 
@@ -76,23 +77,29 @@ Result<void> ControlThread::load_edge_identity() {
   const config::ControlLinkConfig& config = deps_.config;
   if (deps_.credentials == nullptr) return {};
   resolver_ = Resolver::create(*loop_, {});
+  const std::optional<wire::EdgeDeclaration> declaration = own_declaration(config);
   auto identity = EdgeIdentity::load_from_disk(
       *loop_, *resolver_,
       {.servers = config.servers,
        .folder = config.data_folder,
        .ca_file = config.ca_file,
-       .token_file = config.join_token_file},
+       .token_file = config.join_token_file,
+       .declaration = declaration},
       {.changed =
            [this] {
              warn_on_name_mismatch();
              // `link_` is still null while the stored state is being loaded.
              if (link_) link_->reconnect();
+             if (declarer_) declarer_->start();
            },
        .peer_identity_changed = [this] { update_peer_credentials(); },
        .on_error = [logger = deps_.logger](
                        const std::string& sentence) { logger.error(kNoCertificate + sentence); }});
   if (!identity) return Failure(identity.error());
   identity_ = *std::move(identity);
+  if (declaration)
+    declarer_ = std::make_unique<AddressDeclarer>(*loop_, *resolver_, config.servers, identity_->tls(),
+                                                  *declaration, deps_.logger);
   update_peer_credentials();
   trust_ = std::make_unique<TrustedCaTracker>([this](const std::string& authorities) {
     if (const auto trusted = identity_->set_trusted_cas(authorities); !trusted)
@@ -139,6 +146,7 @@ ControlThread::~ControlThread() {
   link_.reset();
   state_.reset();
   trust_.reset();
+  declarer_.reset();
   identity_.reset();
 }
 
@@ -147,6 +155,7 @@ void ControlThread::start() {
     if (identity_) {
       warn_on_name_mismatch();
       identity_->start();
+      if (declarer_ && identity_->has_joined()) declarer_->start();
     }
     // Connect only if the edge has a certificate or a token, because the control nodes would reject it
     // otherwise.

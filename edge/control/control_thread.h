@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
+#include "edge/control/address_declarer.h"
 #include "edge/control/control_link.h"
 #include "edge/control/control_state.h"
 #include "edge/control/edge_identity.h"
@@ -103,7 +104,8 @@ class ControlThread {
   PurgeIndexSink sink_{deps_.index};
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
-  std::unique_ptr<EdgeIdentity> identity_;  // nullptr if the edge has no identity
+  std::unique_ptr<EdgeIdentity> identity_;     // nullptr if the edge has no identity
+  std::unique_ptr<AddressDeclarer> declarer_;  // nullptr unless the edge was started with --join
   std::unique_ptr<TrustedCaTracker> trust_;
   std::unique_ptr<ControlState> state_;
   std::unique_ptr<ControlLink> link_;

@@ -120,7 +120,7 @@ void EdgeIdentity::on_certificate_rejected() {
   if (token.empty()) return;
   // Retry an already used join token at most once per kUsedTokenPauseMs. The retry can succeed only if the
   // control plane's log was restored from a backup that predates the token's use.
-  if (token == used_token_) {
+  if (token == used_token_ && !token.starts_with(wire::kReusableTokenPrefix)) {
     if (loop_.clock().mono_ms() - used_ms_ < kUsedTokenPauseMs) return;
     used_ms_ = loop_.clock().mono_ms();
   }
@@ -168,7 +168,9 @@ void EdgeIdentity::report_error_and_retry(const std::string& message) {
     pin_.clear();
     if (const auto used = update_tls_context(); !used) listener_.on_error(used.error().context);
   }
-  const std::int64_t most = std::min(kMaxPauseMs, kMinPauseMs << std::min<std::size_t>(failures_ - 1, 5));
+  const std::int64_t most =
+      std::min(options_.declaration && !has_joined() ? kMaxDeclaringPauseMs : kMaxPauseMs,
+               kMinPauseMs << std::min<std::size_t>(failures_ - 1, 5));
   // Limit the backoff to a quarter of the certificate's remaining lifetime.
   const std::int64_t left_ms =
       has_joined() ? std::max<std::int64_t>((expires_at_ms_ - loop_.wall_ms()) / 4, 100) : most;
@@ -198,14 +200,24 @@ Result<std::string> EdgeIdentity::load_or_create_private_key() {
 Result<void> EdgeIdentity::request_certificate(bool renews) {
   wire::JoinRequest request;
   std::string name = name_;
+  std::optional<wire::EdgeAdmissionRequest> admission;
   if (!renews) {
     if (options_.token_file.empty())
       return operator_error("the edge has no valid certificate and no join token; set control.join_token");
     request.token = join_token();
-    const auto token = wire::parse_join_token(request.token);
-    if (!token) return operator_error(options_.token_file + ": " + token.error().context);
-    name = token->edge;
-    pin_ = token->fingerprint;
+    if (const auto reusable = wire::parse_reusable_join_token(request.token)) {
+      if (!options_.declaration)
+        return operator_error(options_.token_file +
+                              ": this token is reusable; give it to the edge with --join-file");
+      admission = {reusable->secret, "", *options_.declaration};
+      name = admission->edge.name;
+      pin_ = reusable->fingerprint;
+    } else if (const auto token = wire::parse_join_token(request.token)) {
+      name = token->edge;
+      pin_ = token->fingerprint;
+    } else {
+      return operator_error(options_.token_file + ": " + token.error().context);
+    }
     if (auto used = update_tls_context(); !used) return used;
   }
   // Reuse this private key on retries, also for renewals, until a certificate arrives.
@@ -214,6 +226,7 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
   Result<std::string> asked = make_csr(*key, name);
   if (!asked) return Failure(asked.error());
   request.request = *std::move(asked);
+  if (admission) admission->request = request.request;
   const std::string& url = options_.servers[next_server_++ % options_.servers.size()];
   Result<http::ServerEndpoint> server = http::parse_server_url(url, tls_);
   if (!server) return Failure(server.error());
@@ -222,9 +235,9 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
   client_ = std::make_unique<http::HttpClient>(loop_, resolver_, *std::move(server));
   http::ClientRequest post;
   post.method = "POST";
-  post.target = renews ? "/v1/edges/self/certificate" : "/v1/join";
+  post.target = renews ? "/v1/edges/self/certificate" : admission ? "/v1/join/edge" : "/v1/join";
   http::append_field(post.fields, "Content-Type", "application/json");
-  post.body = serialize(request);
+  post.body = admission ? serialize(*admission) : serialize(request);
   post.timeout_ms = kResponseTimeoutMs;
   operation_ = client_->send(std::move(post), [this, token = request.token, key = *key,
                                                url](const Result<http::ClientResponse>& response) {

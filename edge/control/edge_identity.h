@@ -13,6 +13,7 @@
 #include "lib/http/client.h"
 #include "lib/net/connect.h"
 #include "lib/net/event_loop.h"
+#include "lib/wire/fleet_join.h"
 #include "lib/wire/join.h"
 
 namespace meridian::edge {
@@ -41,6 +42,7 @@ class EdgeIdentity {
     std::string folder;
     std::string ca_file;     // CAs trusted in addition to the cluster CAs; may be empty
     std::string token_file;  // file with the join token on line 1; may be empty once the edge has joined
+    std::optional<wire::EdgeDeclaration> declaration = {};  // needed to join with a reusable token
   };
   struct Callbacks {
     // Called when the certificate presented to the control nodes changes: after a join, a renewal, or a clock
@@ -53,6 +55,8 @@ class EdgeIdentity {
   };
   static constexpr std::int64_t kMinPauseMs = 1000;
   static constexpr std::int64_t kMaxPauseMs = 30'000;
+  // An edge that declares itself may be waiting for a region or a name, and should join soon after that.
+  static constexpr std::int64_t kMaxDeclaringPauseMs = 4000;
   static constexpr std::int64_t kUsedTokenPauseMs = 60'000;
 
   // Loads the identity files. An error requires operator action.

@@ -43,6 +43,27 @@ void RenewalController::add_record(Record record) {
   timer_.arm(0);
 }
 
+void RenewalController::retry_missing_certificates(std::uint64_t limit) {
+  for (auto& [name, host] : hosts_) {
+    if (!host.record.chain.empty() || host.record.is_on_demand || host.early_retries >= limit) continue;
+    host.wants_early_retry = true;
+    if (jobs_.contains(name)) continue;
+    skip_backoff(host);
+    enqueue_host(name);
+  }
+  timer_.arm(0);
+}
+
+// Repeats the last round of attempts at once. The repetition does not lengthen the next backoff.
+void RenewalController::skip_backoff(Host& host) const {
+  Record& record = host.record;
+  if (!std::exchange(host.wants_early_retry, false) || record.retry_ms <= parts_.loop.wall_ms()) return;
+  ++host.early_retries;
+  record.retry_ms = 0;
+  if (record.order.url.empty())
+    record.failures -= std::min<std::uint64_t>(record.failures, settings_->cas.size());
+}
+
 void RenewalController::dequeue_host(std::string_view name) {
   const Host& host = hosts_.find(name)->second;
   due_.erase({host.rank, name});
@@ -116,6 +137,7 @@ void RenewalController::start_due_orders_and_polls() {
 
 void RenewalController::end_renewal_job(const std::string& name) {
   jobs_.erase(name);
+  skip_backoff(hosts_.at(name));
   enqueue_host(name);
   timer_.arm(0);
 }

@@ -58,6 +58,10 @@ class RenewalController {
   [[nodiscard]] bool update_settings(std::shared_ptr<const AcmeSettings> settings);
   // Adds a stored or new record. Does nothing if the host name is already known.
   void add_record(Record record);
+  // Retries the hosts that have never had a certificate without waiting for their backoff, because a cause of
+  // their failures may be gone. Each host is retried in this way at most `limit` times, as CAs limit failed
+  // validations. A CA's Retry-After still holds.
+  void retry_missing_certificates(std::uint64_t limit);
   bool has_host(std::string_view name) const { return hosts_.contains(name); }
 
  private:
@@ -69,6 +73,8 @@ class RenewalController {
     std::int64_t next_poll_ms = 0;  // time of the next renewal information poll, on the steady clock
     std::int64_t attempt_ms = 0;
     HostPriority rank = {};
+    std::uint64_t early_retries = 0;
+    bool wants_early_retry = false;  // true while retry_missing_certificates() waits for a running job
   };
   template <class Key>
   // Hosts ordered by `Key`; each string_view points to a key of `hosts_`.
@@ -84,6 +90,7 @@ class RenewalController {
   void rescan_hosts();
   void enqueue_host(std::string_view name);
   void dequeue_host(std::string_view name);
+  void skip_backoff(Host& host) const;
   void end_renewal_job(const std::string& name);
   void start_renewal_job(const Record& record, const OrderAttempt& attempt);
   void start_order(const std::string& name);

@@ -38,8 +38,8 @@ TEST(Routes, AreFoundByMethodAndPath) {
 
 TEST(Routes, OnlyHealthMetricsAndWaysInAreOpen) {
   for (const Route& route : all_routes()) {
-    const bool is_open =
-        !route.path.starts_with("/v1/") || route.path == "/v1/join" || route.path == "/v1/session/from-link";
+    const bool is_open = !route.path.starts_with("/v1/") || route.path == "/v1/join" ||
+                         route.path.starts_with("/v1/join/") || route.path == "/v1/session/from-link";
     EXPECT_EQ(route.access.is_public(), is_open) << route.path;
   }
 }
@@ -51,6 +51,7 @@ TEST(Routes, AnEdgeMayDoWhatItsWorkNeedsAndNothingElse) {
   }
   EXPECT_EQ(allowed, (std::set<std::string>{"/v1/stream", "/v1/purges", "/v1/edges/self/report",
                                             "/v1/edges/self/certificate", "/v1/edges/self/certificates",
+                                            "/v1/edges/self/addresses", "/v1/edges/self/stopped",
                                             "/v1/edges/self/answers/{id}", "/v1/edges/self/secrets"}));
   EXPECT_EQ(find_route(http::Method::kPost, "/v1/edges/self/report").route->id, RouteId::kReport);
   const RouteMatch token = find_route(http::Method::kPost, "/v1/edges/fra-1/token");

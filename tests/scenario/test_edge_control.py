@@ -191,7 +191,7 @@ TWO_EDGES = ("region: r\npeers: { self: a, members: [{ name: a, address: 192.0.2
     ("control: { servers: [\"ftp://x\"], data: /tmp }\n", "", "http://host:port"),
     ("control: { servers: [\"http://a:1\", \"http://A:1/\"], data: /tmp }\n", "", "is already used by"),
     ("control: { servers: [\"http://a:1\"] }\n", "", "data"),
-    ("control: { servers: [\"http://a:1\"], data: /nowhere }\n", "", "cannot read"),
+    ("control: { servers: [\"http://a:1\"], data: /dev/null/below }\n", "", "cannot create"),
     ("control: { servers: [\"http://a:1\"], data: /tmp, silence: 1ms }\n", "", "silence"),
     ("control: { data: /tmp, token: /etc/hostname }\n", "", "has no effect without control.servers"),
     ("", "purge: {}", "allows no client to purge"),

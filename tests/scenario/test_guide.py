@@ -25,11 +25,11 @@ def reader(app, start, tmp_path):
 def test_every_section_of_a_way_in_is_followed_here():
     """A page that grows needs a look at its test."""
     headings = {page: re.findall(r"^## (.*)$", (ROOT / "docs" / page).read_text(), re.M) for page in
-                ("start/app.md", "start/fleet.md", "start/drill.md")}
+                ("start/app.md", "start/fleet-files.md", "start/drill.md")}
     assert headings == {
         "start/app.md": ["Start an edge", "Set cache headers", "Write a file", "Purge what has changed", "Next steps"],
-        "start/fleet.md": ["Start the control plane", "Configure the sites", "Add the edges", "Monitor the fleet", "Purge and change",
-                           "Upgrade", "Next steps"],
+        "start/fleet-files.md": ["Start the control plane", "Configure the sites", "Add the edges", "Monitor the fleet", "Purge and change",
+                                 "Upgrade", "Next steps"],
         "start/drill.md": ["Describe a fleet", "Try every failure", "Read the report", "Gate a change", "Look at one failure", "Next steps"]}
 
 
@@ -58,20 +58,20 @@ def test_an_edge_in_front_of_an_app(reader, app):
 def test_a_fleet(reader, app):
     app.say("/", Say(200, {"Cache-Control": "max-age=60", "Surrogate-Key": "product-42"}, "front"))
     for heading in ("Start the control plane", "Configure the sites", "Add the edges"):
-        reader.follow("start/fleet.md", heading)
-    seen = reader.follow("start/fleet.md", "Monitor the fleet")
+        reader.follow("start/fleet-files.md", heading)
+    seen = reader.follow("start/fleet-files.md", "Monitor the fleet")
     assert "fra-1" in seen["meridian edge list"] and "nyc-1" in seen["meridian edge list"]
     assert "/#link=" in seen["meridian console"]
     # What the page leaves to its reader.
     document = reader.folder / "fleet.yaml"
     document.write_text(document.read_text() + "    cache: { query: sort }\n")
-    done = reader.follow("start/fleet.md", "Purge and change")
+    done = reader.follow("start/fleet-files.md", "Purge and change")
     assert "applied by 2 of 2 edges" in done["meridian purge --tag product-42 --wait"]
     assert "verified: 2 of 2" in done["meridian purge --url http://127.0.0.1:8080/ --verify"]
     assert "query" in done["meridian config diff fleet.yaml"]
     edge = "meridian-edge --config fra-1.yaml"
     reader.stands_for["PID"] = str(reader.running[edge].pid)
-    reader.follow("start/fleet.md", "Upgrade")
+    reader.follow("start/fleet-files.md", "Upgrade")
     reader.see_upgrade(edge)
 
 

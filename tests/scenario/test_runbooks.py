@@ -25,12 +25,12 @@ TYPED = re.compile(r"(?:sudo )?(?:meridian(?:-\w+)?|curl|systemctl|journalctl|df
 
 
 class Fleet:
-    """That of start-fleet.md, as services of systemd, with steering."""
+    """That of start/fleet-files.md, as services of systemd, with steering."""
 
     def __init__(self, reader: Reader):  # noqa: F811
         self.reader, self.versions = reader, 0
         for heading in ("Start the control plane", "Configure the sites", "Add the edges"):
-            reader.follow("start/fleet.md", heading)
+            reader.follow("start/fleet-files.md", heading)
         reader.units = {"meridian-control": CONTROL, "meridian-edge": EDGE}
         reader.stands_for = {
             "/etc/meridian/edge.yaml": "fra-1.yaml", "/etc/meridian/": "", "/var/lib/meridian-control": "service", "/var/lib/meridian": ".",

@@ -1,0 +1,45 @@
+// The part of join_setup.h that reading the command line needs.
+#include <utility>
+
+#include "config/command_line.h"
+#include "control-plane/dns/join_setup.h"
+#include "lib/base/state_folder.h"
+#include "lib/net/local_address.h"
+
+namespace meridian::name_server {
+
+Result<DnsJoinPlan> complete_dns_config(const DnsJoinFlags& flags, config::DnsConfig& config) {
+  constexpr std::uint16_t kDnsPort = 53;
+  Result<config::GivenJoinToken> token = config::read_join_token(flags.join, wire::JoinRole::kNameServer);
+  if (!token) return Failure(token.error());
+  Result<std::string> name = config::name_or_host_name(flags.join.name);
+  if (!name) return Failure(name.error());
+  config::DnsControlConfig& control = config.control ? *config.control : config.control.emplace();
+  auto servers = config::choose_join_servers(flags.join, control.servers, *token);
+  if (!servers) return Failure(servers.error());
+  control.servers = *std::move(servers);
+  if (!flags.join.data_folder.empty()) control.data_folder = flags.join.data_folder;
+  if (control.data_folder.empty()) control.data_folder = default_state_folder("meridian-dns");
+  if (!flags.join.ca_file.empty()) control.ca_file = flags.join.ca_file;
+  DnsJoinPlan plan{*std::move(token), *std::move(name), control.ca_file};
+  // With neither a CA file nor a fingerprint, the control nodes have certificates of a public CA.
+  if (control.ca_file.empty() && !plan.token.parts.fingerprint.empty())
+    control.ca_file = stored_authority_path(control.data_folder);
+  control.token_file = control.data_folder + "/name-server.token";
+
+  std::string problem = config::parse_address_option("--admin", flags.admin, config.admin);
+  if (!flags.listen.empty()) config.listen.clear();
+  for (std::size_t i = 0; problem.empty() && i < flags.listen.size(); ++i)
+    problem = config::parse_address_option("--listen", flags.listen[i], config.listen.emplace_back().address);
+  if (!problem.empty()) return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(problem));
+  if (config.listen.empty()) {
+    // Avoid the wildcard address, because a local resolver often has port 53 on a loopback address.
+    SocketAddress own = config::local_address_towards_servers(control.servers);
+    if (!own.is_valid()) own = default_local_address();
+    own.set_port(kDnsPort);
+    config.listen.emplace_back().address = own;
+  }
+  return plan;
+}
+
+}  // namespace meridian::name_server

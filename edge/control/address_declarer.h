@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lib/base/logger.h"
+#include "lib/http/client.h"
+#include "lib/wire/fleet_join.h"
+
+namespace meridian::edge {
+
+// Sends the control plane the addresses of an edge that was started with --join. They may differ from those
+// of its last start, and its https addresses count only once the fleet uses ACME. Runs on the control
+// thread's event loop.
+class AddressDeclarer {
+ public:
+  static constexpr std::int64_t kFirstRetryMs = 500;
+  static constexpr std::int64_t kRepeatMs = 20'000;
+
+  // `tls` presents the edge's certificate.
+  AddressDeclarer(EventLoop& loop, Resolver& resolver, std::vector<std::string> servers,
+                  std::shared_ptr<TlsClientContext> tls, wire::EdgeDeclaration declaration, Logger logger);
+
+  // Sends the declaration, and repeats it until the control plane has applied all of it.
+  void start();
+
+ private:
+  void send_declaration();
+  void on_response(const Result<http::ClientResponse>& response);
+
+  EventLoop& loop_;
+  Resolver& resolver_;
+  const std::vector<std::string> servers_;
+  const std::shared_ptr<TlsClientContext> tls_;
+  const wire::EdgeDeclaration declaration_;
+  const Logger logger_;
+  std::size_t next_server_ = 0;
+  std::int64_t retry_ms_ = kFirstRetryMs;
+  std::string last_logged_;
+  std::unique_ptr<http::HttpClient> client_;  // nullptr after a failure, so that the next node is asked
+  std::unique_ptr<AsyncOperation> operation_;
+  Timer timer_;
+};
+
+}  // namespace meridian::edge

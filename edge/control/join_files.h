@@ -1,0 +1,33 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "config/edge_config.h"
+#include "lib/base/private_file.h"
+#include "lib/wire/fleet_join.h"
+
+namespace meridian::edge {
+
+// The files that `meridian-edge --join` writes to the data folder at each start.
+struct JoinFiles {
+  explicit JoinFiles(const std::string& folder)
+      : token(folder + "/joined-with.token"), declaration(folder + "/declaration.json") {}
+
+  // Returns nullopt if the file is missing or damaged.
+  std::optional<wire::EdgeDeclaration> read_declaration() const {
+    const auto text = read_private_file(declaration);
+    auto parsed = wire::parse_edge_declaration(text ? text->value_or("") : "");
+    return parsed ? std::optional(*std::move(parsed)) : std::nullopt;
+  }
+
+  std::string token, declaration;
+};
+
+// Returns the edge's own declaration, or nullopt if the edge was not started with --join.
+inline std::optional<wire::EdgeDeclaration> own_declaration(const config::ControlLinkConfig& control) {
+  const JoinFiles files(control.data_folder);
+  return control.join_token_file == files.token ? files.read_declaration() : std::nullopt;
+}
+
+}  // namespace meridian::edge

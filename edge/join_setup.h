@@ -1,0 +1,46 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "config/join_options.h"
+#include "edge/options.h"
+#include "lib/wire/fleet_join.h"
+
+namespace meridian::edge {
+
+// Builds the configuration of an edge that was started with --join, from its token, its flags, its machine
+// and, if there is one, its file. Used on the main thread.
+class JoinSetup {
+ public:
+  explicit JoinSetup(CommandLineFlags flags) : flags_(std::move(flags)) {}
+
+  // Loads the configuration. The token, the name and the machine's address are determined at the first call,
+  // so a reload changes none of them. Writes nothing.
+  [[nodiscard]] Result<config::EdgeConfig> load(config::Warnings& warnings);
+  // Writes the token and the declaration to the existing data folder, where the control thread reads them.
+  // Call after load().
+  [[nodiscard]] Result<void> write_files() const;
+  // Notifies the control nodes that this edge has stopped, so that it can leave the fleet soon. Blocks for at
+  // most a second per node. Without this notice the edge leaves later.
+  void report_clean_stop() const;
+
+ private:
+  [[nodiscard]] Result<void> complete(config::EdgeConfig& config);
+  [[nodiscard]] Result<void> resolve_identity(const config::EdgeConfig& config);
+  [[nodiscard]] Result<void> resolve_own_addresses();
+  [[nodiscard]] Result<void> add_listeners(config::EdgeConfig& config) const;
+  [[nodiscard]] Result<void> declare_peer(config::EdgeConfig& config);
+  void declare_client_addresses(const config::EdgeConfig& config);
+
+  const CommandLineFlags flags_;
+  std::optional<config::GivenJoinToken> token_;  // set by the first successful resolve_identity()
+  config::ControlLinkConfig link_;               // servers, data folder and CA file
+  wire::EdgeDeclaration declaration_;
+  std::vector<SocketAddress> own_addresses_;  // the IP addresses of --address, or else the derived one
+  bool has_given_address_ = false;            // true if `own_addresses_` come from --address
+  std::vector<std::string> given_urls_;       // the URLs of --address
+};
+
+}  // namespace meridian::edge
