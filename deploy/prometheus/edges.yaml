@@ -367,7 +367,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="name-servers-dead"}
         labels: { kind: name-servers-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "No name server answers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "No name server answers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start `meridian-dns`. Users whose resolvers have no cached answer cannot reach any site."
           runbook: docs/runbooks/fleet.md#meridiannameserversdead
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannameserversdead'
@@ -376,7 +376,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="name-server-dead"}
         labels: { kind: name-server-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A name server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A name server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start `meridian-dns` on that machine, or remove the server from the zone."
           runbook: docs/runbooks/fleet.md#meridiannameserverdead
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannameserverdead'
@@ -385,7 +385,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="host-not-resolved"}
         labels: { kind: host-not-resolved, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A host has no address at the name servers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A host has no address at the name servers{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read the log of the name servers, and compare `meridian map show` with the regions' `addresses`."
           runbook: docs/runbooks/edges.md#meridiancheckfails
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
@@ -394,7 +394,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="region-unreachable"}
         labels: { kind: region-unreachable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A region accepts no connections{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A region accepts no connections{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the region's edges, and the firewall and load balancer in front of them."
           runbook: docs/runbooks/edges.md#meridiancheckfails
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
@@ -403,7 +403,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="no-certificate"}
         labels: { kind: no-certificate, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A host has no valid certificate{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A host has no valid certificate{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian certificates`, or add a certificate for the host."
           runbook: docs/runbooks/edges.md#meridiannocertificate
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiannocertificate'
@@ -412,7 +412,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="certificate-untrusted"}
         labels: { kind: certificate-untrusted, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A host's certificate is not from a known CA{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A host's certificate is not from a known CA{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Install a certificate of a public CA with its whole chain, or name your private CA in `outside_checks.ca`."
           runbook: docs/runbooks/edges.md#meridiannocertificate
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiannocertificate'
@@ -421,7 +421,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="check-failed"}
         labels: { kind: check-failed, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A site fails its outside check{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A site fails its outside check{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Request the URL with `meridian explain`."
           runbook: docs/runbooks/edges.md#meridiancheckfails
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
@@ -430,7 +430,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="host-not-served"}
         labels: { kind: host-not-served, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "Users request a host that no site serves any more{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "Users request a host that no site serves any more{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Add the host to a site's `hosts` again, or run `meridian config rollback`."
           runbook: docs/runbooks/edges.md#meridianhostnotserved
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhostnotserved'
@@ -439,7 +439,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="app-errors"}
         labels: { kind: app-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An app answers with server errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An app answers with server errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read the app's log. `meridian logs --site SITE` shows the requests."
           runbook: docs/runbooks/edges.md#meridianapperrors
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianapperrors'
@@ -448,7 +448,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="origin-certificate-invalid"}
         labels: { kind: origin-certificate-invalid, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An origin's certificate is not valid{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An origin's certificate is not valid{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Renew or replace the certificate on the origin."
           runbook: docs/runbooks/edges.md#meridianorigincertificate
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianorigincertificate'
@@ -457,7 +457,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="origin-certificate-expiring"}
         labels: { kind: origin-certificate-expiring, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An origin's certificate expires soon{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An origin's certificate expires soon{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Renew the certificate on the origin."
           runbook: docs/runbooks/edges.md#meridianorigincertificate
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianorigincertificate'
@@ -466,7 +466,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="origin-not-resolved"}
         labels: { kind: origin-not-resolved, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An origin's name has no address{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An origin's name has no address{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Restore the DNS record, or change the site's `origins`."
           runbook: docs/runbooks/edges.md#meridianoriginnotresolved
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianoriginnotresolved'
@@ -475,7 +475,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="origin-unreachable"}
         labels: { kind: origin-unreachable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An origin does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An origin does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check that the app runs, and that the edges can connect to it."
           runbook: docs/runbooks/edges.md#meridiansitewithoutorigin
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiansitewithoutorigin'
@@ -484,7 +484,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="origin-degraded"}
         labels: { kind: origin-degraded, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An origin has a fault, but users are still served{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An origin has a fault, but users are still served{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Repair the origin before the remaining paths to the app fail too."
           runbook: docs/runbooks/edges.md#meridianorigindegraded
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianorigindegraded'
@@ -493,7 +493,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="site-uncacheable"}
         labels: { kind: site-uncacheable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A site's responses can no longer be cached{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A site's responses can no longer be cached{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check what the last deployment of the app changed. `meridian explain URL` names the header field."
           runbook: docs/runbooks/edges.md#meridiansiteuncacheable
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiansiteuncacheable'
@@ -502,7 +502,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="memcached-dead"}
         labels: { kind: memcached-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A memcached server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A memcached server does not answer{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start memcached, or remove the server from the edge's configuration."
           runbook: docs/runbooks/edges.md#meridianmemcacheddead
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianmemcacheddead'
@@ -511,7 +511,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="geo-file-old"}
         labels: { kind: geo-file-old, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A GeoIP file is old{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A GeoIP file is old{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Replace the file, for example with `meridian geo fetch`."
           runbook: docs/runbooks/edges.md#meridiangeofileold
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiangeofileold'
@@ -520,7 +520,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="ssd-unusable"}
         labels: { kind: ssd-unusable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An edge cannot use its SSD tier{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An edge cannot use its SSD tier{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the disk and the permissions of `cache.ssd.path`. The edge retries by itself."
           runbook: docs/runbooks/edges.md#meridianssdunused
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianssdunused'
@@ -529,7 +529,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="config-refused"}
         labels: { kind: config-refused, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An edge has refused a configuration{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An edge has refused a configuration{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Correct the configuration, and apply or reload it again. The previous one is still in force."
           runbook: docs/runbooks/edges.md#meridianconfigrefused
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianconfigrefused'
@@ -538,7 +538,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="clock-wrong"}
         labels: { kind: clock-wrong, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A clock is wrong{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A clock is wrong{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Synchronize the machine's clock, for example with chrony or systemd-timesyncd."
           runbook: docs/runbooks/fleet.md#meridianclockwrong
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianclockwrong'
@@ -547,7 +547,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="region-dead"}
         labels: { kind: region-dead, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A region is dead{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A region is dead{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian why REGION` shows what the observers see. Check the region's edges and network."
           runbook: docs/runbooks/fleet.md#meridianregiondead
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregiondead'
@@ -556,7 +556,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="region-ill"}
         labels: { kind: region-ill, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A region is degraded{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A region is degraded{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian why REGION` shows what the observers see."
           runbook: docs/runbooks/fleet.md#meridianregionill
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionill'
@@ -566,7 +566,7 @@ groups:
         for: 1m
         labels: { kind: edges-gone, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "Edges have stopped reporting{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "Edges have stopped reporting{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start meridian-edge on these machines, or remove the edges with `meridian edge remove`."
           runbook: docs/runbooks/fleet.md#meridianregionlosesedges
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
@@ -576,7 +576,7 @@ groups:
         for: 1m
         labels: { kind: no-commands, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "The control plane accepts no commands{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "The control plane accepts no commands{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the control node's store: its disk, or etcd."
           runbook: docs/runbooks/fleet.md#meridiannocommands
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannocommands'
@@ -586,7 +586,7 @@ groups:
         for: 1m
         labels: { kind: region-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A region answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A region answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian top --by error --region REGION` shows the failing requests."
           runbook: docs/runbooks/edges.md#meridianedgefaults
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgefaults'
@@ -596,7 +596,7 @@ groups:
         for: 1m
         labels: { kind: site-errors, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A site answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A site answers with errors{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian logs --site SITE --status 5xx` shows the failing requests."
           runbook: docs/runbooks/edges.md#meridianedgefaults
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianedgefaults'
@@ -606,7 +606,7 @@ groups:
         for: 1m
         labels: { kind: edges-late, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "Edges have not applied the newest purges{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "Edges have not applied the newest purges{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Run `meridian doctor` on these machines, and read the edges' logs."
           runbook: docs/runbooks/fleet.md#meridianpurgeslate
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianpurgeslate'
@@ -616,7 +616,7 @@ groups:
         for: 1m
         labels: { kind: edge-busy, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "An edge is near its capacity{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "An edge is near its capacity{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Add an edge to the region, or give the edge more workers."
           runbook: docs/runbooks/edges.md#meridianhitsslow
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhitsslow'
@@ -625,7 +625,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind="rollout-halted"}
         labels: { kind: rollout-halted, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "A roll-out is halted{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "A roll-out is halted{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian config status`, then resume the roll-out or roll it back."
           runbook: docs/runbooks/fleet.md#meridianrolloutstopped
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianrolloutstopped'
@@ -635,7 +635,7 @@ groups:
         expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
         labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
-          summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}. {{ $labels.cause }}"
+          summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "{{ with $labels.subject }}{{ . }}: {{ end }}Run `meridian status`."
           runbook: docs/runbooks/edges.md#meridianproblem
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianproblem'

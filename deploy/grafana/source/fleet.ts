@@ -62,7 +62,7 @@ export const fleet: Board = {
     figure(31, "Availability", {
       help: "The lower of two shares: requests of users that got no 5xx and no 421 for a lost host, and outside checks (DNS, handshake, request) " +
         "that passed. 404s, bots with unknown hosts and requests between edges do not lower it.",
-      empty: "No requests", unit: "percentunit", decimals: 2, steps: availabilitySteps, queries: [query("availability", availability)] }),
+      empty: "No traffic", unit: "percentunit", decimals: 2, steps: availabilitySteps, queries: [query("availability", availability)] }),
     figure(32, "Requests", {
       help: "Requests of clients. A sudden fall means that users do not reach the edges: check DNS, BGP and certificates.",
       empty: "No edges", unit: "reqps", queries: [query("requests", all.rate(requests, ""))] }),
@@ -71,15 +71,15 @@ export const fleet: Board = {
       empty: "No edges", unit: "bps", width: 3, decimals: 1, queries: [query("sent", `8 * ${all.rate("meridian_edge_client_sent_bytes_total", "")}`)] }),
     figure(34, "Hit ratio", {
       help: "The share of requests whose body came from a cache. The cache dashboard has the reasons for the rest.",
-      empty: "No requests", unit: "percentunit", width: 3, decimals: 1, queries: [query("hit ratio", all.share(requests, "", cached, proxied))] }),
+      empty: "No traffic", unit: "percentunit", width: 3, decimals: 1, queries: [query("hit ratio", all.share(requests, "", cached, proxied))] }),
     figure(35, "Origin offload", {
       help: "The share of the bytes to clients that did not come from an origin. A fall after a purge or a deployment is usual.",
-      empty: "No requests", unit: "percentunit", width: 3, decimals: 1,
+      empty: "No traffic", unit: "percentunit", width: 3, decimals: 1,
       queries: [query("origin offload",
         `clamp_min(1 - ${all.rate("meridian_edge_origin_received_bytes_total", "")} / (${all.rate("meridian_edge_client_sent_bytes_total", "")} > 0), 0)`)] }),
     figure(36, "First byte, p95", {
       help: "95 % of all responses, hits and misses, begin within this time. It does not include the network to the client.",
-      empty: "No requests", unit: "s", width: 3, decimals: 1, steps: [{ color: "blue" }, { from: 1, color: "yellow" }, { from: 2.5, color: "red" }],
+      empty: "No traffic", unit: "s", width: 3, decimals: 1, steps: [{ color: "blue" }, { from: 1, color: "yellow" }, { from: 2.5, color: "red" }],
       queries: [query("first byte", all.quantile(0.95, "meridian_edge_first_byte_seconds", "", proxied))] }),
     tiles(37, "Regions", {
       help: "`dead`, `degraded`: the verdict of the other regions; see `meridian why REGION`. `unreachable`: Prometheus reaches no edge there. " +

@@ -57,7 +57,8 @@ function lintMeaning(panel: Panel, metrics: Metrics): string[] {
       wrong.push("shows edges by address, not by name");
     }
     if (panel.type === "timeseries" && used.some((each) => each.endsWith("_serial"))) wrong.push("serial numbers cannot be compared on an axis");
-    if (panel.type === "table" && used.some((each) => each === "ALERTS" || each.includes("_problem_"))) {
+    // The first query makes the rows of a table.
+    if (panel.type === "table" && expr === panel.targets?.[0]?.expr && used.some((each) => each === "ALERTS" || each.includes("_problem_"))) {
       const hasTime = propertiesOf(panel, "unit").some(({ value }) => String(value).startsWith("dateTime"));
       if (!hasTime || !columns.includes("site") || !columns.includes("region")) wrong.push("a list of problems needs site, region and start time");
     }

@@ -30,18 +30,18 @@ export const sites: Board = {
     figure(2, "Successful responses", {
       help: "The share of the site's requests that got no 5xx, and no 421 for a lost host. Users who fail at DNS or in the handshake send no " +
         "request: see the open problems.",
-      empty: "No requests", unit: "percentunit", width: 5, decimals: 2, steps: availabilitySteps,
+      empty: "No traffic", unit: "percentunit", width: 5, decimals: 2, steps: availabilitySteps,
       queries: [query("successful", `${orZero(site.rate(requests, "", 'status!="5xx"'))} / (${orZero(site.rate(requests, ""))} + ${orZero(lostHosts)} > 0)`)] }),
     figure(40, "Requests", {
-      help: "Requests of clients for the site.", empty: "No requests", unit: "reqps", width: 5, queries: [query("requests", site.rate(requests, ""))] }),
+      help: "Requests of clients for the site.", empty: "No traffic", unit: "reqps", width: 5, queries: [query("requests", site.rate(requests, ""))] }),
     figure(5, "Bandwidth", {
-      help: "Sent to the site's clients, with headers.", empty: "No requests", unit: "bps", width: 5, decimals: 1,
+      help: "Sent to the site's clients, with headers.", empty: "No traffic", unit: "bps", width: 5, decimals: 1,
       queries: [query("sent", `8 * ${site.rate("meridian_edge_site_sent_bytes_total", "")}`)] }),
     figure(4, "Hit ratio", {
       help: "The share of requests whose body came from a cache. A fall after a purge ends by itself; otherwise see the reasons for misses.",
-      empty: "No requests", unit: "percentunit", width: 5, decimals: 1, queries: [query("hit ratio", site.share(requests, "", cached, proxied))] }),
+      empty: "No traffic", unit: "percentunit", width: 5, decimals: 1, queries: [query("hit ratio", site.share(requests, "", cached, proxied))] }),
     figure(41, "Requests to origins", {
-      help: "The load on the site's origins, with retries.", empty: "No requests", unit: "reqps", queries: [query("requests", site.rate(originRequests, ""))] }),
+      help: "The load on the site's origins, with retries.", empty: "No traffic", unit: "reqps", queries: [query("requests", site.rate(originRequests, ""))] }),
     { ...problemTable(42, problems, "This site has no open problems"), height: 4 },
     lines(1, "Responses by status", {
       help: "`5xx`: the next panel says whose fault they are. `4xx` includes bots and missing pages. `aborted`: the response was cut off.",
