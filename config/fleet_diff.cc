@@ -55,7 +55,6 @@ void erase_equal_last_rules(std::size_t old_count, std::size_t new_count, FlatCo
 // values that are not defaults.
 template <class Struct>
 std::vector<ConfigKeyChange> diff_written_keys(const Struct& before, const Struct& after) {
-  if (flatten_config(before) == flatten_config(after)) return {};
   std::set<std::string> old_implied;
   std::set<std::string> new_implied;
   FlatConfig old_keys = flatten_config(before, &old_implied);
@@ -69,7 +68,9 @@ std::vector<ConfigKeyChange> diff_written_keys(const Struct& before, const Struc
       return first != keys.end() && first->first.starts_with(change.key + ".");
     };
     // The "{}" of a block is no change if both sides have the block.
-    if (has_block(old_keys) && has_block(new_keys)) return true;
+    if (change.before == "{}" || change.after == "{}") {
+      if (has_block(old_keys) && has_block(new_keys)) return true;
+    }
     return (!old_keys.contains(change.key) && new_implied.contains(change.key)) ||
            (!new_keys.contains(change.key) && old_implied.contains(change.key));
   });

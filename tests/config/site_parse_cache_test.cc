@@ -45,7 +45,8 @@ sites:  # comment
     response_headers:
       X-B: >-
         folded
-peers: { hot_copy: 5s }
+peers:
+  hot_copy: 5s
 )";
   static constexpr std::string_view kJson =
       R"({"regions": [{"name": "eu"}], "sites": [{"name": "a", "hosts": ["a.test"], "methods": ["get"], )"
