@@ -35,10 +35,11 @@ export function colorOf(name: string): string {
 }
 
 // Edges and regions have names that no table knows. Grafana's palettes would make some of them red or green, and its shades of one color are hard to
-// tell apart. So the first and the last character of a name choose a neutral color, which is the same on every panel.
+// tell apart. So the first and the last character of a name choose a neutral color, which is the same on every panel. Names that get
+// the same color differ in shade.
 const neutral = ["blue", "purple", "#6a6af0", pink, teal, "super-light-blue", "#5f7f9f"];
 const characters = (remainder: number) => [..."abcdefghijklmnopqrstuvwxyz0123456789"].filter((_, i) => i % neutral.length === remainder).join("");
 
 /** Pairs of a regular expression for names and their color. */
 export const colorsByPattern = neutral.map((color, i): [string, string] =>
-  [`/^(${neutral.map((_, last) => `[${characters((i + 4 * last) % neutral.length)}].*[${characters(last)}]`).join("|")})$/`, color]);
+  [`/^(${neutral.map((_, last) => `[${characters((i + 3 * last) % neutral.length)}].*[${characters(last)}]`).join("|")})$/`, color]);
