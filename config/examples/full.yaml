@@ -581,6 +581,20 @@ sites:
     #   grpc: false
     #   # The service that a gRPC probe asks about. Empty: the whole server.
     #   # service: ""
+    # How the edges of a fleet check the site. See concepts/health.md. Add it only when every edge
+    # runs a release that knows it.
+    outside_check:
+      # Whether the site is checked.
+      enabled: true
+      # Path that the checked edge requests from the origin, by GET and past the cache. The check
+      # fails if the origin's status is 400 or more. Empty: checks do not reach the origin.
+      # path: /healthz
+      # A host to check first, and with `path`. Set it for a site whose `hosts` are wildcards.
+      # Default: the first of the site's hosts that is a whole name.
+      # host: www.example.test
+      # Whether the site's hosts must have a certificate. Turn it off for a site that only has
+      # clients of plain HTTP.
+      certificate: true
     # Connections, timeouts and retries for the site's origins.
     upstream:
       # How an origin is chosen. `least-of-two`: the less busy of two random origins.
@@ -1117,6 +1131,10 @@ sites:
     # that must always be answered. See operate/capacity.md. In a fleet, add it only when every edge
     # runs a release that knows it.
     shed: true
+# Files with further sites, such as `sites/*.yaml`, relative to this file. A file holds one site, a
+# list of sites, or the keys `sites` and `include`. A reload reads them again. See
+# operate/secrets.md.
+# include: [sites/*.yaml]
 # The metrics of single sites. See operate/monitoring.md.
 metrics:
   # How many sites have metrics of their own, counted from the top of the list of sites. Sites with
