@@ -422,7 +422,7 @@ groups:
         labels: { kind: check-failed, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A site fails its outside check{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Request the URL with `meridian explain`."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Request the URL from the region with `curl -i`, and read the status and the `Cache-Status` header."
           runbook: docs/runbooks/edges.md#meridiancheckfails
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -494,7 +494,7 @@ groups:
         labels: { kind: site-uncacheable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "A site's responses can no longer be cached{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check what the last deployment of the app changed. `meridian explain URL` names the header field."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check what the last deployment of the app changed. In `curl -i URL`, the `detail` of `Cache-Status` names the reason."
           runbook: docs/runbooks/edges.md#meridiansiteuncacheable
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiansiteuncacheable'
           panel: "/d/meridian-fleet?viewPanel=38"
@@ -567,7 +567,7 @@ groups:
         labels: { kind: edges-gone, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Edges have stopped reporting{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
-          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start meridian-edge on these machines, or remove the edges with `meridian edge remove`."
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Start meridian-edge on these machines, or remove each edge with `meridian edge remove NAME`."
           runbook: docs/runbooks/fleet.md#meridianregionlosesedges
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionlosesedges'
           panel: "/d/meridian-fleet?viewPanel=38"

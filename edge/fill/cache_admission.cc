@@ -18,15 +18,27 @@ bool allows_single_cors_origin(const http::FieldList& response) {
   return permission != nullptr && permission->value != "*";
 }
 
+// Returns true if the response has a lifetime, and is stale on arrival because of its age or of a wrong
+// clock. Without Date, the lifetime that Expires gives depends on this edge's clock.
+bool is_stale_only_by_age(const http::ResponseHead& head, const http::StorabilityDecision& decision) {
+  if (decision.reason != http::NotStoredReason::kUseless || decision.times.has_flag(http::kStoredNoCache))
+    return false;
+  return decision.times.lifetime_s > 0 || (decision.lifetime_source == http::LifetimeSource::kExpires &&
+                                           !head.fields.has(http::FieldId::kDate));
+}
+
 // Records whether the response for a URL is cacheable, so that a site that stops being so is detected.
 [[gnu::noinline]] void record_cacheability(const FetchContext& scope, const OriginRequest& request,
-                                           int status, http::NotStoredReason reason,
+                                           const http::ResponseHead& head,
+                                           const http::StorabilityDecision& decision,
                                            CacheabilityHistory& to) {
-  if (status != 200 || !scope.plan.may_store) return;
+  if (head.status != 200 || !scope.plan.may_store) return;
   const config::SiteConfig& site = scope.site().config;
   const std::int64_t now_ms = scope.context.loop().now_ms();
-  if (reason == http::NotStoredReason::kNone) return to.record_cacheable(scope.plan.hash, site.name, now_ms);
-  to.record_uncacheable(scope.plan.hash, site.name, reason,
+  if (decision.is_storable()) return to.record_cacheable(scope.plan.hash, site.name, now_ms);
+  // Another edge may send a stale copy. The edge that asks the origin records what the origin sends.
+  if (scope.peer != nullptr || is_stale_only_by_age(head, decision)) return;
+  to.record_uncacheable(scope.plan.hash, site.name, decision.reason,
                         http::may_be_personalized(request.head().fields, site.cache.cookies.ignore), now_ms);
 }
 
@@ -40,7 +52,7 @@ bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
   TrafficEvidence* const evidence = scope_.context.evidence();
   if (evidence != nullptr &&
       (may_keep || scope_.plan.stale || evidence->cacheability.contains(scope_.plan.hash)))
-    record_cacheability(scope_, request_, head.status, decision.reason, evidence->cacheability);
+    record_cacheability(scope_, request_, head, decision, evidence->cacheability);
   if (decision.is_storable() && !rules_.should_store_locally(length))
     decision.reason = http::NotStoredReason::kOtherEdge;
   if (decision.is_storable() && !scope_.plan.may_store) decision.reason = http::NotStoredReason::kSite;

@@ -16,6 +16,9 @@ struct DetectedProblem {
   std::string cause = {};       // see wire::ObservedProblem
   std::int64_t confirm_ms = 0;  // the problem is listed once it has been detected for this long
   bool is_origin_down = false;  // the subject is an origin from which this edge gets no responses
+  // The cause has the form "summary: error of the latest attempt". Such errors contain tokens, addresses and
+  // times, so the list keeps the first one for as long as the summary stays the same.
+  bool quotes_latest_error = false;
 };
 using DetectedProblems = std::vector<DetectedProblem>;
 

@@ -47,7 +47,8 @@ void detect_unusable_ssd(const SsdTierController& ssd, const std::string& path, 
   to.push_back({.kind = wire::ProblemKind::kSsdUnusable,
                 .subject = path,
                 .cause = "the tier is " + status,
-                .confirm_ms = 10'000});
+                .confirm_ms = 10'000,
+                .quotes_latest_error = true});
 }
 
 void detect_old_geo_files(const std::vector<geo::DatabaseReloader::WatchedFile>& files, std::int64_t wall_ms,

@@ -99,6 +99,7 @@ std::optional<DetectedProblem> MissingCertificateDetector::check_host(const Site
     problem.cause =
         (cause.empty() ? "" : cause + "; ") +
         (has_failed ? "the ACME order failed: " + order->error : "ACME has not issued a certificate yet");
+    problem.quotes_latest_error = has_failed;
     if (!has_failed && cause.empty()) problem.confirm_ms = kFirstOrderMs;
     return problem;
   }

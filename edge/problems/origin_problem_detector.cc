@@ -104,26 +104,32 @@ void OriginProblemDetector::diagnose(const Group& group, std::size_t index, cons
 
 std::optional<DetectedProblem> OriginProblemDetector::find_problem(upstream::SharedUpstreamGroup& group,
                                                                    std::size_t index,
-                                                                   const std::vector<TargetState>& states,
+                                                                   std::vector<TargetState>& states,
                                                                    const FailingNames& names) const {
   using Kind = wire::ProblemKind;
   const upstream::SharedTargetState& target = group.target(index);
-  DetectedProblem problem{
-      .kind = Kind::kOriginDegraded, .site = group.options().name, .subject = target.options().url};
+  DetectedProblem problem{.kind = Kind::kOriginDegraded,
+                          .site = group.options().name,
+                          .subject = target.options().url,
+                          .quotes_latest_error = true};
+  std::optional<std::int64_t>& outage_ms = states[index].outage_ms;
   if (const std::optional<OriginFault>& fault = states[index].fault) {
     problem.cause = fault->cause;
     problem.is_origin_down = fault->kind != Kind::kAppErrors;
     const bool has_other =
         std::any_of(states.begin(), states.end(), [](const auto& each) { return !each.fault; });
-    if (has_other && does_fault_cause_failover(*fault, group, index)) {
-      problem.cause += "; the site's other origins take its requests";
-    } else if (problem.is_origin_down && group.reachability().is_served_by_relays()) {
-      problem.cause += "; the edge fetches through other regions";
-    } else {
+    const bool has_failover = has_other && does_fault_cause_failover(*fault, group, index);
+    const bool has_relays = problem.is_origin_down && group.reachability().is_served_by_relays();
+    if (!has_failover && !has_relays) outage_ms = clock_.mono_ms();
+    if (outage_ms && clock_.mono_ms() - *outage_ms < kDowngradeMs) {
       problem.kind = fault->kind;
+    } else {
+      problem.cause += has_failover ? "; the site's other origins take its requests"
+                                    : "; the edge fetches through other regions";
     }
     return problem;
   }
+  outage_ms.reset();
   // The delay lets a test connection find a more precise cause first.
   problem.confirm_ms = 2 * kProbeMs;
   if (const auto* const name = find_failing_name(names, target); name != nullptr && name->out_of_date_ms) {

@@ -34,6 +34,9 @@ class OriginProblemDetector {
   static constexpr std::int64_t kCertificateProbeMs = 30'000;
   // Time for which a lookup must fail, because some name servers give a wrong negative answer for a moment.
   static constexpr std::int64_t kNameConfirmMs = 5000;
+  // Time for which other paths must serve the users before an outage becomes origin-degraded. After a repair,
+  // another region or origin may succeed before this origin's next test connection does.
+  static constexpr std::int64_t kDowngradeMs = 2 * kProbeMs;
 
   OriginProblemDetector(const Clock& clock, Probe probe) : clock_(clock), probe_(std::move(probe)) {}
 
@@ -47,11 +50,12 @@ class OriginProblemDetector {
     std::optional<std::int64_t> name_fails_since_ms;
     std::optional<std::int64_t> probed_ms;
     std::optional<OriginFault> fault;
+    std::optional<std::int64_t> outage_ms;  // the last time at which the fault left users without a path
   };
   bool is_suspect(upstream::SharedUpstreamGroup& group, const FailingNames& names) const;
   void diagnose(const Group& group, std::size_t index, const FailingNames& names, TargetState& state);
   std::optional<DetectedProblem> find_problem(upstream::SharedUpstreamGroup& group, std::size_t index,
-                                              const std::vector<TargetState>& states,
+                                              std::vector<TargetState>& states,
                                               const FailingNames& names) const;
   std::optional<upstream::TargetEvidence::Certificate> expiring_certificate(
       upstream::SharedUpstreamGroup& group, std::size_t index) const;

@@ -26,6 +26,8 @@ void limit_problem_cause(std::string& cause) {
   cause = wire::truncate_utf8(cause, wire::kMaxProblemCauseBytes);
 }
 
+std::string_view problem_cause_summary(std::string_view cause) { return cause.substr(0, cause.find(": ")); }
+
 }  // namespace
 
 void ProblemList::update(DetectedProblems detected) {
@@ -36,8 +38,11 @@ void ProblemList::update(DetectedProblems detected) {
     Key key{problem.kind, problem.site, problem.subject};
     const auto known = before.find(key);
     Tracked next = known != before.end() ? known->second : Tracked{{{}, now_ms, clock_.wall_ms()}, false};
-    next.is_confirmed = next.is_confirmed || now_ms - next.entry.since_ms >= problem.confirm_ms;
     limit_problem_cause(problem.cause);
+    if (next.is_confirmed && problem.quotes_latest_error &&
+        problem_cause_summary(problem.cause) == problem_cause_summary(next.entry.problem.cause))
+      problem.cause = next.entry.problem.cause;
+    next.is_confirmed = next.is_confirmed || now_ms - next.entry.since_ms >= problem.confirm_ms;
     next.entry.problem = std::move(problem);
     tracked_.emplace(std::move(key), std::move(next));
   }

@@ -197,6 +197,8 @@ def test_failing_origins_and_tiers_are_named_while_healthy_sites_stay_quiet(secu
     healthy.say("/bug", Say(500))
     broken.say("*", Say(500))
     deployed.say("*", Say(fields=SHORT_LIVED))
+    aged = scripted()
+    aged.say("*", Say(fields=SHORT_LIVED))
     hung.say("*", gate := Gate())
     cleanup.callback(gate.open)
     closed = cleanup.enter_context(socket.socket())
@@ -209,17 +211,20 @@ def test_failing_origins_and_tiers_are_named_while_healthy_sites_stay_quiet(secu
     served = secure(
         [named_site("healthy", healthy.url), named_site("broken", broken.url), named_site("deployed", deployed.url), named_site("dead", dead.url),
          named_site("half", dead.url, healthy.url), named_site("hung", hung.url, upstream={"first_byte_timeout": "20ms"}),
-         named_site("gone", f"http://app.test:{healthy.address[1]}")],
+         named_site("aged", aged.url), named_site("gone", f"http://app.test:{healthy.address[1]}")],
         metrics={"sites": 1}, resolver={"nameserver": f"127.0.0.1:{names.port}", "max_ttl": "1ms", "min_ttl": "0ms"},
         cache={"memcached": {"servers": [f"127.0.0.1:{shared.port}"], "timeout": "5s"}, "ssd": {"path": tmp_path / "ssd", "size": "64MiB"}})
     assert get(served, "gone.test").status == 200 and get(served, "deployed.test").status == 200
     deployed.say("*", Say(fields={**SHORT_LIVED, "Set-Cookie": "a=b"}))
+    # These responses are stale on arrival, although the app still gives them a lifetime.
+    assert get(served, "aged.test").status == 200
+    aged.say("*", Say(fields={**SHORT_LIVED, "Age": "600"}))
     names.names.clear()
     shared.kill()
     numbers = itertools.count()
 
     def traffic():
-        for name in ("broken", "deployed", "dead", "half", "hung", "gone"):
+        for name in ("aged", "broken", "deployed", "dead", "half", "hung", "gone"):
             get(served, f"{name}.test")
         for path in ("/", "/cached", "/login", "/bug", f"/missing/{next(numbers)}", f"/missing/{next(numbers)}"):
             get(served, "healthy.test", path)
@@ -235,7 +240,8 @@ def test_failing_origins_and_tiers_are_named_while_healthy_sites_stay_quiet(secu
     found = await_problems(served, [*expected, ("ssd-unusable", "")], traffic)
     assert expected.items() <= found.items()
     assert {each["site"] for each in status(served)["origins_down"]} == {"dead", "half", "hung", "gone"}
-    assert not any("site healthy" in line for line in served.process.stderr)
+    assert "detail=set-cookie" in get(served, "deployed.test")["Cache-Status"]
+    assert not any("site healthy" in line or "site aged" in line for line in served.process.stderr)
     served.process.wait_for_error("problem began: memcached-dead")
     if not SOAK:
         return

@@ -66,7 +66,7 @@ export const sites: Board = {
       names: ["hit", "miss", "stale", "revalidated", "collapsed", "pass", "hit-for-miss", "tunnel", "local"],
       queries: [query("{{result}}", site.rate(requests, "result"))] }),
     lines(8, "Reasons for misses", {
-      help: "docs/reference/reasons.md explains each reason, and `meridian explain URL` names the header field behind it.",
+      help: "docs/reference/reasons.md explains each reason, and the `Cache-Status` header of a response names its reason.",
       empty: "No misses in this period, or edges of an earlier release", unit: "reqps", stacked: true, width: 12, names: missReasons, tint: "purple",
       queries: [query("{{reason}}", site.rate("meridian_edge_site_misses_total", "reason"))] }),
   ],

@@ -73,6 +73,23 @@ TEST_F(OriginProblemTest, FaultIsCriticalOnlyIfAllOriginsHaveOne) {
   EXPECT_EQ(run(5, [&] { refuse(1); }), "origin-unreachable origin-unreachable");
 }
 
+TEST_F(OriginProblemTest, RepairThatARelayNoticesFirstOpensNoProblem) {
+  group->reachability().record_fault(upstream::NetworkPathFault::kNoConnection, clock.mono_ms());
+  EXPECT_EQ(run(5, [&] { refuse(); }), "origin-unreachable");
+  group->reachability().record_relay_success(clock.mono_ms());
+  for (int i = 0; i < 6; ++i) EXPECT_EQ(run(1), "origin-unreachable") << i;
+  evidence().record_connected(nullptr, clock.mono_ms());
+  EXPECT_EQ(run(1), "");
+}
+
+TEST_F(OriginProblemTest, OutageBecomesDegradedIfOnlyAnotherOriginReturns) {
+  configure({{.url = "http://a.test"}, {.url = "http://b.test"}});
+  EXPECT_EQ(run(5, [&] { refuse(0), refuse(1); }), "origin-unreachable origin-unreachable");
+  evidence(1).record_connected(nullptr, clock.mono_ms());
+  EXPECT_EQ(run(9), "origin-unreachable");
+  EXPECT_EQ(run(1), "origin-degraded");
+}
+
 TEST_F(OriginProblemTest, OnlyStatusesThatABackupReplacesAreDegraded) {
   for (const int status : {500, 503}) {
     configure({{.url = "http://a.test"}, {.url = "http://b.test", .backup = true}});

@@ -25,6 +25,18 @@ TEST_F(ProblemListTest, ChangedCauseKeepsTheStartAndIsLoggedOnce) {
                                         "problem ended: origin-unreachable (site shop, http://o)"));
 }
 
+TEST_F(ProblemListTest, FirstQuotedErrorIsKeptWhileTheSummaryIsTheSame) {
+  const auto listed_cause = [this](const char* cause) {
+    list.update({{.kind = wire::ProblemKind::kNoCertificate, .cause = cause, .quotes_latest_error = true}});
+    return list.for_report().at(0).cause;
+  };
+  EXPECT_EQ(listed_cause("no order yet"), "no order yet");
+  EXPECT_EQ(listed_cause("the order failed: http-01: token a"), "the order failed: http-01: token a");
+  EXPECT_EQ(listed_cause("the order failed: tls-alpn-01"), "the order failed: http-01: token a");
+  list.update({});
+  EXPECT_EQ(listed_cause("the order failed: tls-alpn-01"), "the order failed: tls-alpn-01");
+}
+
 TEST_F(ProblemListTest, InterruptionRestartsTheConfirmation) {
   const DetectedProblem dead{wire::ProblemKind::kMemcachedDead, "", "m:1", "refused", 3000};
   for (const DetectedProblems& round : {DetectedProblems{dead}, DetectedProblems{}, {dead}, {dead}}) {
