@@ -218,7 +218,7 @@ void ControlNodeProcess::create_components() {
   site_history_ = std::make_unique<SiteTrafficHistory>(*loop_, *reports_);
   traffic_ = std::make_unique<TrafficRoutes>(*site_history_);
   problems_ = std::make_unique<ProblemMonitor>(*loop_, *log_, *reports_, *site_history_, *health_,
-                                               config_.edge_silence_ms);
+                                               *gone_edges_, config_.edge_silence_ms);
   observers_->set_roster(problems_->name_servers());
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *problems_, *health_, thread_.get());
   RouteHandlers::Dependencies parts{*loop_,

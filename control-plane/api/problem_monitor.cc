@@ -11,12 +11,13 @@ namespace meridian::control {
 
 ProblemMonitor::ProblemMonitor(EventLoop& loop, const ClusterLog& log, EdgeReports& reports,
                                const SiteTrafficHistory& sites, const HealthController& health,
-                               std::int64_t silence_ms)
+                               const GoneEdgeDetector& gone_edges, std::int64_t silence_ms)
     : loop_(loop),
       log_(log),
       reports_(reports),
       site_history_(sites),
       health_(health),
+      gone_edges_(gone_edges),
       settled_ms_(loop.now_ms() + silence_ms),
       name_servers_(std::max(silence_ms, kMinNameServerSilenceMs)),
       timer_(loop, [this] { evaluate(); }) {
@@ -91,7 +92,7 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
   const ClusterState& state = *log_.state();
   const auto regions = edge_totals_by_region(state.membership().edges(), reports_, evaluated_ms_);
   std::vector<FleetProblem> found = detect_node_problems(
-      {state, log_.is_up_to_date(), health_.is_enabled(), regions, reports_, evaluated_ms_});
+      {state, log_.is_up_to_date(), health_.is_enabled(), regions, reports_, gone_edges_, evaluated_ms_});
   const auto append = [&found](std::vector<FleetProblem> more) {
     std::move(more.begin(), more.end(), std::back_inserter(found));
   };

@@ -10,6 +10,7 @@
 #include "control-plane/api/site_history.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
+#include "control-plane/cluster/gone_edge_detector.h"
 #include "control-plane/leader/health_controller.h"
 #include "control-plane/log/tokens.h"
 #include "control-plane/problems/clock_skew_tracker.h"
@@ -30,7 +31,8 @@ class ProblemMonitor final : private EdgeReportObserver {
 
   // Every running edge is expected to report within `silence_ms`.
   ProblemMonitor(EventLoop& loop, const ClusterLog& log, EdgeReports& reports,
-                 const SiteTrafficHistory& sites, const HealthController& health, std::int64_t silence_ms);
+                 const SiteTrafficHistory& sites, const HealthController& health,
+                 const GoneEdgeDetector& gone_edges, std::int64_t silence_ms);
   ~ProblemMonitor();
   ProblemMonitor(const ProblemMonitor&) = delete;
   ProblemMonitor& operator=(const ProblemMonitor&) = delete;
@@ -64,6 +66,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   EdgeReports& reports_;
   const SiteTrafficHistory& site_history_;
   const HealthController& health_;
+  const GoneEdgeDetector& gone_edges_;
   const std::int64_t settled_ms_;  // end of the startup grace period
   bool is_settled_ = false;
   bool has_full_report_ = false;  // true if an edge may have left problems out of its report

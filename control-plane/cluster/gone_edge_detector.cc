@@ -30,6 +30,11 @@ void GoneEdgeDetector::record_clean_stop(const EdgeRecord& edge, std::int64_t no
   presence_of(edge, now_ms).stopped_ms = now_ms;
 }
 
+bool GoneEdgeDetector::has_shut_down(const EdgeRecord& edge) const {
+  const auto found = presence_.find(edge.name);
+  return found != presence_.end() && found->second.key == edge.key && has_stopped(edge, found->second);
+}
+
 bool GoneEdgeDetector::may_replace(const EdgeRecord& edge, bool has_same_ip, std::int64_t now_ms) const {
   const auto found = presence_.find(edge.name);
   if (!edge.has_joined() || found == presence_.end() || found->second.key != edge.key) return false;

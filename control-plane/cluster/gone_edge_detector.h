@@ -25,6 +25,8 @@ class GoneEdgeDetector {
   GoneEdgeDetector(const EdgeReports& reports, const Limits& limits) : reports_(reports), limits_(limits) {}
 
   void record_clean_stop(const EdgeRecord& edge, std::int64_t now_ms);
+  // Returns true if the edge has announced its shutdown, and has not reported since.
+  bool has_shut_down(const EdgeRecord& edge) const;
   // Returns the edges that should leave the fleet now; the pointers lead into `state`. Call regularly. The
   // edges of a region without any reporting edge stay, because a region without edges cannot be found dead.
   std::vector<const EdgeRecord*> find_leaving_edges(const ClusterState& state, std::int64_t now_ms);

@@ -22,6 +22,7 @@ struct TroubledEdges {
   std::vector<std::string> silent = {}, late = {}, busy = {};
   std::int64_t silent_since_ms = INT64_MAX;  // the earliest of the silent edges' last reports
   bool has_unheard = false;                  // true if a silent edge has never reported to this node
+  bool has_lost = false;                     // true if a silent edge has not announced its shutdown
 };
 
 std::map<std::string, TroubledEdges> troubled_edges_by_region(const NodeProblemInput& input) {
@@ -37,6 +38,7 @@ std::map<std::string, TroubledEdges> troubled_edges_by_region(const NodeProblemI
       continue;
     }
     region.silent.push_back(name);
+    region.has_lost = region.has_lost || !input.gone_edges.has_shut_down(edge);
     if (known == nullptr) {
       region.has_unheard = true;
     } else {
@@ -88,7 +90,12 @@ void detect_edge_problems(const std::string& region, const RegionTotals& sum, co
     FleetProblem& problem = add(wire::ProblemKind::kEdgesUnreachable, Presence::kUnreachable,
                                 "The control node gets no reports from these edges.");
     problem.edge_names = troubled.silent;
-    if (problem.edges == problem.total_edges) problem.severity = wire::ProblemSeverity::kCritical;
+    if (problem.edges == problem.total_edges) {
+      problem.severity = wire::ProblemSeverity::kCritical;
+    } else if (!troubled.silent.empty() && !troubled.has_lost) {
+      problem.severity = wire::ProblemSeverity::kNotice;
+      problem.cause = "These edges have shut down, and will leave the fleet by themselves.";
+    }
     if (!troubled.silent.empty() && !troubled.has_unheard) problem.began_ms = troubled.silent_since_ms;
     problem.is_start_exact = true;
   }

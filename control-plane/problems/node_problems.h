@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "control-plane/cluster/edge_reports.h"
+#include "control-plane/cluster/gone_edge_detector.h"
 #include "control-plane/cluster/region_totals.h"
 #include "control-plane/log/cluster_state.h"
 #include "control-plane/problems/fleet_problem.h"
@@ -21,6 +22,7 @@ struct NodeProblemInput {
   bool has_health = false;  // true if the fleet configuration has a `health` section
   const std::map<std::string, RegionTotals>& regions;
   const EdgeReports& reports;
+  const GoneEdgeDetector& gone_edges;
   std::int64_t now_ms = 0;
 };
 std::vector<FleetProblem> detect_node_problems(const NodeProblemInput& input);

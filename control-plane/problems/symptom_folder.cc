@@ -179,6 +179,24 @@ void fold_error_rates(FoldingPass& pass, bool has_origin_failure) {
   }
 }
 
+// Drops the failed probes of regions whose cause has ended a moment ago. `explained_ms` holds when a cause
+// was last open in each region.
+void drop_late_region_symptoms(FoldingPass& pass, std::map<std::string, std::int64_t>& explained_ms,
+                               std::int64_t now_ms) {
+  using enum wire::ProblemKind;
+  std::erase_if(explained_ms,
+                [now_ms](const auto& each) { return each.second < now_ms - SymptomFolder::kRegionLagMs; });
+  const auto was_explained = [&](const std::string& region) { return explained_ms.contains(region); };
+  for (const FleetProblem* const symptom : pass.open({kRegionUnreachable, kRegionIll})) {
+    if (!symptom->regions.empty() && std::ranges::all_of(symptom->regions, was_explained))
+      pass.drop(*symptom);
+  }
+  for (const FleetProblem* const cause : pass.open({kRegionDead, kEdgesUnreachable})) {
+    if (cause->severity != wire::ProblemSeverity::kCritical) continue;
+    for (const std::string& region : cause->regions) explained_ms[region] = now_ms;
+  }
+}
+
 // Returns a key that is equal for problems that differ only in their host or file, or "" for other kinds.
 std::string shared_cause_key(const FleetProblem& problem) {
   using enum wire::ProblemKind;
@@ -238,6 +256,7 @@ void SymptomFolder::fold_symptoms(std::vector<FleetProblem>& problems, const Ori
   pass.fold_by({kRegionErrors}, origin_failures, fleet_keys);
   pass.fold_by({kCheckFailed}, {kNoCertificate, kHostNotServed, kSiteErrors}, site_keys);
   fold_clock_symptoms(pass);
+  drop_late_region_symptoms(pass, region_explained_ms_, now_ms);
 
   std::erase_if(explained_ms_, [now_ms](const auto& each) { return each.second < now_ms - kErrorRateLagMs; });
   for (const FleetProblem& problem : problems) {

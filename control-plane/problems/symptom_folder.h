@@ -20,12 +20,15 @@ class SymptomFolder {
   // A site's error rate is measured over the past minutes, so it stays high this long after its cause is
   // gone.
   static constexpr std::int64_t kErrorRateLagMs = 120'000;
+  // Outside checks and observers need this long to notice that a region is repaired.
+  static constexpr std::int64_t kRegionLagMs = 30'000;
 
   // `origins` adds to a problem of an origin the failing sites that did not fit into the edges' reports.
   void fold_symptoms(std::vector<FleetProblem>& problems, const OriginsBySite& origins, std::int64_t now_ms);
 
  private:
   std::map<std::string, std::int64_t> explained_ms_;  // when a cause of each site's errors was last open
+  std::map<std::string, std::int64_t> region_explained_ms_;  // likewise for each region's failed probes
 };
 
 // Returns the problems with similar ones combined: hosts or files that have the same cause, and any kind of

@@ -20,8 +20,8 @@ class FindingsTest : public SteppedTest {
   }
   std::vector<FleetProblem> found(const std::map<std::string, RegionTotals>& regions, bool is_current = true,
                                   bool has_health = true) const {
-    std::vector<FleetProblem> problems =
-        detect_node_problems({state_, is_current, has_health, regions, reports_, loop_->now_ms()});
+    std::vector<FleetProblem> problems = detect_node_problems(
+        {state_, is_current, has_health, regions, reports_, GoneEdgeDetector(reports_, {}), loop_->now_ms()});
     sort_fleet_problems(problems);
     return problems;
   }

@@ -133,6 +133,15 @@ TEST_F(ProblemListTest, DeadRegionExplainsItsSilentEdgesAndFailedChecks) {
   EXPECT_EQ(listed(), (Listing{"critical region-dead eu", "warning edges-gone ap"}));
 }
 
+TEST_F(ProblemListTest, RepairOfARegionOpensNoOtherProblem) {
+  add_edge("nyc-1", "us", {{"region-unreachable", "", "eu", "eu", "Refused.", 0}});
+  add_node_problem(wire::ProblemKind::kRegionDead, "eu");
+  EXPECT_EQ(listed(), Listing{"critical region-dead eu"});
+  own_.clear();
+  EXPECT_EQ(listed(SymptomFolder::kRegionLagMs), Listing{});
+  EXPECT_EQ(listed(SymptomFolder::kRegionLagMs + 1), Listing{"critical region-unreachable eu"});
+}
+
 TEST_F(ProblemListTest, CheckThatFailsForOneObserverIsNoOutage) {
   const wire::ObservedProblem unreachable = {"region-unreachable", "", "eu", "eu", "Timeout.", 0};
   add_edge("fra-1", "eu");

@@ -229,7 +229,7 @@ def test_on_the_command_line(control, meridian, tmp_path):
     # Nobody waits for ever: a leader that has only begun to listen lets no version pass.
     node.process.stop()
     control(port=port, config="edge_silence: 10m\n").until_ready()
-    late = meridian("config", "apply", file, "--stage", "region=eu,wait=1h", "--yes", "--wait", "--timeout", "1ms")
+    late = meridian("config", "apply", file, "--stage", "region=eu,wait=1h", "--force", "--yes", "--wait", "--timeout", "1ms")
     assert late.returncode == 4 and "version 5 is in the log" in late.stderr, late
 
 

@@ -172,7 +172,7 @@ class Fleet:
 
     def meridian(self, *arguments, status=0):
         done = subprocess.run([binary("meridian"), *arguments], cwd=self.folder, env=self.environment, capture_output=True, text=True, timeout=PATIENCE_S)
-        assert done.returncode == status, done.stderr
+        assert status in (None, done.returncode), done.stderr
         return done.stdout
 
     def states(self):
@@ -225,6 +225,22 @@ def test_edges_of_a_reusable_token_leave_and_return_without_it(fleet):
     until(lambda: "b" not in fleet.states())
     fleet.meridian("edge", "remove", "b")
     fleet.edge(1, MERIDIAN_JOIN=token).wait_for_error("The join token is not valid")
+
+
+def test_an_edge_that_an_autoscaler_stops_is_only_a_notice(fleet):
+    def severities():
+        listed = json.loads(fleet.meridian("status", "--json", status=None))["problems"]
+        return [each["severity"] for each in listed if each["kind"] == "edges-gone"]
+
+    fleet.settings["leave_after_stop"] = "1h"
+    token, _ = fleet.init()
+    fleet.meridian("config", "apply", "fleet.yaml", "--yes")
+    edges = [fleet.edge(number, "--join", token, "--name", name) for number, name in enumerate("abc")]
+    until(lambda: fleet.states() == dict.fromkeys("abc", "up"))
+    assert edges[1].stop() == 0
+    until(lambda: severities() == ["notice"])
+    edges[2].signal(signal.SIGKILL)
+    until(lambda: severities() == ["warning"])
 
 
 def test_a_partitioned_edge_returns_and_an_upgrade_keeps_it_joined(fleet):

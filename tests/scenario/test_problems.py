@@ -31,6 +31,8 @@ def document(name_servers=()):
 def apply(at, text):
     status, answer, _ = at.ask("POST", "/v1/config", {"document": text}, {"If-Match": "*"})
     assert status == 201, answer
+    # An edge that joined during the roll-out would halt it, because the scripted edges confirm no version.
+    until(lambda: at.ask("GET", "/v1/rollout")[1]["state"] == "finished")
 
 
 def problems(at, query=""):

@@ -6,6 +6,7 @@ The inventory and how it was made: tests/released/README.md.
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 
@@ -86,6 +87,8 @@ def test_documents_are_taken(release, node, tmp_path):
     token = {"server": "https://%s:%d" % node.address, "token": node.admin(), "ca": str(tmp_path / "data" / "ca.pem")}
     (tmp_path / "login.json").write_text(json.dumps(token))
     (tmp_path / "login.json").chmod(0o600)
+    # No release has started with `etcd` and `tls.own` unless this key existed. Today `--check` looks for it too.
+    shutil.copy(tmp_path / "cluster.key", tmp_path / "folder")
     refused = {}
     for kept in sorted((release / "documents").iterdir()):
         document = tmp_path / kept.name
