@@ -125,7 +125,8 @@ struct Tokens {
 struct Texts {
   using Value = std::vector<std::string>;
 };
-struct PathPatterns {  // one or more wildcard paths, such as /blog/* or [/blog/*, "*.css"]
+struct OneOrMoreTexts : Texts {};  // a list whose only item needs no brackets
+struct PathPatterns {              // one or more wildcard paths, such as /blog/* or [/blog/*, "*.css"]
   using Value = std::vector<std::string>;
 };
 struct HeaderValues {  // header names with values, such as { X-Frame-Options: DENY, Server: "" }

@@ -131,6 +131,11 @@ void YamlMappingReader::param(std::string_view key, LimitKeys::Value& to, LimitK
   read_scalar_or_list(key, to, kind, allowed);
 }
 
+void YamlMappingReader::param(std::string_view key, Texts::Value& to, OneOrMoreTexts kind,
+                              const ValueConstraints& allowed, std::string_view) {
+  read_scalar_or_list(key, to, kind, allowed);
+}
+
 void YamlMappingReader::param(std::string_view key, HeaderValues::Value& to, HeaderValues kind,
                               const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = consume_mapping(key, kind, allowed);

@@ -301,6 +301,7 @@ std::string_view describe_value_syntax(Tokens) {
   return "a list of tokens such as [Accept-Language, X-Device]";
 }
 std::string_view describe_value_syntax(Texts) { return "a list of non-empty strings"; }
+std::string_view describe_value_syntax(OneOrMoreTexts) { return "a non-empty string, or a list of them"; }
 std::string_view describe_value_syntax(PathPatterns) {
   return "a path pattern such as /blog/* or *.css, without a query, or a list of them";
 }

@@ -73,6 +73,7 @@ std::string_view describe_value_syntax(Systems);
 std::string_view describe_value_syntax(Location);
 std::string_view describe_value_syntax(Tokens);
 std::string_view describe_value_syntax(Texts);
+std::string_view describe_value_syntax(OneOrMoreTexts);
 std::string_view describe_value_syntax(PathPatterns);
 std::string_view describe_value_syntax(HeaderValues);
 std::string_view describe_value_syntax(Servers);

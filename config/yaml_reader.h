@@ -91,6 +91,8 @@ class YamlMappingReader {
              const ValueConstraints& allowed, std::string_view);
   void param(std::string_view key, LimitKeys::Value& to, LimitKeys kind, const ValueConstraints& allowed,
              std::string_view);
+  void param(std::string_view key, Texts::Value& to, OneOrMoreTexts kind, const ValueConstraints& allowed,
+             std::string_view);
   void param(std::string_view key, HeaderValues::Value& to, HeaderValues kind,
              const ValueConstraints& allowed, std::string_view);
 

@@ -47,6 +47,9 @@ listen:
     # (version 1 or 2), which names the client. Their connections without one are closed. All other
     # addresses are clients. See serve/https.md.
     # proxy_protocol: [10.0.0.0/24]
+    # Whether every request on this listener counts as https, because a load balancer ends TLS and
+    # does not say so. Only that load balancer may be able to connect. See serve/https.md.
+    tls_terminated: false
     # Connections that may wait in the kernel to be accepted.
     backlog: 4096
 # File with at least 32 random bytes. Edges that have the same file resume each other's TLS
@@ -95,6 +98,13 @@ listen:
 #   #   hosts: 10000
 #   #   # How long an edge remembers a refusal, and does not ask for that host again.
 #   #   remember: 1m
+#   # Most host names in one certificate. Only hosts of one registered domain share a certificate.
+#   names: 25
+#   # Program that adds and removes the TXT records of DNS-01 at your DNS provider, for wildcard
+#   # hosts. Not in a fleet's configuration: a control node has `acme_dns_hook`. See serve/acme.md.
+#   # dns_hook: dns-hook
+#   # Time that a TXT record of DNS-01 has to appear at the domain's name servers.
+#   dns_timeout: 10m
 #   # Pause after an order has failed at every authority. The pause doubles with each failure, up to
 #   # 64 times this.
 #   retry: 2m
@@ -624,6 +634,9 @@ sites:
       retry_backoff: 25ms
       # Requests that may run at one origin at the same time, from all workers together.
       connections: 256
+      # Established streams (server-sent events, gRPC and the like) that may be open at one origin
+      # at the same time. They do not count against `connections`.
+      open_streams: 16384
       # Requests that may wait for a free connection. Further requests get 503.
       queue: 1024
       # How long a request may wait for a free connection.
@@ -980,6 +993,9 @@ sites:
     # asked for uncompressed responses. See serve/compression.md. In a fleet, add it only when every
     # edge runs a release that knows it.
     compress: false
+    # Media types that `compress` covers besides the built-in ones, such as
+    # `[application/x-protobuf, "model/*"]`. A type with `!` in front is never compressed.
+    # compress_types: [application/x-protobuf]
     # Paths that are releases of one file, such as `/assets/app-*.js`. A browser that has one of
     # them gets only the difference to the next (RFC 9842). Needs `compress`. Mostly set by a rule.
     # Empty: no deltas.
@@ -1022,16 +1038,24 @@ sites:
     #   #   # ca: issuer-ca.pem
     #   #   # How often the edge fetches `keys_url`.
     #   #   refresh: 5m
-    #   #   # The value that the claim `iss` must have.
+    #   #   # The value that the claim `iss` must have, or a list of such values. Without `keys` and
+    #   #   # `keys_url` the edge finds each issuer's keys by OpenID discovery.
     #   #   issuer: https://login.example.test/
-    #   #   # The value that the claim `aud` must have, or contain.
-    #   #   audience: shop-api
+    #   #   # The value that the claim `aud` must have or contain, or a list of such values. In a
+    #   #   # token without `aud`, the claim `client_id` or `azp` counts.
+    #   #   # audience: shop-api
+    #   #   # The value that `signer` in the token's header must have: the ARN of your AWS
+    #   #   # Application Load Balancer.
+    #   #   # signer: arn:aws:elasticloadbalancing:eu-west-1:123456789012:loadbalancer/app/shop/1
     #   #   # Further claims that must all hold: `email` for a claim that is there, `role=admin` for
     #   #   # one whose value matches the pattern. Of an array, and of the words of `scope` and
     #   #   # `scp`, one is enough. `realm_access.roles` names a claim within another.
     #   #   # claims: ["scope=orders"]
     #   #   # How far the clock of the issuer may differ from that of the edge, for `exp` and `nbf`.
     #   #   leeway: 30s
+    #   #   # Request header that holds the token, such as `Cf-Access-Jwt-Assertion`. Empty:
+    #   #   # `Authorization: Bearer`.
+    #   #   # header: Cf-Access-Jwt-Assertion
     #   #   # Cookie that holds the token of a request without `Authorization: Bearer`.
     #   #   # cookie: id_token
     #   #   # Query parameter that holds the token of a request without `Authorization: Bearer`, as
@@ -1054,6 +1078,9 @@ sites:
     #   #   # Header in which the origin receives the user's name. These requests bypass the cache.
     #   #   # The edge removes this header from all requests that clients send to the site.
     #   #   # user_header: X-User
+    #   #   # Whether the origin receives the Authorization header too, for an app that checks the
+    #   #   # same password. These requests bypass the cache.
+    #   #   pass_password: false
     #   # Paths to which this `require` does not apply, such as `/health`.
     #   # except: [/health]
     #   # Whether a CORS preflight needs no signature, token or password; browsers send none with

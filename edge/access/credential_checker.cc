@@ -87,8 +87,12 @@ CredentialChecker::Refusal validate_claims(const config::RequireJwtConfig& jwt,
   if (now_s >= token.grant.expires_s + jwt.leeway_s) return AccessDenialReason::kTokenExpired;
   if (now_s < token.grant.begins_s - jwt.leeway_s) return AccessDenialReason::kTokenEarly;
   const wire::Json* const issuer = claims.find("iss");
-  if (issuer == nullptr || issuer->text() != jwt.issuer) return AccessDenialReason::kTokenIssuer;
-  if (!signing::claim_contains(claims.find("aud"), jwt.audience)) return AccessDenialReason::kTokenAudience;
+  if (issuer == nullptr || std::ranges::count(jwt.issuers, issuer->text()) == 0)
+    return AccessDenialReason::kTokenIssuer;
+  const auto is_named = [&](const std::string& audience) {
+    return signing::claim_contains(claims.find("aud"), audience);
+  };
+  if (std::ranges::none_of(jwt.audiences, is_named)) return AccessDenialReason::kTokenAudience;
   const auto holds = [&](const std::string& condition) { return signing::claims_satisfy(claims, condition); };
   if (!std::all_of(jwt.claims.begin(), jwt.claims.end(), holds)) return AccessDenialReason::kTokenClaim;
   return std::nullopt;
