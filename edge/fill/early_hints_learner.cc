@@ -47,14 +47,15 @@ void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
   for (const http::Field& field : fields) {
     if (http::equals_ignoring_case(field.name, "Link")) http::find_early_hint_links(field.value, found);
   }
-  for (const std::string_view link : found) {
+  for (const std::string_view sent : found) {
+    std::string link = http::link_without_nonce(sent);
     if (is_full_ || has_link(links_, link)) continue;
     bytes_ += link.size();
     is_full_ = bytes_ > scope_.site().config.early_hints.size_bytes;
     if (is_full_)
       scope_.context.counters().add(stats::kLimits, stats::Limit::kHintsSize);
     else
-      links_.emplace_back(link);
+      links_.push_back(std::move(link));
   }
 }
 

@@ -46,6 +46,7 @@ class BodyDigestSender final : public http::Exchange, private http::ExchangeHand
   const SocketAddress& peer_address() const override { return inner_->peer_address(); }
   const SocketAddress& local_address() const override { return inner_->local_address(); }
   const TlsInfo* tls() const override { return inner_->tls(); }
+  bool is_client_secure() const override { return inner_->is_client_secure(); }
   std::unique_ptr<http::ConnectionData>& connection_data() override { return inner_->connection_data(); }
   bool has_request_body() const override { return inner_->has_request_body(); }
   std::optional<std::uint64_t> request_content_length() const override {

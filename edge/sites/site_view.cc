@@ -41,6 +41,9 @@ http::VaryPolicy vary_policy(const Site& site) {
 
 http::FieldNameSet hidden_fields(const config::SiteConfig& site) {
   http::FieldNameSet hidden;
+  // The origin's alternative services are its own ports and protocols, which clients cannot reach at the
+  // edge.
+  hidden.add("Alt-Svc");
   const config::ForwardingConfig& forwarding = site.forwarding;
   if (forwarding.request_id_response && !forwarding.request_id_header.empty())
     hidden.add(forwarding.request_id_header);

@@ -20,7 +20,7 @@ CheckedPathRequest::CheckedPathRequest(RequestPool& pool, http::Exchange& check,
       done_(std::move(done)),
       timeout_(loop_, [this] { report(); }),
       report_soon_(loop_, [this] { report(); }) {
-  if (check.tls() != nullptr) {
+  if (check.is_client_secure()) {
     tls_ = TlsInfo();
     tls_->server_name = host_;
   }

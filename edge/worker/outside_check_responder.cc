@@ -41,7 +41,7 @@ void OutsideCheckResponder::respond(http::Exchange& exchange, const SiteTable& s
 
 void OutsideCheckResponder::respond_with_path_status(http::Exchange& exchange, const config::SiteConfig& site,
                                                      const config::OutsideChecksConfig& settings) {
-  PathState& state = paths_[{site.name, exchange.tls() != nullptr}];
+  PathState& state = paths_[{site.name, exchange.is_client_secure()}];
   const std::int64_t now_ms = exchange.loop().now_ms();
   if (state.running == nullptr && now_ms < state.expires_ms) return send_check_answer(exchange, state.answer);
   exchange.set_handler(&state.waiting.emplace_back(exchange, state.waiting));

@@ -86,12 +86,13 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
 }
 
 bool Worker::accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols,
-                                  bool is_proxied) {
+                                  bool is_proxied, bool is_client_tls) {
   std::unique_ptr<Stream> stream = protocols.sni ? protocols.sni->accept(loop_, fd, client, *this)
                                    : protocols.edge_tls
                                        ? make_tls_server_stream(loop_, fd, client, protocols.edge_tls)
                                        : make_tcp_stream(loop_, fd, client);
   if (stream == nullptr) return false;
+  if (is_client_tls || protocols.is_tls_terminated) stream->set_tls_terminated();
   accept(std::move(stream), protocols.sni || protocols.edge_tls, protocols.offers_http2, is_proxied,
          fd >= first_reserved_fd());
   return true;
@@ -110,10 +111,10 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
   auto reader = std::make_unique<ProxyHeaderReader>(
       loop_, fd, balancer, context_.current_site_view()->limits.header_timeout_ms, watcher,
       [this, protocols = std::move(protocols)](ProxyHeaderReader& done, int its_fd,
-                                               const SocketAddress& client) {
+                                               const SocketAddress& client, bool is_client_tls) {
         proxied_.erase(&done);
         open_connections_.fetch_sub(1, std::memory_order_relaxed);
-        if (its_fd >= 0) accept_client_socket(its_fd, client, *protocols, true);
+        if (its_fd >= 0) accept_client_socket(its_fd, client, *protocols, true, is_client_tls);
         // If the drain's grace period is already over, drain this new connection too.
         if (drained_ && !grace_timer_.is_armed()) drain_connections();
         finish_drain_if_idle();

@@ -62,6 +62,7 @@ class Worker final : public http::ServerConnectionOwner,
     std::shared_ptr<TlsServerContext> edge_tls;
     bool offers_http2 = false;
     std::vector<Cidr> proxy_protocol;
+    bool is_tls_terminated = false;
   };
   void listen(const ListenSocket& socket, Protocols protocols);
   // Sets the logger of rejected connections. Call before the worker runs.
@@ -104,7 +105,8 @@ class Worker final : public http::ServerConnectionOwner,
   std::uint64_t oldest_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
-  bool accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied);
+  bool accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied,
+                            bool is_client_tls = false);
   void read_proxy_header(int fd, const SocketAddress& balancer, std::shared_ptr<const Protocols> protocols);
   void count_limit_violation(std::string_view refusal);
   void record_rejected_connection(stats::Limit limit, const std::string& why);

@@ -74,8 +74,9 @@ void WorkerPool::destroy_connections() {
 void WorkerPool::listen(std::size_t index, const std::vector<BoundListener>& listeners) {
   for (const BoundListener& entry : listeners) {
     for (std::size_t i = index; i < entry.sockets->size(); i += threads_.size()) {
-      threads_[index].worker->listen((*entry.sockets)[i], {entry.sni, entry.edge_tls, entry.offers_http2(),
-                                                           entry.config.proxy_protocol});
+      threads_[index].worker->listen(
+          (*entry.sockets)[i], {entry.sni, entry.edge_tls, entry.offers_http2(), entry.config.proxy_protocol,
+                                entry.config.is_tls_terminated});
     }
   }
 }

@@ -59,6 +59,9 @@ class H1Connection final : public ServerConnection,
     return stream_ != nullptr ? stream_->local_address() : saved_addresses_->local;
   }
   const TlsInfo* tls() const override { return stream_ != nullptr ? stream_->tls_info() : nullptr; }
+  bool is_client_secure() const override {
+    return stream_ != nullptr && (stream_->is_tls_terminated() || stream_->tls_info() != nullptr);
+  }
   std::unique_ptr<ConnectionData>& connection_data() override { return data_; }
   bool has_request_body() const override { return body_.has_body(); }
   std::optional<std::uint64_t> request_content_length() const override;

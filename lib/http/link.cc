@@ -62,4 +62,17 @@ void find_early_hint_links(std::string_view value, std::vector<std::string_view>
   }
 }
 
+std::string link_without_nonce(std::string_view link) {
+  std::size_t at = std::min(link.find(';', link.find('>')), link.size());
+  std::string kept(link.substr(0, at));
+  while (at < link.size()) {
+    const std::size_t end = end_of_link_parameter(link, at + 1).value_or(link.size());
+    const std::string_view parameter = link.substr(at + 1, end - at - 1);
+    if (!equals_ignoring_case(trim(parameter.substr(0, parameter.find('='))), "nonce"))
+      kept.append(link.substr(at, end - at));
+    at = end;
+  }
+  return std::string(trim(kept));
+}
+
 }  // namespace meridian::http

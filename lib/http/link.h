@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -10,5 +11,9 @@ namespace meridian::http {
 // modulepreload and preconnect. Each result is a view into `value` and includes its parameters. Stops at the
 // first malformed link.
 void find_early_hint_links(std::string_view value, std::vector<std::string_view>& to);
+
+// Returns one result of find_early_hint_links() without its `nonce` parameters. A CSP nonce differs in every
+// response, and must not reach another client.
+std::string link_without_nonce(std::string_view link);
 
 }  // namespace meridian::http

@@ -93,6 +93,8 @@ class Exchange {
   virtual const SocketAddress& peer_address() const = 0;
   virtual const SocketAddress& local_address() const = 0;
   virtual const TlsInfo* tls() const = 0;
+  // Returns true if the client uses TLS, to this server or to a load balancer that has terminated it.
+  virtual bool is_client_secure() const { return tls() != nullptr; }
   // Returns the application's per-connection state, which all exchanges of the connection share and which is
   // destroyed with it. Null until the application sets it.
   virtual std::unique_ptr<ConnectionData>& connection_data() = 0;

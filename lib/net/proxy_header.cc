@@ -67,6 +67,20 @@ SocketAddress proxy_binary_address(std::string_view addresses, bool is_v6) {
   return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
 
+// Returns true if the TLVs have PP2_TYPE_SSL with the flag PP2_CLIENT_SSL. Stops at a truncated TLV.
+bool has_client_tls_flag(std::string_view tlvs) {
+  constexpr std::size_t kTlvHeadBytes = 3;
+  constexpr unsigned kTypeSsl = 0x20, kClientSsl = 0x01;
+  const auto byte = [&](std::size_t at) -> unsigned { return static_cast<unsigned char>(tlvs[at]); };
+  while (tlvs.size() >= kTlvHeadBytes) {
+    const std::size_t length = byte(1) << 8U | byte(2);
+    if (length > tlvs.size() - kTlvHeadBytes) return false;
+    if (byte(0) == kTypeSsl) return length > 0 && (byte(kTlvHeadBytes) & kClientSsl) != 0;
+    tlvs.remove_prefix(kTlvHeadBytes + length);
+  }
+  return false;
+}
+
 ProxyHeader parse_proxy_binary(std::string_view bytes) {
   constexpr std::size_t kFixedBytes = 16;
   constexpr unsigned kLocal = 0x20, kProxied = 0x21, kTcp4 = 0x11, kTcp6 = 0x21;
@@ -80,8 +94,12 @@ ProxyHeader parse_proxy_binary(std::string_view bytes) {
   if (command == kLocal) return {ProxyHeader::Kind::kComplete, size};
   if ((protocol >> 4U) > 3 || (protocol & 15U) > 2) return {ProxyHeader::Kind::kMalformed};
   if (protocol != kTcp4 && protocol != kTcp6) return {ProxyHeader::Kind::kComplete, size};
-  if (size - kFixedBytes < (protocol == kTcp4 ? 12U : 36U)) return {ProxyHeader::Kind::kMalformed};
-  return whole_proxy_header(size, proxy_binary_address(bytes.substr(kFixedBytes), protocol == kTcp6));
+  const std::size_t tlvs_at = kFixedBytes + (protocol == kTcp4 ? 12U : 36U);
+  if (size < tlvs_at) return {ProxyHeader::Kind::kMalformed};
+  ProxyHeader header =
+      whole_proxy_header(size, proxy_binary_address(bytes.substr(kFixedBytes), protocol == kTcp6));
+  header.is_client_tls = has_client_tls_flag(bytes.substr(tlvs_at, size - tlvs_at));
+  return header;
 }
 
 }  // namespace

@@ -25,9 +25,10 @@ struct ProxyHeader {
   // The client's address. Invalid for the load balancer's own connections (LOCAL), and for clients without an
   // IP address.
   SocketAddress client = {};
+  bool is_client_tls = false;  // true if the client has connected to the load balancer with TLS
 };
 
-// Parses a PROXY header from the first bytes of a connection. Ignores version 2 TLVs.
+// Parses a PROXY header from the first bytes of a connection. Of the version 2 TLVs, reads only PP2_TYPE_SSL.
 ProxyHeader parse_proxy_header(std::string_view bytes);
 
 }  // namespace meridian

@@ -48,8 +48,10 @@ void ProxyHeaderReader::on_fd_ready(bool, bool) {
   const std::size_t more = (is_whole ? header.size : seen.size()) - before;
   if (::recv(fd_, bytes + before, more, 0) != static_cast<ssize_t>(more))
     return invoke_done_callback(-1, balancer_);
-  if (is_whole)
-    return invoke_done_callback(std::exchange(fd_, -1), header.client.is_valid() ? header.client : balancer_);
+  if (is_whole) {
+    return invoke_done_callback(std::exchange(fd_, -1), header.client.is_valid() ? header.client : balancer_,
+                                header.is_client_tls);
+  }
   partial_header_ = seen;
 }
 
@@ -58,10 +60,10 @@ void ProxyHeaderReader::reject_connection(std::string_view reason) {
   invoke_done_callback(-1, balancer_);
 }
 
-void ProxyHeaderReader::invoke_done_callback(int fd, SocketAddress client) {
+void ProxyHeaderReader::invoke_done_callback(int fd, SocketAddress client, bool is_client_tls) {
   watch_.reset();
   timer_.cancel();
-  std::exchange(done_, nullptr)(*this, fd, client);
+  std::exchange(done_, nullptr)(*this, fd, client, is_client_tls);
 }
 
 }  // namespace meridian

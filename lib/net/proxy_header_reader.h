@@ -15,8 +15,10 @@ namespace meridian {
 // one loop. Destroying it closes the connection, unless the descriptor was already passed to the callback.
 class ProxyHeaderReader final : private FdHandler {
  public:
-  // Receives the descriptor (-1 if the connection ended) and the client's address. May destroy the reader.
-  using Done = std::function<void(ProxyHeaderReader& reader, int fd, const SocketAddress& client)>;
+  // Receives the descriptor (-1 if the connection ended), the client's address, and whether the client uses
+  // TLS to the load balancer. May destroy the reader.
+  using Done =
+      std::function<void(ProxyHeaderReader& reader, int fd, const SocketAddress& client, bool is_client_tls)>;
   // Takes ownership of `fd`. `watcher` must outlive the reader. `done` is never called from the constructor.
   ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer, std::int64_t timeout_ms,
                     ConnectionRejectionListener& watcher, Done done);
@@ -27,7 +29,7 @@ class ProxyHeaderReader final : private FdHandler {
  private:
   void on_fd_ready(bool readable, bool writable) override;
   void reject_connection(std::string_view reason);
-  void invoke_done_callback(int fd, SocketAddress client);
+  void invoke_done_callback(int fd, SocketAddress client, bool is_client_tls = false);
 
   EventLoop& loop_;
   int fd_;

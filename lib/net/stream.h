@@ -113,6 +113,13 @@ class Stream {
   // Returns a description of the last kError if errno is not specific enough, as for a TLS failure. Otherwise
   // returns "".
   virtual std::string_view error_detail() const { return {}; }
+
+  // Records that the client uses TLS to a load balancer, which forwards the plaintext on this stream.
+  void set_tls_terminated() { is_tls_terminated_ = true; }
+  bool is_tls_terminated() const { return is_tls_terminated_; }
+
+ private:
+  bool is_tls_terminated_ = false;
 };
 
 }  // namespace meridian

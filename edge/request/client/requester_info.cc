@@ -122,10 +122,12 @@ std::string_view RequesterInfo::scheme() const {
   const http::FieldList& fields = request_state_.head().fields;
   if (fields.has(http::FieldId::kXForwardedProto) && is_trusted()) {
     const std::string_view proto = fields.value(http::FieldId::kXForwardedProto);
-    if (http::equals_ignoring_case(proto, "https")) return "https";
-    if (http::equals_ignoring_case(proto, "http")) return "http";
+    // Traefik and others send `wss` and `ws` for WebSocket handshakes.
+    if (http::equals_ignoring_case(proto, "https") || http::equals_ignoring_case(proto, "wss"))
+      return "https";
+    if (http::equals_ignoring_case(proto, "http") || http::equals_ignoring_case(proto, "ws")) return "http";
   }
-  return request_state_.exchange->tls() != nullptr ? "https" : "http";
+  return request_state_.exchange->is_client_secure() ? "https" : "http";
 }
 
 // An HTTP/1.0 request may lack Host; the local address of its connection is then used.

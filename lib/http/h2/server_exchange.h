@@ -27,6 +27,7 @@ class ServerExchange final : public Exchange {
   const SocketAddress& peer_address() const override { return context_.stream->peer_address(); }
   const SocketAddress& local_address() const override { return context_.stream->local_address(); }
   const TlsInfo* tls() const override { return context_.stream->tls_info(); }
+  bool is_client_secure() const override { return context_.stream->is_tls_terminated() || tls() != nullptr; }
   std::unique_ptr<ConnectionData>& connection_data() override { return context_.data; }
   bool has_request_body() const override { return has_body_; }
   std::optional<std::uint64_t> request_content_length() const override;
