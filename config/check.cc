@@ -55,6 +55,8 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
       addresses.check_unique(listen.address.to_string(), path + ".address", "address");
     }
     if (listen.tls) check_listener_tls(config, *listen.tls, path + ".tls", problems);
+    if (listen.tls && listen.is_tls_terminated)
+      problems.warn(path + ".tls_terminated", "has no effect on a listener with `tls`");
     if (listen.tls && listen.h2c)
       problems.add_error(path + ".h2c",
                          "is for listeners without TLS; remove it, as tls.http2 offers HTTP/2 here");

@@ -144,7 +144,12 @@ export async function consoleCases(cases, browser, tool, modules, edgeUrl) {
     await open('site/app');
     await page.getByRole('slider', { name: 'Bandwidth, by time' }).waitFor();
     await sees('2xx', page.getByRole('figure', { name: 'Status codes' }));
-    await sees('99th percentile', page.getByRole('figure', { name: 'First byte from the cache' }));
+    // The earlier cases purge the site, so they may have caused no hit.
+    const legend = page.getByRole('figure', { name: 'First byte from the cache' }).getByText('99th percentile').first();
+    for (const deadline = Date.now() + patienceMs; !(await legend.isVisible()); await page.waitForTimeout(200)) {
+      assert.ok(Date.now() < deadline, 'no hit appears');
+      await visit.context.request.get(`${edgeUrl}/demo/cities.json`);
+    }
   });
 
   await cases.run('a site shows its top URLs and live requests until they are paused', async () => {

@@ -71,7 +71,7 @@ class ExamplesTest : public testing::Test {
     for (const char* name : {"shop.pem", "shop.key", "ticket.secret", "clients-ca.pem", "clients-crl.pem"})
       std::ofstream(folder_ + "/" + name) << "x\n";
     std::filesystem::create_directory(folder_ + "/certificates");
-    for (const char* name : {"error-pages", "edge-1"})
+    for (const char* name : {"error-pages", "edge-1", "sites"})
       std::filesystem::create_directory(folder_ + "/" + name);
   }
   ~ExamplesTest() override { std::filesystem::remove_all(folder_); }

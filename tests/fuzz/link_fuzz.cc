@@ -14,6 +14,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     std::vector<std::string_view> again;
     http::find_early_hint_links(link, again);
     CHECK(again.size() == 1 && again[0] == link);
+    const std::string plain = http::link_without_nonce(link);
+    http::find_early_hint_links(plain, again);
+    CHECK(again.size() == 2 && again[1] == plain && http::link_without_nonce(plain) == plain);
   }
   if (const auto ms = http::parse_grpc_timeout(value))
     CHECK(http::parse_grpc_timeout(http::format_grpc_timeout(*ms)).value_or(INT64_MAX) <= *ms);

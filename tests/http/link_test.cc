@@ -18,6 +18,12 @@ std::vector<std::string> hint_links_of(std::string_view value) {
   return {found.begin(), found.end()};
 }
 
+TEST(HintLinks, NonceIsRemoved) {
+  EXPECT_EQ(link_without_nonce("</a;nonce=1>; rel=preload ; Nonce = \"x;y\"; title=\"; nonce=2\"; nonce"),
+            "</a;nonce=1>; rel=preload ; title=\"; nonce=2\"");
+  EXPECT_EQ(link_without_nonce("</a>; rel=preload; nonces=1"), "</a>; rel=preload; nonces=1");
+}
+
 TEST(HintLinks, OnlyRelationsThatBrowsersActOn) {
   EXPECT_THAT(
       hint_links_of(

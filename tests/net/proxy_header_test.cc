@@ -34,6 +34,26 @@ TEST(ProxyHeader, NamesTheClient) {
   }
 }
 
+TEST(ProxyHeader, ReadsWhetherTheClientUsedTls) {
+  using namespace std::string_literals;
+  const std::string checksum = "\x03\0\x04wxyz"s, tls = "\x20\0\x05\x01\0\0\0\0"s;
+  const std::pair<std::string, bool> cases[] = {{"", false},
+                                                {tls, true},
+                                                {checksum + tls, true},
+                                                {"\x20\0\x05\0\0\0\0\0"s, false},
+                                                {"\x20\0\0\x01\0\0"s, false},
+                                                {"\x04\0\x08"s + tls, false},
+                                                {tls.substr(0, 4), false}};
+  for (const auto& [tlvs, is_tls] : cases) {
+    for (const auto& [protocol, address_bytes] : {std::pair('\x11', 12U), std::pair('\x21', 36U)}) {
+      const ProxyHeader header =
+          parse_proxy_header(binary_header('\x21', protocol, std::string(address_bytes, '\1') + tlvs) + tls);
+      ASSERT_EQ(header.kind, ProxyKind::kComplete);
+      EXPECT_EQ(header.is_client_tls, is_tls) << testing::PrintToString(tlvs);
+    }
+  }
+}
+
 TEST(ProxyHeader, RefusesWhatIsNone) {
   for (const char* bytes : {"GET / HTTP/1.1\r\n", "\x16\x03\x01", "proxy ", "PROXY\r\n", "\r\nGET"})
     EXPECT_EQ(parse_proxy_header(bytes).kind, ProxyKind::kMissing) << bytes;

@@ -68,6 +68,11 @@ def test_a_link_that_only_one_visitor_got_is_no_hint(stage):
     assert [hints(stage, path, visitor) for visitor in (1, 1, 2, 3)] == ["", "", "", STYLE]
 
 
+def test_a_link_with_a_nonce_is_a_hint_without_it(stage):
+    path = taught(stage, stage.path(), *(page(f'</a.css>; rel=preload; nonce="{nonce}"; as=style') for nonce in ("YQ==", "Yg==", "Yw==")))
+    assert hints(stage, path, 3) == STYLE
+
+
 @pytest.mark.parametrize("fields", [{"Cookie": "session=ada"}, {"Authorization": "Bearer ada"}, {"X-Api-Key": "ada"}])
 def test_a_known_visitor_teaches_nothing_from_any_address(stage, fields):
     path = stage.say(page(STYLE))

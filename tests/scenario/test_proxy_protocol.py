@@ -1,5 +1,6 @@
 """The PROXY protocol, sent by HAProxy and by hand."""
 
+import contextlib
 import itertools
 import json
 import shutil
@@ -67,6 +68,49 @@ def test_haproxy_names_its_clients(served, tmp_path, sends):
         finally:
             haproxy.stop()
         assert served.metric("meridian_edge_bad_requests_total") == refused, "health checks are no mistakes"
+
+
+def test_https_only_behind_a_balancer_that_terminates_tls(tmp_path):
+    app = ScriptedOrigin()
+    app.say("/", Say(200, {"Alt-Svc": 'h3=":8443"'}))
+    certificate, key = Authority(tmp_path).issue("site")
+    (tmp_path / "both.pem").write_text(certificate.read_text() + key.read_text())
+    sites = [site(["*"], app, https={"only": True, "hsts": "5m"})]
+
+    def check_is_https(got):
+        assert (got.status, got["Strict-Transport-Security"], got["Alt-Svc"]) == (200, "max-age=300", "")
+        assert app.asked_for("/")[-1]["X-Forwarded-Proto"] == "https"
+
+    listen = {"proxy_protocol": [BALANCER[0]], "trusted_proxies": ["127.0.0.8"]}
+    with (contextlib.closing(app), SecureEdge(tmp_path, files((certificate, key)), sites, listen=listen) as edge,
+          socket.create_server(("127.0.0.1", 0)) as secure, socket.create_server(("127.0.0.1", 0)) as plain):
+        (tmp_path / "haproxy.cfg").write_text("\n".join([
+            "global", "nbthread 1", "maxconn 100", "defaults", "mode tcp", *(f"timeout {kind} 60s" for kind in ("connect", "client", "server")),
+            "listen both", f"bind fd@{secure.fileno()} ssl crt {tmp_path}/both.pem", f"bind fd@{plain.fileno()}",
+            f"server edge {edge.plain[0]}:{edge.plain[1]} source {BALANCER[0]} send-proxy-v2-ssl proxy-v2-options crc32c", ""]))
+        haproxy = Process([shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"], pass_fds=(secure.fileno(), plain.fileno()))
+        try:
+            with Client(secure.getsockname(), wrap=browser().wrap_socket) as client:
+                check_is_https(client.ask("/"))
+            with Client(plain.getsockname()) as client:
+                assert client.ask("/").status == 308
+        finally:
+            haproxy.stop()
+
+        with Client(edge.plain, source=("127.0.0.8", 0)) as proxy, Client(edge.plain) as stranger:
+            check_is_https(proxy.ask("/", fields={"X-Forwarded-Proto": "wss"}))
+            assert proxy.ask("/", fields={"X-Forwarded-Proto": "ws"}).status == 308
+            assert stranger.ask("/", fields={"X-Forwarded-Proto": "wss"}).status == 403
+
+        edge.settings["listen"][1]["tls_terminated"] = True
+        edge.reload()
+
+        def answer():
+            with Client(edge.plain) as client:
+                return client.ask("/")
+
+        until(lambda: answer().status != 308)
+        check_is_https(answer())
 
 
 def test_all_others_are_clients(served):

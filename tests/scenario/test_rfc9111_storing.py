@@ -83,7 +83,7 @@ STORED = ["Test-Header", "X-Test-Header", "Content-Foo", "X-Content-Foo", "Conte
           "Content-Disposition", "Clear-Site-Data", "ETag", "Expires", "Last-Modified", "Link", "Public-Key-Pins",
           "Set-Cookie", "Set-Cookie2", "Strict-Transport-Security", "WWW-Authenticate", "X-Frame-Options",
           "X-XSS-Protection", "Server", "Warning", "Pragma", "CDN-Cache-Control", "Location",
-          "Retry-After", "Accept-Ranges", "Allow", "Alt-Svc", "Refresh", "X-Cache"]
+          "Retry-After", "Accept-Ranges", "Allow", "Refresh", "X-Cache"]
 VALUES = {"ETag": '"abc"', "Expires": "Mon, 11 Jan 2038 11:11:11 GMT", "Last-Modified": "Wed, 01 Jan 2020 00:00:00 GMT",
           "CDN-Cache-Control": "max-age=3600", "Content-Range": "bytes 0-0/1", "Content-Type": "text/plain;charset=utf-8",
           "Set-Cookie": "a=b", "Pragma": "foo"}

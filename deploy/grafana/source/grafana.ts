@@ -147,6 +147,7 @@ const coloredText = { type: common.TableCellDisplayMode.ColorText };
 
 const labelColumn = ({ title, width, texts, opens, isLong }: LabelColumn) => override(byName(title), {
   "custom.inspect": isLong,
+  "custom.wrapText": isLong,
   "custom.width": width,
   "mappings": texts && [mapping(Object.entries(texts))],
   "custom.cellOptions": Object.values(texts ?? {}).some((each) => colors.has(each)) ? coloredText : undefined,

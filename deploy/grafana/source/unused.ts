@@ -20,7 +20,7 @@ const byReason: Record<string, string[]> = {
     "meridian_edge_access_checks_total", "meridian_edge_announced", "meridian_edge_client_purges_total", "meridian_edge_compressed_total",
     "meridian_edge_compression_saved_bytes_total", "meridian_edge_compression_skipped_total", "meridian_edge_early_hints_total",
     "meridian_edge_forms_made_total", "meridian_edge_grpc_calls_total", "meridian_edge_prefetched_bytes_total", "meridian_edge_prefetched_total",
-    "meridian_edge_region_redirects_total", "meridian_edge_tunnels",
+    "meridian_edge_open_streams", "meridian_edge_region_redirects_total", "meridian_edge_tunnels",
   ],
   "A constant trickle. The results of checks and probes have panels.": [
     "meridian_control_neighbour_up", "meridian_control_outside_checks", "meridian_control_region_votes", "meridian_dns_neighbour_up",
