@@ -16,35 +16,40 @@ namespace {
 
 constexpr std::string_view kPlaceholderBegin = "{ secret: ", kPlaceholderEnd = " }";
 
-// Calls `found(name, use, key, value)` for each reference in the site's own settings, but not in its rules.
-// `Site` is SiteConfig, const or not.
+using SecretUseKind = SecretReference::Use;
+
+// Calls `found(reference, value)` for each reference in the site's own settings, but not in its rules. The
+// reference's path is relative to the site. `Site` is SiteConfig, const or not.
 template <class Site, class Found>
 void visit_secrets_of_settings(Site& site, const Found& found) {
-  const auto file = [&](const char* key, auto& value) {
+  const auto file = [&](const char* key, SecretUseKind use, auto& value, std::string_view partner = {}) {
     if (const std::string_view name = secret_of_placeholder(value); !name.empty())
-      found(std::string(name), SecretReference::Use::kFile, key, value);
+      found(SecretReference{std::string(name), use, key, "", std::string(partner)}, value);
   };
   for (auto& header : site.request_headers) {
     if (!header.secret.empty())
-      found(header.secret, SecretReference::Use::kOneLine, ".request_headers." + header.name, header.value);
+      found(SecretReference{header.secret, SecretUseKind::kHeader, ".request_headers." + header.name, ""},
+            header.value);
   }
-  file(".client_certificate.ca", site.client_certificate.ca_file);
-  file(".client_certificate.crl", site.client_certificate.crl_file);
-  file(".upstream.tls.ca", site.upstream.tls.ca_file);
-  file(".upstream.tls.certificate", site.upstream.tls.certificate_file);
-  file(".upstream.tls.key", site.upstream.tls.key_file);
+  auto& client = site.client_certificate;
+  file(".client_certificate.ca", SecretUseKind::kClientCa, client.ca_file);
+  file(".client_certificate.crl", SecretUseKind::kRevocationList, client.crl_file, client.ca_file);
+  auto& tls = site.upstream.tls;
+  file(".upstream.tls.ca", SecretUseKind::kServerCa, tls.ca_file);
+  file(".upstream.tls.certificate", SecretUseKind::kCertificate, tls.certificate_file, tls.key_file);
+  file(".upstream.tls.key", SecretUseKind::kPrivateKey, tls.key_file, tls.certificate_file);
   if (!site.require) return;
   auto& require = *site.require;
-  if (require.signature) file(".require.signature.keys", require.signature->keys_file);
-  if (require.login) file(".require.login.users", require.login->users_file);
-  if (require.jwt) file(".require.jwt.keys", require.jwt->keys_file);
-  if (require.jwt) file(".require.jwt.ca", require.jwt->ca_file);
+  if (require.signature)
+    file(".require.signature.keys", SecretUseKind::kKeyFile, require.signature->keys_file);
+  if (require.login) file(".require.login.users", SecretUseKind::kPasswordFile, require.login->users_file);
+  if (require.jwt) file(".require.jwt.keys", SecretUseKind::kKeyFile, require.jwt->keys_file);
+  if (require.jwt) file(".require.jwt.ca", SecretUseKind::kServerCa, require.jwt->ca_file);
 }
 
 bool settings_refer_to_secrets(const SiteConfig& site) {
   bool has_any = false;
-  visit_secrets_of_settings(site, [&](const std::string&, SecretReference::Use, const std::string&,
-                                      const std::string&) { has_any = true; });
+  visit_secrets_of_settings(site, [&](const SecretReference&, const std::string&) { has_any = true; });
   return has_any;
 }
 
@@ -58,20 +63,20 @@ class SecretResolver {
   SecretResolver(const std::string& folder, Diagnostics& problems) : folder_(folder), problems_(problems) {}
 
   void resolve_settings(SiteConfig& site, const std::string& path) {
-    visit_secrets_of_settings(site,
-                              [&](const std::string& name, SecretReference::Use use, const std::string& key,
-                                  std::string& value) { resolve(name, use, path + key, value); });
+    visit_secrets_of_settings(site, [&](const SecretReference& reference, std::string& value) {
+      resolve(reference.name, reference.use, path + reference.path, value);
+    });
   }
   void resolve_file(std::string& file, const std::string& path) {
     const std::string name(secret_of_placeholder(file));
-    if (!name.empty()) resolve(name, SecretReference::Use::kFile, path, file);
+    if (!name.empty()) resolve(name, SecretUseKind::kUnknown, path, file);
   }
 
  private:
-  void resolve(const std::string& name, SecretReference::Use use, const std::string& path, std::string& to) {
+  void resolve(const std::string& name, SecretUseKind use, const std::string& path, std::string& to) {
     const Result<std::string>& value = read(name);
     if (!value) return problems_.add_error(path, value.error().context);
-    if (use == SecretReference::Use::kFile) {
+    if (use != SecretUseKind::kHeader) {
       to = secret_file(folder_, name);
     } else if (const std::optional<std::string_view> line = wire::secret_as_one_line(*value)) {
       to = *line;
@@ -116,9 +121,10 @@ std::string_view secret_of_placeholder(std::string_view text) {
 std::vector<SecretReference> find_secret_references(const FleetConfig& fleet) {
   std::vector<SecretReference> references;
   const auto add_settings = [&](const SiteConfig& values, const std::string& path, const std::string& site) {
-    visit_secrets_of_settings(values, [&](const std::string& name, SecretReference::Use use,
-                                          const std::string& key, const std::string&) {
-      references.push_back({name, use, path + key, site});
+    visit_secrets_of_settings(values, [&](SecretReference reference, const std::string&) {
+      reference.path.insert(0, path);
+      reference.site = site;
+      references.push_back(std::move(reference));
     });
   };
   for (std::size_t i = 0; i < fleet.sites.size(); ++i) {
@@ -128,18 +134,20 @@ std::vector<SecretReference> find_secret_references(const FleetConfig& fleet) {
     for (std::size_t j = 0; j < site.rules.size(); ++j)
       add_settings(site.rules[j].settings->values, path_of_site_rule(i, j), site.name);
   }
-  const auto add_file = [&](const std::string& file, SecretReference::Use use, std::string path) {
+  const auto add_file = [&](const std::string& file, SecretUseKind use, std::string path,
+                            const std::string& partner) {
     if (const std::string_view name = secret_of_placeholder(file); !name.empty())
-      references.push_back({std::string(name), use, std::move(path), ""});
+      references.push_back({std::string(name), use, std::move(path), "", partner});
   };
   for (std::size_t i = 0; i < fleet.certificates.size(); ++i) {
     const std::string path = config_path_with_index("certificates", i);
-    add_file(fleet.certificates[i].certificate, SecretReference::Use::kFile, path + ".certificate");
-    add_file(fleet.certificates[i].key, SecretReference::Use::kFile, path + ".key");
+    const CertificateFilesConfig& files = fleet.certificates[i];
+    add_file(files.certificate, SecretUseKind::kCertificate, path + ".certificate", files.key);
+    add_file(files.key, SecretUseKind::kPrivateKey, path + ".key", files.certificate);
   }
   for (std::size_t i = 0; fleet.acme && i < fleet.acme->authorities.size(); ++i)
-    add_file(fleet.acme->authorities[i].eab_key_file, SecretReference::Use::kOneLine,
-             config_path_with_index("acme.authorities", i) + ".eab_key");
+    add_file(fleet.acme->authorities[i].eab_key_file, SecretUseKind::kExternalAccountKey,
+             config_path_with_index("acme.authorities", i) + ".eab_key", "");
   return references;
 }
 

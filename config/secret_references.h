@@ -19,11 +19,25 @@ std::string secret_placeholder(std::string_view name);
 std::string_view secret_of_placeholder(std::string_view text);
 
 struct SecretReference {
-  enum class Use : std::uint8_t { kFile, kOneLine };
+  enum class Use : std::uint8_t {
+    kUnknown,
+    kHeader,
+    kExternalAccountKey,
+    kPasswordFile,
+    kKeyFile,
+    kCertificate,
+    kPrivateKey,
+    kServerCa,
+    kClientCa,
+    kRevocationList,
+  };
   std::string name;
-  Use use = Use::kFile;
+  Use use = Use::kUnknown;
   std::string path;  // such as "sites[2].request_headers.Authorization"
   std::string site;  // the site's name; empty outside sites
+  // The placeholder or file that belongs to this value: a certificate's key, a key's certificate, or the CAs
+  // of a revocation list. May be empty.
+  std::string partner = {};
 };
 // Returns all references. One in `site_defaults` is listed for each site that inherits it.
 std::vector<SecretReference> find_secret_references(const FleetConfig& fleet);

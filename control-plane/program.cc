@@ -257,6 +257,7 @@ void ControlNodeProcess::create_components() {
       SecretRoutes::Dependencies{*loop_, *log_, secret_cipher_.get(), thread_.get(), config_.heartbeat_ms,
                                  parts.oldest_node, process_logger()});
   parts.secrets = secret_routes_.get();
+  parts.secret_cipher = secret_cipher_.get();
   handlers_ = std::make_unique<RouteHandlers>(parts);
   api_ = std::make_unique<ApiDispatcher>(*loop_, *log_, *rates_, handlers_->handlers_by_route_group(),
                                          sessions_.get());

@@ -81,11 +81,16 @@ void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
     to.key("before").number(before->number);
 }
 
+// Returns a copy that a job on another thread can own.
+std::shared_ptr<const SecretCipher> copy_cipher(const SecretCipher* cipher) {
+  return cipher == nullptr ? nullptr : std::make_shared<const SecretCipher>(*cipher);
+}
+
 // Returns a function that validates the request's configuration against a snapshot of the current state. It
 // may run on another thread.
 auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiRequest& request) {
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
-          adds_health = parts.has_default_health, token = request.token,
+          adds_health = parts.has_default_health, token = request.token, cipher = copy_cipher(parts.cipher),
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
     Expected<ValidatedConfig, ApiResponse> wanted =
         validate_config_request(*body, origins.get(), state->membership().edges());
@@ -97,7 +102,7 @@ auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiReq
         wanted = Unexpected<ApiResponse>(*refusal);
     }
     if (const auto refusal =
-            wanted ? check_secret_references(wanted->document, state->secrets()) : std::nullopt)
+            wanted ? check_secret_references(wanted->document, *state, cipher.get()) : std::nullopt)
       wanted = Unexpected<ApiResponse>(*refusal);
     if (!wanted || !oldest) return wanted;
     if (const auto refusal = check_node_compatibility(wanted->document, state->config_history(), *oldest))
@@ -124,7 +129,7 @@ void ConfigRoutes::handle(RouteId route, const ApiRequest& request) {
     case RouteId::kPlanConfig:
       return preview_config_rollout(request);
     case RouteId::kRollbackConfig:
-      return roll_back_config(request);
+      return roll_back_config(request, {});
     case RouteId::kRollout:
       return request.respond(json_answer(parts_.rollout.status_json()));
     default:
@@ -200,15 +205,19 @@ void ConfigRoutes::apply_config(const ApiRequest& request) {
   const auto newest_version = [this] {
     return parts_.log.state()->config_history().current_fleet_config().latest_version_number();
   };
-  run_in_background(checks_, parts_.thread, request, make_config_validator(parts_, request),
-                    [this, request, newest_version,
-                     compared = newest_version()](Expected<ValidatedConfig, ApiResponse> wanted) {
-                      if (!wanted) return request.respond(wanted.error());
-                      // The permission of a site-scoped token holds only for the version that was compared.
-                      if (request.token.is_site_scoped() && compared != newest_version())
-                        return request.respond(conflict_response());
-                      apply_validated_config(request, *std::move(wanted));
-                    });
+  run_in_background(
+      checks_, parts_.thread, request, make_config_validator(parts_, request),
+      [this, request, newest_version, compared = newest_version(),
+       secrets_seq =
+           parts_.log.state()->secrets().last_change_seq()](Expected<ValidatedConfig, ApiResponse> wanted) {
+        if (!wanted) return request.respond(wanted.error());
+        // The permission of a site-scoped token holds only for the version that was compared.
+        if (request.token.is_site_scoped() && compared != newest_version())
+          return request.respond(conflict_response());
+        if (has_secret_changed_since(secrets_seq, wanted->document, parts_.log.state()->secrets()))
+          return apply_config(request);
+        apply_validated_config(request, *std::move(wanted));
+      });
 }
 
 void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedConfig wanted) {
@@ -241,9 +250,6 @@ void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedCo
                          "Version " + std::to_string(rollout->config_version.version) +
                              " is still being rolled out: wait until it finishes, or roll it back first."));
   }
-  // A secret may have been removed while the document was validated.
-  if (const auto refusal = check_secret_references(wanted.document, state.secrets()))
-    return request.respond(*refusal);
   entry.baseline_ppm = parts_.rollout.baseline_error_rate_ppm(entry.plan.min_requests);
   append_config_version(request, like, std::move(entry), is_wanted);
 }
@@ -266,7 +272,7 @@ void ConfigRoutes::append_config_version(const ApiRequest& request, const LogCom
                 });
 }
 
-void ConfigRoutes::roll_back_config(const ApiRequest& request) {
+void ConfigRoutes::roll_back_config(const ApiRequest& request, CheckedSecrets checked) {
   const Result<RollbackRequest> wanted = parse_rollback_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-request", wanted.error().context));
   const http::FieldList& fields = request.call->request().fields;
@@ -297,9 +303,24 @@ void ConfigRoutes::roll_back_config(const ApiRequest& request) {
             ? problem_response(409, "no-version-before", "There is no earlier version to restore.")
             : problem_response(404, "no-such-version", "This version does not exist, or is no longer kept."));
   }
-  if (const auto refusal = check_secrets_of_version(*to, parts_.log.state()->secrets()))
-    return request.respond(*refusal);
+  const SecretState& secrets = parts_.log.state()->secrets();
+  const CheckedSecrets needed{to->number, secrets.last_change_seq()};
+  if (checked != needed && may_have_changed_secrets(*to, secrets))
+    return check_secrets_for_rollback(request, needed);
   append_config_version(request, like, make_rollback_entry(config, *to, wanted->message), is_wanted);
+}
+
+void ConfigRoutes::check_secrets_for_rollback(const ApiRequest& request, CheckedSecrets subject) {
+  run_in_background(
+      checks_, parts_.thread, request,
+      [state = parts_.log.state(), cipher = copy_cipher(parts_.cipher), subject] {
+        const ConfigVersion* const version = state->config_history().find_version(subject.version);
+        return check_secret_references(parse_stored_fleet_config(version), *state, cipher.get());
+      },
+      [this, request, subject](const std::optional<ApiResponse>& refusal) {
+        if (refusal) return request.respond(*refusal);
+        roll_back_config(request, subject);
+      });
 }
 
 void ConfigRoutes::halt_or_resume_rollout(const ApiRequest& request, wire::RolloutStep step) {

@@ -12,6 +12,7 @@
 #include "control-plane/api/older_nodes.h"
 #include "control-plane/api/work_queue.h"
 #include "control-plane/cluster/cluster_log.h"
+#include "control-plane/cluster/secret_cipher.h"
 #include "control-plane/leader/rollout_controller.h"
 #include "lib/net/address_rules.h"
 
@@ -34,7 +35,8 @@ class ConfigRoutes final : public RouteHandler {
     OldestNode oldest_node = nullptr;
     // Returns the hosts with recent traffic; nullptr if this node receives no edge reports.
     HostList requested_hosts = nullptr;
-    bool has_default_health = false;  // see add_default_health()
+    bool has_default_health = false;       // see add_default_health()
+    const SecretCipher* cipher = nullptr;  // nullptr if this node has no TLS or no cluster key
   };
   // `max_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)
@@ -49,6 +51,12 @@ class ConfigRoutes final : public RouteHandler {
   // Predicate for a repeated idempotency key: returns true if the existing configuration version matches the
   // request.
   using MatchesRequest = std::function<bool(const ConfigVersion&)>;
+  // A version whose secrets are fit, as they were at a log entry.
+  struct CheckedSecrets {
+    std::uint64_t version = 0;
+    std::uint64_t secrets_seq = 0;
+    bool operator==(const CheckedSecrets&) const = default;
+  };
 
   void get_current_config(const ApiRequest& request);
   void list_config_versions(const ApiRequest& request);
@@ -56,7 +64,9 @@ class ConfigRoutes final : public RouteHandler {
   void preview_config_rollout(const ApiRequest& request);
   void apply_config(const ApiRequest& request);
   void apply_validated_config(const ApiRequest& request, ValidatedConfig wanted);
-  void roll_back_config(const ApiRequest& request);
+  void roll_back_config(const ApiRequest& request, CheckedSecrets checked);
+  // Checks in the background, and then starts the rollback again.
+  void check_secrets_for_rollback(const ApiRequest& request, CheckedSecrets subject);
   void append_config_version(const ApiRequest& request, const LogCommand& like, wire::ConfigLogEntry entry,
                              const MatchesRequest& is_wanted);
   void halt_or_resume_rollout(const ApiRequest& request, wire::RolloutStep step);

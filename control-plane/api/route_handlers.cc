@@ -8,7 +8,7 @@ RouteHandlers::RouteHandlers(const Dependencies& parts)
       purges_(parts.loop, parts.log, parts.rates, parts.purge_thread),
       tokens_(parts.loop, parts.log, parts.oldest_node),
       config_({parts.log, parts.rollout, parts.thread, parts.origins, parts.oldest_node,
-               parts.requested_hosts, parts.has_default_health},
+               parts.requested_hosts, parts.has_default_health, parts.secret_cipher},
               parts.config_checks),
       backup_(parts.copier, parts.thread, parts.logger),
       edges_(parts.edges),

@@ -55,6 +55,7 @@ class RouteHandlers {
     RouteHandler* observers = nullptr;
     RouteHandler* joins = nullptr;
     bool has_default_health = false;
+    const SecretCipher* secret_cipher = nullptr;
   };
   explicit RouteHandlers(const Dependencies& parts);
 

@@ -1,6 +1,5 @@
 #include "control-plane/api/secret_routes.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -102,18 +101,21 @@ void SecretRoutes::set_secret(const ApiRequest& request) {
   }
   const Result<SealedSecret> secret = parts_.cipher->encrypt(request.id, *value);
   if (!secret) return request.respond(response_for_error(secret.error()));
-  if (old == nullptr || !old->is_one_line || secret->is_one_line) return append_secret(request, *secret);
+  // No version can refer to a secret that does not exist.
+  if (old == nullptr) return append_secret(request, *secret);
   run_in_background(
       checks_, parts_.thread, request,
-      [state, name = request.id] { return find_secret_uses(name, state->config_history()); },
-      [this, request, secret = *secret](const std::vector<SecretUse>& uses) {
-        const auto header = std::find_if(uses.begin(), uses.end(), [](const SecretUse& use) {
-          return use.reference.use == config::SecretReference::Use::kOneLine;
-        });
-        if (header == uses.end()) return append_secret(request, secret);
-        request.respond(problem_response(
-            422, "unusable-secret",
-            "The value must be one line of text, because " + describe_secret_use(*header) + "."));
+      [state, name = request.id, value = *value, cipher = *parts_.cipher] {
+        return check_new_secret_value(name, value, *state, cipher);
+      },
+      [this, request, secret = *secret,
+       version = state->config_history().current_fleet_config().latest_version_number()](
+          const std::optional<ApiResponse>& refusal) {
+        if (refusal) return request.respond(*refusal);
+        // A version that was added during the check may have further uses.
+        if (parts_.log.state()->config_history().current_fleet_config().latest_version_number() != version)
+          return set_secret(request);
+        append_secret(request, secret);
       });
 }
 

@@ -6,18 +6,27 @@
 
 #include "config/secret_references.h"
 #include "control-plane/api/problem.h"
+#include "control-plane/cluster/secret_cipher.h"
 #include "control-plane/log/cluster_state.h"
 
 // Checks between the secrets and the configuration versions that refer to them.
 namespace meridian::control {
 
 // Returns an error response that names each reference to a secret that is missing or unfit for its place;
-// otherwise nullopt.
+// otherwise nullopt. Uses that the running versions already have are not checked again, so that an expired
+// certificate blocks no other change. `cipher` is nullptr on a node without a cluster key. May take seconds.
 std::optional<ApiResponse> check_secret_references(const config::FleetConfig& document,
-                                                   const SecretState& secrets);
-// Like check_secret_references(), for a version that a rollback is to restore. Parses the version only if a
-// secret was removed after it.
-std::optional<ApiResponse> check_secrets_of_version(const ConfigVersion& version, const SecretState& secrets);
+                                                   const ClusterState& state, const SecretCipher* cipher);
+// Returns true if a secret that `document` refers to is missing, or was set after the log entry `seq`.
+bool has_secret_changed_since(std::uint64_t seq, const config::FleetConfig& document,
+                              const SecretState& secrets);
+// Returns false if the secrets of `version` are certain to be as they were when it was accepted.
+bool may_have_changed_secrets(const ConfigVersion& version, const SecretState& secrets);
+
+// Returns an error response if `value` is unfit for a use of the secret `name` in the running versions;
+// otherwise nullopt. May take seconds.
+std::optional<ApiResponse> check_new_secret_value(const std::string& name, const std::string& value,
+                                                  const ClusterState& state, const SecretCipher& cipher);
 
 struct SecretUse {
   std::uint64_t version = 0;

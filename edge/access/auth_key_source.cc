@@ -76,7 +76,7 @@ Result<std::shared_ptr<const AuthKeySource::Content>> AuthKeySource::parse_conte
   if (std::shared_ptr<const Content> now = current_keys_and_users(); now && now->digest == made.digest)
     return now;
   if (location_.kind == Kind::kUserFile) {
-    Result<HtpasswdUsers> users = HtpasswdUsers::parse(text);
+    Result<signing::HtpasswdUsers> users = signing::HtpasswdUsers::parse(text);
     if (!users) return Failure(users.error());
     made.users = *std::move(users);
   } else {

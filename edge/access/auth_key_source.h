@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "edge/access/passwords.h"
 #include "lib/base/mutex.h"
 #include "lib/base/result.h"
 #include "lib/net/address_rules.h"
 #include "lib/net/file_watch.h"
 #include "lib/signing/key_file.h"
+#include "lib/signing/password_file.h"
 
 namespace meridian::edge {
 
@@ -37,7 +37,7 @@ class AuthKeySource {
     std::uint64_t version = 0;  // identifies this content; unique across all contents of all key sources
     std::string digest = {};    // SHA-256 of the source text
     signing::Keys keys = {};
-    HtpasswdUsers users = {};
+    signing::HtpasswdUsers users = {};
   };
   static constexpr std::size_t kMaxFileBytes = 16 * 1024 * 1024;
 

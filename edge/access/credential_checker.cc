@@ -264,7 +264,7 @@ CredentialChecker::Refusal CredentialChecker::check_basic_auth(
   const std::shared_ptr<const AuthKeySource::Content> content = requirement.users->current_keys_and_users();
   if (!content) return AccessDenialReason::kKeysUnavailable;
   user_ = pair.substr(0, colon);
-  const HtpasswdUsers::Entry entry = content->users.find(user_);
+  const signing::HtpasswdUsers::Entry entry = content->users.find(user_);
   if (entry.hash.empty()) return AccessDenialReason::kLoginWrong;
   counters_.add(stats::kAccessChecks, stats::Credential::kLogin, stats::CredentialCheck::kComputed);
   pending_check = PasswordChecker::CheckRequest{cache_key_, std::string(entry.hash), pair.substr(colon + 1),

@@ -1,38 +1,8 @@
 #pragma once
 
-#include <cstdint>
 #include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
-
-#include "lib/base/result.h"
 
 namespace meridian::edge {
-
-// The users of an htpasswd file. Immutable and thread-safe.
-class HtpasswdUsers {
- public:
-  // Parses "name:hash" lines; lines that start with "#" are comments. An error gives the line number but not
-  // the line's content.
-  [[nodiscard]] static Result<HtpasswdUsers> parse(std::string_view text);
-
-  struct Entry {
-    // The hash to check the password against. For an unknown name, this is another user's hash, as a decoy.
-    // Empty only if the file has no users.
-    std::string_view hash;
-    bool user_exists = false;
-  };
-  // Looks up a user. For an unknown name, returns a deterministic decoy hash of another user, so that timing
-  // does not reveal which names exist.
-  Entry find(std::string_view name) const;
-
- private:
-  std::vector<std::pair<std::string, std::string>> users_;  // (name, hash) pairs, sorted by name
-
-  // Secret seed that picks which user's hash find() returns for an unknown name; the same on all edges.
-  std::uint64_t seed_ = 0;
-};
 
 // Returns true if `password` matches `hash`. Supports bcrypt, SHA-256 and SHA-512 crypt, yescrypt, Apache
 // MD5, SHA-1 and DES. May take seconds of CPU time.

@@ -73,4 +73,9 @@ void detect_refused_config(const FleetConfigStatus& fleet, const std::string& fi
   }
 }
 
+void detect_refused_secrets(const std::map<std::string, std::string>& reasons, DetectedProblems& to) {
+  for (const auto& [name, reason] : reasons)
+    to.push_back({.kind = wire::ProblemKind::kConfigRefused, .subject = "secret " + name, .cause = reason});
+}
+
 }  // namespace meridian::edge

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -21,5 +22,7 @@ void detect_old_geo_files(const std::vector<geo::DatabaseReloader::WatchedFile>&
 // `reload_error` is why the last reload of `file` failed, or "".
 void detect_refused_config(const FleetConfigStatus& fleet, const std::string& file,
                            const std::string& reload_error, DetectedProblems& to);
+// `reasons` has the secrets whose new value the edge has refused, by name.
+void detect_refused_secrets(const std::map<std::string, std::string>& reasons, DetectedProblems& to);
 
 }  // namespace meridian::edge

@@ -6,6 +6,7 @@
 #include "config/resolver_options.h"
 #include "edge/problems/local_problems.h"
 #include "edge/problems/origin_certificate_metrics.h"
+#include "edge/server/secret_updater.h"
 
 namespace meridian::edge {
 
@@ -50,6 +51,7 @@ void ProblemMonitor::run_round() {
   if (const auto* const ssd = sources_.cache.ssd()) detect_unusable_ssd(*ssd, ssd_path_, found);
   detect_old_geo_files(sources_.geo.files(), loop_.wall_ms(), found);
   detect_refused_config(sources_.fleet_config.status(), site_table().config().source, reload_error_, found);
+  if (sources_.secrets != nullptr) detect_refused_secrets(sources_.secrets->refused_changes(), found);
   problems_.update(std::move(found));
 }
 

@@ -23,6 +23,7 @@
 namespace meridian::edge {
 
 class FleetConfigLoader;
+class SecretUpdater;
 
 // Runs all problem detectors once a second, and puts their results into the edge's ProblemList. Main thread
 // only.
@@ -37,6 +38,7 @@ class ProblemMonitor {
     const TieredCache& cache;
     const GeoDatabases& geo;
     const FleetConfigLoader& fleet_config;
+    const SecretUpdater* secrets = nullptr;  // nullptr unless the edge has joined a fleet
     std::function<bool()> is_draining;
   };
   ProblemMonitor(EventLoop& main_loop, Sources sources, ProblemList& problems);

@@ -1,8 +1,11 @@
 #include "edge/server/secret_updater.h"
 
+#include <set>
 #include <utility>
 
+#include "config/recent_fleet_configs.h"
 #include "config/secret_references.h"
+#include "config/secret_value_checker.h"
 
 namespace meridian::edge {
 namespace {
@@ -12,6 +15,14 @@ std::string list_secret_names(const std::vector<std::string>& names) {
   std::string text;
   for (std::size_t i = 0; i < names.size() && i < kMaxNamed; ++i) text.append(i == 0 ? "" : ", ") += names[i];
   return names.size() > kMaxNamed ? text + " and others" : text;
+}
+
+std::vector<config::SecretReference> active_secret_references(const FleetConfigLoader& loader) {
+  const std::shared_ptr<const DesiredFleetConfig>& active = loader.active_version();
+  if (active == nullptr) return {};
+  config::Warnings unread;
+  const auto fleet = config::parse_shared_fleet_config(*active->fleet_config.text, "document", unread);
+  return fleet ? config::find_secret_references(**fleet) : std::vector<config::SecretReference>();
 }
 
 }  // namespace
@@ -79,14 +90,57 @@ void SecretUpdater::apply_pending_changes() {
     }
     applied_.emplace(name, value);
   }
-  if (!std::exchange(must_reload_, false) && changed.empty()) return;
-  const Result<void> all = try_changes(changed);
+  const std::map<std::string, std::string> logged = std::exchange(refused_, {});
+  apply_changes(std::move(changed));
+  // A removal waits for the version that no longer uses the secret, which is no fault.
+  std::erase_if(refused_, [this](const auto& each) { return !received_->contains(each.first); });
+  for (const auto& [name, reason] : refused_) {
+    if (const auto known = logged.find(name); known != logged.end() && known->second == reason) continue;
+    deps_.logger.error(std::string("the change of the secret ")
+                           .append(name)
+                           .append(" is refused, and the old value stays in use: ")
+                           .append(reason));
+  }
+}
+
+void SecretUpdater::apply_changes(std::vector<std::string> names) {
+  refuse_unfit_values(names);
+  if (!std::exchange(must_reload_, false) && names.empty()) return;
+  const Result<void> all = try_changes(names);
   if (all) return;
-  deps_.logger.error("the change of the secrets " + list_secret_names(changed) +
-                     " is refused, and the old values stay in use:\n" + all.error().context);
+  if (names.empty()) return deps_.logger.error("cannot reload the secrets: " + all.error().context);
+  for (const std::string& name : names)
+    refused_[name] = "the reload with the new value fails: " + all.error().context;
   // One unusable value must not hold up the others.
-  for (std::size_t i = 0; changed.size() > 1 && i < changed.size() && i < kMaxSingleTries; ++i)
-    static_cast<void>(try_changes({changed[i]}));
+  for (std::size_t i = 0; names.size() > 1 && i < names.size() && i < kMaxSingleTries; ++i) {
+    std::vector<std::string> one = {names[i]};
+    refuse_unfit_values(one);
+    if (!one.empty() && try_changes(one)) refused_.erase(names[i]);
+  }
+}
+
+void SecretUpdater::refuse_unfit_values(std::vector<std::string>& names) {
+  if (names.empty()) return;
+  const std::vector<config::SecretReference> references = active_secret_references(deps_.fleet_config);
+  std::set<std::string> accepted(names.begin(), names.end());
+  // A refused key keeps its old value, which can make a new certificate unfit in the next round.
+  for (std::size_t before = 0; std::exchange(before, accepted.size()) != accepted.size();) {
+    const auto find_value = [&](const std::string& name) -> std::optional<std::string> {
+      const SecretValues& values = accepted.contains(name) ? *received_ : applied_;
+      const auto value = values.find(name);
+      if (value == values.end()) return std::nullopt;
+      return *value->second;
+    };
+    config::SecretValueChecker checker({.find_value = find_value, .reads_files = true});
+    for (const config::SecretReference& reference : references) {
+      if (!accepted.contains(reference.name)) continue;
+      const std::string& defect = checker.find_defect(reference);
+      if (defect.empty()) continue;
+      refused_[reference.name] = "the new value for " + reference.path + " " + defect;
+      accepted.erase(reference.name);
+    }
+  }
+  names.assign(accepted.begin(), accepted.end());
 }
 
 Result<void> SecretUpdater::try_changes(const std::vector<std::string>& names) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,8 +14,8 @@
 namespace meridian::edge {
 
 // Puts the fleet's secrets into effect on an edge that has joined. A changed secret is written to its file
-// and followed by a reload. If the reload fails, the file gets its old value back, so that the edge can
-// always start from its folder. Main thread only.
+// and followed by a reload, unless its value is unfit for the active configuration. If the reload fails, the
+// file gets its old value back, so that the edge can always start from its folder. Main thread only.
 class SecretUpdater {
  public:
   struct Dependencies {
@@ -36,6 +37,8 @@ class SecretUpdater {
   bool is_ready_for(const wire::FleetConfigVersion& version);
   // Applies the received secrets that are not in effect. Call when the configuration has changed.
   void apply_pending_changes();
+  // Returns the secrets whose new value is not in effect, each with the reason.
+  const std::map<std::string, std::string>& refused_changes() const { return refused_; }
 
  private:
   static constexpr std::int64_t kMaxWaitMs = 5000;
@@ -45,6 +48,10 @@ class SecretUpdater {
   void start_stream();
   void on_received(ReceivedSecrets received);
   void end_wait();
+  // Applies as many of the changes as possible, and adds the others to `refused_`.
+  void apply_changes(std::vector<std::string> names);
+  // Moves each name whose received value is unfit for the active version from `names` to `refused_`.
+  void refuse_unfit_values(std::vector<std::string>& names);
   // Gives the named secrets their received values, or removes them. On failure, nothing changes.
   [[nodiscard]] Result<void> try_changes(const std::vector<std::string>& names);
   [[nodiscard]] Result<void> store(const std::string& name, const SecretValues& values) const;
@@ -54,6 +61,7 @@ class SecretUpdater {
   const SecretFolder folder_;
   SecretValues applied_;
   std::shared_ptr<const SecretValues> received_;
+  std::map<std::string, std::string> refused_;
   bool must_reload_;                   // the folder may have changed since the configuration was loaded
   std::uint64_t covered_version_ = 0;  // see ReceivedSecrets::config_version
   std::uint64_t awaited_version_ = 0;  // the last version that had to wait

@@ -210,6 +210,7 @@ void Server::start_threads() {
                               .cache = *cache_,
                               .geo = *geo_,
                               .fleet_config = fleet_config_loader(),
+                              .secrets = secrets_.get(),
                               .is_draining = [this] { return is_draining(); }},
       problems_);
   metrics_source_ = registry_->add_scrape_callback([this](stats::MetricSink& to) { report_metrics(to); });

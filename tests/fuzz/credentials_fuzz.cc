@@ -1,4 +1,3 @@
-#include "edge/access/passwords.h"
 #include "edge/access/path_interpretations.h"
 #include "edge/access/query_and_cookies.h"
 #include "lib/base/check.h"
@@ -8,6 +7,7 @@
 #include "lib/signing/cloudfront.h"
 #include "lib/signing/encodings.h"
 #include "lib/signing/jwt.h"
+#include "lib/signing/password_file.h"
 
 // All that `require` reads: files, paths, and credentials. The input is also signed, so that the parsers
 // behind a signature get it too.
@@ -58,7 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto keys = signing::parse_key_file(text))
     CHECK(!keys->empty() && keys->size() <= signing::kMaxKeys);
-  if (const auto users = edge::HtpasswdUsers::parse(text)) users->find(text);
+  if (const auto users = signing::HtpasswdUsers::parse(text)) users->find(text);
   check_token(text, kKeys);
   check_signatures(text, kKeys);
   if (edge::UrlPathInterpretations readings; readings.compute_for_path(text)) {

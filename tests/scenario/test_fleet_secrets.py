@@ -167,22 +167,74 @@ def test_edge_uses_changed_secrets_and_nothing_shows_them(fleet, tmp_path):
     assert {stat.S_IMODE(file.stat().st_mode) for file in kept.iterdir()} == {0o600} and stat.S_IMODE(kept.stat().st_mode) == 0o700
 
 
-def test_unusable_value_is_refused_and_holds_up_no_other(fleet, tmp_path):
-    pem = issue(Authority(tmp_path / "ca"), "client")[0]
-    for name, value in {"users": USERS, "origin": FIRST, "client": pem}.items():
+def test_value_that_is_unfit_for_its_use_is_refused_by_the_control_node(fleet, tmp_path):
+    ca = Authority(tmp_path / "ca")
+    (certificate, key), (other_certificate, other_key), expired = (
+        [file.read_text() for file in ca.issue(name, addresses="DNS:www.example.test", days=days)] for name, days in (("a", 1), ("b", 1), ("old", -1)))
+    garbage = "garbage-81f3\nmore\n"
+    good = {"origin": FIRST, "users": USERS, "keys": "ab" * 32, "pair": certificate + key, "crt": certificate, "key": key, "lone-key": key,
+            "origin-ca": ca.pem.read_text(), "client-ca": ca.pem.read_text(), "crl": ca.revoke().read_text()}
+    for name, value in {**good, "spare": garbage}.items():
         fleet.set(name, value)
-    secure_origin = {"origins": [{"url": "https://127.0.0.1:9"}], "upstream": {"tls": {"certificate": {"secret": "client"}, "key": {"secret": "client"}}}}
-    assert fleet.apply({**SITE, "rules": [{"path": "/secure", **secure_origin}]}).returncode == 0
+
+    def apply(**instead):
+        def secret(name):
+            return {"secret": instead.get(name, name)}
+
+        return fleet.apply({
+            "request_headers": {"Authorization": secret("origin")}, "require": {"login": secret("users"), "signature": secret("keys")},
+            "origins": [{"url": "https://127.0.0.1:9"}], "client_certificate": {"ca": secret("client-ca"), "crl": secret("crl")},
+            "upstream": {"tls": {"certificate": secret("crt"), "key": secret("key"), "ca": secret("origin-ca")}}},
+            certificates=[{"certificate": secret("pair"), "key": secret("pair")}, {"certificate": "/edge/site.pem", "key": secret("lone-key")}])
+
+    applied = apply()
+    assert applied.returncode == 0, applied.stderr
+    unfit = [(name, garbage, "is not usable as") for name in good] + [
+        ("origin", "two\nlines", "sites[0].request_headers.Authorization (site shop)"), ("users", "# nobody\n", "found no user"),
+        ("pair", certificate + other_key, "does not belong"), ("pair", "".join(expired), "expired on"), ("pair", certificate, "certificates[0]"),
+        ("crt", other_certificate, "put both into one new secret"), ("key", other_key, "does not belong")]
+    for name, value, reason in unfit:
+        refused = fleet.run("secret", "set", name, value=value)
+        assert refused.returncode == 1 and f'"{name}" keeps its old value' in refused.stderr and reason in refused.stderr, refused.stderr
+    assert not any(fleet.set(name, value) for name, value in good.items())
+    for name in good:
+        refused = apply(**{name: "spare"})
+        assert refused.returncode == 1 and 'the secret "spare" is not usable as' in refused.stderr, refused.stderr
+    assert not any(text in "".join(fleet.printed) for text in ("garbage-81f3", key.splitlines()[1], "/proc/"))
+    assert fleet.set("pair", other_certificate + other_key)
+
+    assert fleet.apply({}).returncode == 0 and fleet.set("users", garbage)
+    status, text = fleet.call("POST", "/v1/config/rollback", {"to": 1})
+    assert status == 422 and "require.login.users" in text
+    assert fleet.set("users", OTHER_USERS) and fleet.call("POST", "/v1/config/rollback", {"to": 1})[0] == 201
+
+
+def test_edge_keeps_old_value_of_unfit_secret_and_reports_it(fleet, tmp_path):
+    ca = Authority(tmp_path / "ca")
+    (first, key), (second, _) = (ca.issue(name, addresses="DNS:www.example.test") for name in ("first", "second"))
+    for name, value in {"users": USERS, "origin": FIRST, "site": first.read_text()}.items():
+        fleet.set(name, value)
+    # Only the edge has the key, so the control node cannot compare it with a certificate.
+    assert fleet.apply(SITE, certificates=[{"certificate": {"secret": "site"}, "key": str(key)}]).returncode == 0
     fleet.join()
     until(lambda: fleet.credential() == FIRST)
     assert not any("is refused" in line for line in fleet.edge.process.stderr), "a new edge waits for the secrets of its first version"
-    refused = fleet.run("secret", "set", "origin", value="two\nlines")
-    assert refused.returncode == 1 and "sites[0].request_headers.Authorization (site shop)" in refused.stderr
-    fleet.set("client", "no certificate")
-    fleet.edge.process.wait_for_error("the change of the secrets client is refused")
+
+    def problems():
+        return [each for each in json.loads(fleet.call("GET", "/v1/problems")[1])["problems"] if each["kind"] == "config-refused"]
+
+    fleet.set("site", second.read_text())
+    fleet.edge.process.wait_for_error("the change of the secret site is refused.*does not belong")
     fleet.set("origin", SECOND)
-    until(lambda: fleet.credential() == SECOND)
-    assert (tmp_path / "edge/secrets/client.secret").read_text() == pem
+    until(lambda: fleet.credential() == SECOND and problems())
+    assert problems()[0]["subject"] == "secret site" and "certificates[0].certificate" in problems()[0]["cause"]
+    fleet.edge.process.signal(signal.SIGKILL)
+    fleet.edge.process.wait()
+    fleet.start_edge()
+    fleet.edge.process.wait_for_error("the change of the secret site is refused")
+    assert fleet.certificate() == ssl.PEM_cert_to_DER_cert(first.read_text())
+    fleet.set("site", first.read_text())
+    until(lambda: not problems())
 
 
 def test_secret_in_use_cannot_be_removed(fleet, tmp_path):

@@ -29,7 +29,7 @@ inline const std::vector<Room> kRooms = {
     {"lib/steering", {"lib/base", "lib/wire", "lib/net", "lib/geo"}},
     {"config",
      {"lib/base", "lib/stats", "lib/wire", "lib/health", "lib/net", "lib/dns", "lib/geo", "lib/http",
-      "lib/coding", "lib/acme"}},
+      "lib/coding", "lib/signing", "lib/acme"}},
     {"origin/upstream", {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http"}},
     {"origin/server", {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http", "config"}},
     {"edge/tiers/ssd", {"lib/base", "lib/stats", "lib/net", "edge/tiers"}},

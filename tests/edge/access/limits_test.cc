@@ -6,7 +6,7 @@
 #include "edge/access/credential_cache.h"
 #include "edge/access/key_source_watcher.h"
 #include "edge/access/password_checker.h"
-#include "edge/access/passwords.h"
+#include "lib/signing/password_file.h"
 
 namespace meridian::edge {
 namespace {
@@ -77,15 +77,16 @@ TEST(StoredKeySets, CountForTheirPlaceAndTimeAndAreRemovedThen) {
 constexpr std::string_view kSha1 = "{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";
 
 TEST(Users, AnUnknownNameGetsTheHashOfAUser) {
-  const HtpasswdUsers users =
-      HtpasswdUsers::parse("# admins\r\n\r\nann:" + std::string(kSha1) + ":a comment\r\n").value();
+  const signing::HtpasswdUsers users =
+      signing::HtpasswdUsers::parse("# admins\r\n\r\nann:" + std::string(kSha1) + ":a comment\r\n").value();
   EXPECT_TRUE(users.find("ann").user_exists);
   EXPECT_FALSE(users.find("Ann").user_exists);
   EXPECT_EQ(users.find("Ann").hash, kSha1);
-  EXPECT_EQ(HtpasswdUsers::parse("").value().find("ann").hash, "");
+  EXPECT_EQ(signing::HtpasswdUsers::parse("").value().find("ann").hash, "");
   for (const char* line : {"ann", "ann:", "ann:secret", ":abcdefghijklm", "ann:$2y$05$short", "ann:$apr1$",
                            "ann:$9$x", "m\xFCller:abcdefghijklm"})
-    EXPECT_TRUE(HtpasswdUsers::parse(std::string("\n") + line).error().context.starts_with("line 2:"))
+    EXPECT_TRUE(
+        signing::HtpasswdUsers::parse(std::string("\n") + line).error().context.starts_with("line 2:"))
         << line;
 }
 
