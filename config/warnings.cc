@@ -6,6 +6,7 @@
 #include "config/check_parts.h"
 #include "config/pattern_advice.h"
 #include "config/site_overrides.h"
+#include "lib/http/message.h"
 
 namespace meridian::config {
 namespace {
@@ -52,6 +53,13 @@ void warn_of_settings(const SiteConfig& site, const std::string& path, Diagnosti
                   problems);
   warn_of_entries(site.cache.cookies.ignore, ConditionEntryKind::kCookie, path + ".cache.cookies.ignore",
                   problems);
+  const auto is_authorization = [](const HeaderValue& header) {
+    return http::equals_ignoring_case(header.name, "Authorization");
+  };
+  if (site.require && site.require->login && site.require->login->passes_password &&
+      std::ranges::any_of(site.request_headers, is_authorization))
+    problems.add_error(path + ".require.login.pass_password",
+                       "has no effect, because `request_headers` replaces Authorization");
   if (site.require && site.require->jwt)
     warn_of_entries(site.require->jwt->claims, ConditionEntryKind::kClaim, path + ".require.jwt.claims",
                     problems);

@@ -8,6 +8,7 @@
 #include <limits>
 
 #include "bench/replay/trace_line.h"
+#include "lib/base/text_encoding.h"
 
 namespace meridian::replay {
 
@@ -45,7 +46,7 @@ void TraceReader::add_line(std::string_view text, const std::string& place) {
     line.kind = TraceLine::Kind::kBad;
     line.problem = "the line is longer than 1 MiB";
   } else {
-    line = parse_trace_line(text);
+    line = parse_trace_line(trim_line_marks(text));
   }
   if (line.kind == TraceLine::Kind::kRequest && ids_.size() >= kMostObjects && ids_.count(line.key) == 0) {
     line.kind = TraceLine::Kind::kBad;

@@ -7,6 +7,7 @@
 #include "control-plane/api/paging.h"
 #include "control-plane/api/secret_usage.h"
 #include "lib/base/digest.h"
+#include "lib/base/text_encoding.h"
 #include "lib/wire/secret.h"
 
 namespace meridian::control {
@@ -18,7 +19,7 @@ Result<std::string> parse_secret_value(std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  std::string value = from_base64(fields.read_string("value", 0, body.size())).value_or("");
+  std::string value = normalize_text(from_base64(fields.read_string("value", 0, body.size())).value_or(""));
   if (value.empty() || value.size() > wire::kMaxSecretBytes)
     fields.report_invalid("value",
                           "must be 1 to " + std::to_string(wire::kMaxSecretBytes) + " bytes in base64");

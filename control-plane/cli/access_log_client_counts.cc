@@ -4,6 +4,7 @@
 #include <iostream>
 
 #include "control-plane/cli/output.h"
+#include "lib/base/text_encoding.h"
 #include "lib/net/address.h"
 #include "lib/wire/json.h"
 
@@ -17,8 +18,10 @@ Result<AccessLogClientCounts> AccessLogClientCounts::read(const std::string& fil
   std::istream& input = file == "-" ? std::cin : stream;
   std::string buffer(std::size_t{1024} * 1024, '\0');
   while (input.getline(buffer.data(), static_cast<std::streamsize>(buffer.size()))) {
-    const std::string_view line(buffer.data(),
-                                static_cast<std::size_t>(input.gcount()) - (input.eof() ? 0 : 1));
+    const std::string_view line =
+        trim_line_marks({buffer.data(), static_cast<std::size_t>(input.gcount()) - (input.eof() ? 0 : 1)});
+    if (log.requests_by_client_.empty() && begins_like_utf16(line))
+      return make_user_error(file + " is in UTF-16; convert it with iconv -f UTF-16 -t UTF-8");
     constexpr std::string_view kGzip = "\x1F\x8B";
     if (log.requests_by_client_.empty() && line.starts_with(kGzip))
       return make_user_error(std::string(file)

@@ -90,10 +90,7 @@ Result<void> write_export(const std::filesystem::path& folder, const ExportFiles
     std::error_code error;
     const std::filesystem::path path = folder / name;
     if (name.ends_with(".yaml") && std::filesystem::exists(path, error)) {
-      std::string first;
-      std::ifstream old(path);
-      std::getline(old, first);
-      if (first != text.substr(0, text.find('\n')))
+      if (read_first_line(path).value_or("") != text.substr(0, text.find('\n')))
         return make_user_error(path.string() +
                                " was not written by this command; export to a folder of its own");
     }

@@ -14,6 +14,7 @@
 #include "lib/base/logger.h"
 #include "lib/base/private_file.h"
 #include "lib/base/systemd.h"
+#include "lib/base/text_encoding.h"
 #include "lib/base/version.h"
 #include "lib/net/systemd_watchdog.h"
 
@@ -249,7 +250,7 @@ Result<void> DnsServerProgram::load_cookie_secret() {
   }
   const Result<std::optional<std::string>> text = read_private_file(config_.cookie_secret_file);
   if (!text) return Failure(text.error());
-  Result<dns::ServerCookies> cookies = dns::ServerCookies::parse_secrets(text->value_or(""));
+  Result<dns::ServerCookies> cookies = dns::ServerCookies::parse_secrets(normalize_text(text->value_or("")));
   if (!cookies)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 config_.cookie_secret_file + ": " + cookies.error().context);

@@ -5,6 +5,8 @@
 #include "lib/base/aead.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
+#include "lib/base/logger.h"
+#include "lib/base/text_encoding.h"
 
 namespace meridian::edge {
 namespace {
@@ -76,12 +78,15 @@ Result<std::shared_ptr<const AuthKeySource::Content>> AuthKeySource::parse_conte
   if (std::shared_ptr<const Content> now = current_keys_and_users(); now && now->digest == made.digest)
     return now;
   if (location_.kind == Kind::kUserFile) {
-    Result<signing::HtpasswdUsers> users = signing::HtpasswdUsers::parse(text);
+    Result<signing::HtpasswdUsers> users = signing::HtpasswdUsers::parse(normalize_text(text));
     if (!users) return Failure(users.error());
+    for (const std::string& warning : users->warnings())
+      process_logger().warning(std::string(location_.name).append(": ").append(warning));
     made.users = *std::move(users);
   } else {
-    Result<signing::Keys> keys =
-        location_.kind == Kind::kUrl ? signing::parse_published_jwks(text) : signing::parse_key_file(text);
+    Result<signing::Keys> keys = location_.kind == Kind::kUrl
+                                     ? signing::parse_published_jwks(normalize_text(text))
+                                     : signing::parse_key_file(normalize_text(text));
     if (!keys) return Failure(keys.error());
     made.keys = *std::move(keys);
   }

@@ -249,6 +249,9 @@ CredentialChecker::Refusal CredentialChecker::check_basic_auth(
   const std::string_view field = input.head.fields.value(http::FieldId::kAuthorization);
   if (!http::equals_ignoring_case(field.substr(0, kScheme.size()), kScheme))
     return AccessDenialReason::kLoginMissing;
+  // The origin might use a different header than the edge verified.
+  if (requirement.config.login->passes_password && input.head.fields.count(http::FieldId::kAuthorization) > 1)
+    return AccessDenialReason::kLoginWrong;
   // Hash the credentials, so that the cache holds no plaintext password.
   begin_credential_cache_key(*requirement.users, 'l');
   cache_key_.append(sha256(field));

@@ -13,6 +13,9 @@ namespace {
 
 using signing::kApacheMd5Scheme;
 using signing::kCryptDigits;
+using signing::kPlaintextScheme;
+using signing::kSaltedSha1Scheme;
+using signing::kSha1DigestBytes;
 using signing::kSha1Scheme;
 
 // Computes FreeBSD's MD5 crypt with Apache's "$apr1$" prefix, which libcrypt does not support.
@@ -47,6 +50,15 @@ bool verify_password(const std::string& hash, const std::string& password) {
   if (password.find('\0') != std::string::npos) return false;
   if (hash.starts_with(kSha1Scheme))
     return equals_in_constant_time(hash, std::string(kSha1Scheme) + to_base64(sha1(password)));
+  if (hash.starts_with(kSaltedSha1Scheme)) {
+    const std::string bytes = from_base64(hash.substr(kSaltedSha1Scheme.size())).value_or("");
+    return bytes.size() >= kSha1DigestBytes &&
+           equals_in_constant_time(bytes.substr(0, kSha1DigestBytes),
+                                   sha1(password + bytes.substr(kSha1DigestBytes)));
+  }
+  // Comparing digests hides the password's length.
+  if (hash.starts_with(kPlaintextScheme))
+    return equals_in_constant_time(sha256(hash.substr(kPlaintextScheme.size())), sha256(password));
   if (hash.starts_with(kApacheMd5Scheme)) {
     const std::string salt = hash.substr(kApacheMd5Scheme.size(), hash.rfind('$') - kApacheMd5Scheme.size());
     return equals_in_constant_time(hash, apache_md5(password, salt));

@@ -6,6 +6,7 @@
 #include "config/certificate_expiry.h"
 #include "edge/certificates/crl_expiry_monitor.h"
 #include "lib/base/bounded_file.h"
+#include "lib/base/text_encoding.h"
 
 namespace meridian::edge {
 namespace {
@@ -121,7 +122,7 @@ Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
   constexpr std::size_t kMinBytes = 32, kMaxBytes = 4096;
   if (config.ticket_secret_file.empty()) return std::string();
   const Result<std::string> content = read_file_prefix(config.ticket_secret_file, kMaxBytes);
-  std::string secret = content ? *content : std::string();
+  std::string secret = normalize_text(content.value_or(""));
   // Strip trailing newlines from the secret, because some tools append one when they copy a file.
   secret.erase(secret.find_last_not_of("\r\n") + 1);
   if (secret.size() >= kMinBytes) return secret;

@@ -28,7 +28,7 @@ Result<SiteFileCache::ErrorPages> read_pages(const std::string& folder) {
     const bool digits = std::isdigit(static_cast<unsigned char>(name[1])) &&
                         std::isdigit(static_cast<unsigned char>(name[2]));
     if (!whole_class && !digits) continue;
-    Result<std::string> page = read_bounded_file(entry.path().string(), kMaxErrorPageBytes);
+    Result<std::string> page = read_verbatim_file(entry.path().string(), kMaxErrorPageBytes);
     if (!page && page.error().code == ErrorCode::kTooLarge) return Failure(page.error());
     if (!page) {
       return fail(ErrorCode::kIo, ErrorSource::kOperator,

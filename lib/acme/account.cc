@@ -1,11 +1,12 @@
 #include "lib/acme/account.h"
 
 #include <filesystem>
-#include <fstream>
 #include <iomanip>
+#include <sstream>
 #include <utility>
 
 #include "lib/acme/messages.h"
+#include "lib/base/bounded_file.h"
 
 namespace meridian::acme {
 namespace {
@@ -196,7 +197,8 @@ Result<std::string> AcmeAccount::registration_payload() const {
     // would block the event loop.
     std::error_code error;
     if (line.empty() && std::filesystem::is_regular_file(ca_settings_.eab_key_file, error))
-      std::ifstream(ca_settings_.eab_key_file) >> std::setw(kMaxBindingKeyBytes) >> line;
+      std::istringstream(read_bounded_file(ca_settings_.eab_key_file, kMaxFirstLineBytes).value_or("")) >>
+          std::setw(kMaxBindingKeyBytes) >> line;
     const std::optional<std::string> secret = decode_base64url(line);
     if (!secret || secret->empty()) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,

@@ -10,6 +10,9 @@
 #include <cstdint>
 #include <string_view>
 #include <system_error>
+#include <utility>
+
+#include "lib/base/text_encoding.h"
 
 namespace meridian {
 namespace {
@@ -67,13 +70,33 @@ Result<std::string> read_path_until(const std::string& path, std::size_t max_byt
   return text;
 }
 
+Result<std::string> as_normalized_text(Result<std::string> bytes) {
+  if (!bytes) return bytes;
+  return normalize_text(*std::move(bytes));
+}
+
+Result<std::string> as_normalized_line(Result<std::string> bytes) {
+  // In big-endian UTF-16, the first byte of the line feed has been read.
+  if (bytes && begins_like_utf16(*bytes) && bytes->size() % 2 != 0 && bytes->back() == '\0')
+    bytes->pop_back();
+  return as_normalized_text(std::move(bytes));
+}
+
 }  // namespace
 
 Result<std::string> read_bounded_file(const std::string& path, std::size_t max_bytes) {
-  return read_path_until(path, max_bytes, ReadUntil::kEndOfFile);
+  return as_normalized_text(read_verbatim_file(path, max_bytes));
 }
 
 Result<std::string> read_bounded_fd(int fd, const std::string& name, std::size_t max_bytes) {
+  return as_normalized_text(read_verbatim_fd(fd, name, max_bytes));
+}
+
+Result<std::string> read_verbatim_file(const std::string& path, std::size_t max_bytes) {
+  return read_path_until(path, max_bytes, ReadUntil::kEndOfFile);
+}
+
+Result<std::string> read_verbatim_fd(int fd, const std::string& name, std::size_t max_bytes) {
   return read_fd_until(fd, name, max_bytes, ReadUntil::kEndOfFile);
 }
 
@@ -82,11 +105,11 @@ Result<std::string> read_file_prefix(const std::string& path, std::size_t max_by
 }
 
 Result<std::string> read_first_line(const std::string& path) {
-  return read_path_until(path, kMaxFirstLineBytes, ReadUntil::kEndOfLine);
+  return as_normalized_line(read_path_until(path, kMaxFirstLineBytes, ReadUntil::kEndOfLine));
 }
 
 Result<std::string> read_first_line_from_fd(int fd, const std::string& name) {
-  return read_fd_until(fd, name, kMaxFirstLineBytes, ReadUntil::kEndOfLine);
+  return as_normalized_line(read_fd_until(fd, name, kMaxFirstLineBytes, ReadUntil::kEndOfLine));
 }
 
 Result<void> check_pem_file_size(const std::string& path) {

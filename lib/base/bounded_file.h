@@ -14,16 +14,21 @@ inline constexpr std::size_t kMaxFirstLineBytes = std::size_t{64} * 1024;
 // Maximum size of a PEM file; large enough for the revocation list of a public CA.
 inline constexpr std::size_t kMaxPemFileBytes = std::size_t{256} * 1024 * 1024;
 
+// These two return text as UTF-8 with LF and without byte order marks (see normalize_text()), and binary data
+// unchanged. `name` identifies the descriptor in error messages.
 [[nodiscard]] Result<std::string> read_bounded_file(const std::string& path, std::size_t max_bytes);
-// Reads an open descriptor until EOF. `name` identifies it in error messages.
 [[nodiscard]] Result<std::string> read_bounded_fd(int fd, const std::string& name, std::size_t max_bytes);
+// These two return the exact bytes.
+[[nodiscard]] Result<std::string> read_verbatim_file(const std::string& path, std::size_t max_bytes);
+[[nodiscard]] Result<std::string> read_verbatim_fd(int fd, const std::string& name, std::size_t max_bytes);
 
-// Returns the first `max_bytes` bytes, or the whole file if it is shorter. With `may_wait` false, does not
-// wait for the writer of a pipe.
+// Returns the first `max_bytes` bytes verbatim, or the whole file if it is shorter. With `may_wait` false,
+// does not wait for the writer of a pipe.
 [[nodiscard]] Result<std::string> read_file_prefix(const std::string& path, std::size_t max_bytes,
                                                    bool may_wait = true);
 
-// Returns the first line without its newline, or "" for an empty file. Does not wait for the end of a pipe.
+// Returns the first line, normalized and without its line end, or "" for an empty file. Does not wait for the
+// end of a pipe.
 [[nodiscard]] Result<std::string> read_first_line(const std::string& path);
 [[nodiscard]] Result<std::string> read_first_line_from_fd(int fd, const std::string& name);
 

@@ -77,7 +77,7 @@ Result<std::optional<std::string>> read_private_file(const std::string& path, st
   if ((info.st_mode & (is_mounted_secret ? 037U : 077U)) != 0)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path + ": other users can read this file; run chmod 600 on it");
-  Result<std::string> text = read_bounded_fd(file.number, path, max_bytes);
+  Result<std::string> text = read_verbatim_fd(file.number, path, max_bytes);
   if (!text) return Failure(text.error());
   return std::optional(*std::move(text));
 }

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "lib/base/text_encoding.h"
 #include "lib/geo/archive.h"
 #include "lib/geo/geofeed.h"
 #include "lib/geo/memory_file.h"
@@ -65,7 +66,9 @@ Result<GeoDatabase> read_any_format(MemoryFile& file, const std::string& name, s
   if (auto unpacked = unpack(file, name, max_bytes); !unpacked) return Failure(unpacked.error());
   const Result<std::string_view> bytes = file.map_read_only();
   if (!bytes) return Failure(bytes.error());
-  Result<GeoDatabase> database = is_text(*bytes) ? read_geofeed(*bytes, name) : read_mmdb(file, name);
+  const std::string decoded = begins_like_utf16(*bytes) ? normalize_text(std::string(*bytes)) : "";
+  const std::string_view content = decoded.empty() ? *bytes : decoded;
+  Result<GeoDatabase> database = is_text(content) ? read_geofeed(content, name) : read_mmdb(file, name);
   if (!database) return database;
   database->networks = database->table->v4.size() + database->table->v6.size();
   database->coverage = GeoFieldCoverage(*database->table);

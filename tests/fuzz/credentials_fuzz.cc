@@ -2,6 +2,7 @@
 #include "edge/access/query_and_cookies.h"
 #include "lib/base/check.h"
 #include "lib/base/digest.h"
+#include "lib/base/text_encoding.h"
 #include "lib/http/http1.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
@@ -59,6 +60,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto keys = signing::parse_key_file(text))
     CHECK(!keys->empty() && keys->size() <= signing::kMaxKeys);
   if (const auto users = signing::HtpasswdUsers::parse(text)) users->find(text);
+  const std::string normalized = normalize_text(std::string(text));
+  CHECK(begins_like_utf16(text) ? normalized.size() <= 2 * text.size() : normalized.size() <= text.size());
   check_token(text, kKeys);
   check_signatures(text, kKeys);
   if (edge::UrlPathInterpretations readings; readings.compute_for_path(text)) {

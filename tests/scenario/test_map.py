@@ -97,6 +97,11 @@ def test_a_diff_says_who_would_move(meridian, document, places, tmp_path):  # no
     combined = tmp_path / "access.log"
     combined.write_text(f'{BRITISH} - - [21/Dec/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 5 "-" "-"\n')
     assert "1 of 1 clients" in meridian("map", "diff", old, moved, "--log", combined, "--geo", places).stdout
+    line = combined.read_text()
+    combined.write_text(line, "utf-8-sig", newline="\r\n")
+    assert "1 of 1 clients" in meridian("map", "diff", old, moved, "--log", combined, "--geo", places).stdout
+    combined.write_text(line, "utf-16")
+    assert "is in UTF-16" in meridian("map", "diff", old, moved, "--log", combined, "--geo", places).stderr
 
 
 def test_a_diff_says_what_it_lacks(meridian, document, places, tmp_path):  # noqa: F811

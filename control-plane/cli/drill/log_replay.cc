@@ -4,6 +4,7 @@
 
 #include "control-plane/cli/drill/client_location_matcher.h"
 #include "control-plane/cli/drill/number_format.h"
+#include "lib/base/text_encoding.h"
 #include "lib/geo/database.h"
 #include "lib/geo/locator.h"
 
@@ -44,8 +45,10 @@ Result<LogCounts> count_log(const std::string& file, const DrillTopology& world,
   std::string buffer(std::size_t{1024} * 1024, '\0');
   std::uint64_t number = 1;
   for (; input.getline(buffer.data(), static_cast<std::streamsize>(buffer.size())); ++number) {
-    const std::string_view line(buffer.data(),
-                                static_cast<std::size_t>(input.gcount()) - (input.eof() ? 0 : 1));
+    const std::string_view line =
+        trim_line_marks({buffer.data(), static_cast<std::size_t>(input.gcount()) - (input.eof() ? 0 : 1)});
+    if (number == 1 && begins_like_utf16(line))
+      return unusable_log(file + " is in UTF-16; convert it with iconv -f UTF-16 -t UTF-8");
     if (number == 1 && line.starts_with("\x1F\x8B"))
       return unusable_log(file + " is compressed; unpack it with gunzip");
     if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;

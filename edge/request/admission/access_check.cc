@@ -183,6 +183,14 @@ Step AccessCheck::grant_access() {
     admission.is_personal =
         admission.is_personal || protects_variant(request_state_.site->access->requirement_at(entry).rule);
   }
+  const auto passes_password = [this](std::uint32_t entry) {
+    const std::optional<config::RequireLoginConfig>& login = requirement_at(entry).config.login;
+    return login && login->passes_password;
+  };
+  if (std::ranges::any_of(entries_, passes_password)) {
+    admission.has_authorization = false;
+    admission.is_personal = true;
+  }
   if (!admission.parameters.empty()) {
     copy_without_query_parameters(request_state_.head().path, admission.parameters, target_);
     request_state_.mutable_head().path = target_;

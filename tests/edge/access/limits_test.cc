@@ -2,10 +2,13 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <map>
+#include <random>
 
 #include "edge/access/credential_cache.h"
 #include "edge/access/key_source_watcher.h"
 #include "edge/access/password_checker.h"
+#include "edge/access/passwords.h"
 #include "lib/signing/password_file.h"
 
 namespace meridian::edge {
@@ -88,6 +91,30 @@ TEST(Users, AnUnknownNameGetsTheHashOfAUser) {
     EXPECT_TRUE(
         signing::HtpasswdUsers::parse(std::string("\n") + line).error().context.starts_with("line 2:"))
         << line;
+}
+
+TEST(Users, FirstLineOfANameDecidesAndAffectsNoOtherUser) {
+  const std::string good(kSha1);
+  const std::vector<std::string> hashes = {good, good + ":comment", "!" + good,           "*",
+                                           "",   "plain text",      "$argon2id$v=19$a$b", "{SSHA}AAAA"};
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    std::mt19937 random(seed);
+    std::map<std::string, bool> can_log_in = {{"ann", true}};
+    std::string text;
+    std::size_t odd_lines = 0;
+    for (int line = 0; line < 8; ++line) {
+      const std::string name(1, static_cast<char>('b' + random() % 6));
+      const std::size_t choice = random() % hashes.size();
+      if (!can_log_in.emplace(name, choice < 2).second || choice >= 2) ++odd_lines;
+      text.append(name).append(":").append(hashes[choice]).append(random() % 2 == 0 ? "\n" : " \r\n# note\n");
+    }
+    const auto users = signing::HtpasswdUsers::parse(text.append("  ann:").append(good)).value();
+    EXPECT_EQ(users.warnings().size(), odd_lines) << text;
+    for (const auto& [name, expected] : can_log_in) {
+      EXPECT_EQ(users.find(name).user_exists, expected) << text;
+      EXPECT_TRUE(verify_password(std::string(users.find(name).hash), "password")) << text;
+    }
+  }
 }
 
 TEST(PasswordChecker, SharesChecksAndBoundsItsQueue) {
