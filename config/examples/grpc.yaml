@@ -9,5 +9,4 @@ sites:
       - path: ["/shop.*", "/grpc.*"]
         origins: [ { url: "http://127.0.0.1:50051" }, { url: "http://127.0.0.1:50052" } ]
         grpc: true
-        upstream: { connections: 10000 }  # Each open stream is one request at the origin.
         health_check: { grpc: true }

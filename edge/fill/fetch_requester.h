@@ -39,6 +39,7 @@ struct ClientRequest {
   // Traces the attempts of the fetch; nullptr if the request is not traced.
   std::shared_ptr<upstream::AttemptTracer> attempt_tracer = {};
   std::optional<upstream::GrpcCallOptions> call = {};
+  upstream::WebRpc web_rpc = upstream::WebRpc::kNone;
   std::uint64_t client_connection = 0;  // client connection ID; see upstream::UpstreamRequest
 
   // Connections pinned to this client; see upstream::UpstreamRequest.

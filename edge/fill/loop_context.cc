@@ -27,7 +27,7 @@ LoopContext::LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats
       fill_dispatcher_(loop),
       resolver_(make_resolver(loop, config, shared)),
       store_(shared.ram, shared.pages, shared.cold, loop, *resolver_),
-      sites_(loop, *resolver_),
+      sites_(loop, *resolver_, &counters),
       fetches_(loop, std::move(fetch_ended)),
       id_generator_(loop.random()) {}
 

@@ -190,6 +190,7 @@ upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead&
   upstream_request.accepts_trailers =
       !plan.validate && http::list_contains(request_.head->fields.value(http::FieldId::kTe), "trailers");
   upstream_request.call = request_.call;
+  upstream_request.web_rpc = request_.web_rpc;
   upstream_request.client_connection = request_.client_connection;
   upstream_request.pinned = request_.pinned;
   upstream_request.hash = plan.hash;
@@ -361,6 +362,7 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::UpstreamRequest
   PeerRequestSpec peer_request(to_origin, std::move(lines));
   peer_request.edge_authority = plan.validate ? plan.authority() : request_.authority;
   peer_request.key_hash = plan.hash;
+  peer_request.origin_pause_ms = scope_.site().config.upstream.between_bytes_timeout_ms;
   if (plan.validate) peer_request.peer_header.min_seq = scope_.fill->start_purge_seq();
   if (receiver == Receiver::kEdge) {
     peer_request.is_usable = [this](const http::ResponseHead& head, const wire::PeerResponseHeader& fill) {

@@ -88,6 +88,7 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
   request.has_body = spec_.has_body;
   request.body_length = spec_.body_length;
   request.upgrade = spec_.upgrade;
+  request.unsized_body_grace_ms = spec_.origin_pause_ms;
   start_attempt(step, request);
   arm_hedge_timer(*attempts_.back());
 }

@@ -37,6 +37,7 @@ struct PeerRequestSpec {
   wire::PeerRequestHeader peer_header;
   std::shared_ptr<upstream::AttemptTracer> attempt_tracer;  // see upstream::UpstreamRequest
   std::uint64_t key_hash = 0;
+  std::int64_t origin_pause_ms = 0;  // the site's between-bytes timeout, which the last edge enforces
   // True if the request has a body. Only a request to a relay can have a body or be a protocol upgrade.
   bool has_body;
   std::optional<std::uint64_t> body_length;

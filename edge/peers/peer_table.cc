@@ -1,6 +1,7 @@
 #include "edge/peers/peer_table.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "edge/peers/shield_health_monitor.h"
@@ -34,6 +35,9 @@ upstream::UpstreamGroupOptions group_options(const config::PeersConfig& peers, c
   // cache key instead.
   to.retries = 0;
   to.connections = peers.connections;
+  // The edge that asks the origin enforces the site's limit and idle timeout for streams.
+  to.open_streams = std::numeric_limits<unsigned>::max();
+  to.grpc_idle_timeout_ms = 0;
   to.queue = 0;
   to.idle_connections = peers.idle_connections;
   to.breaker_failures = peers.breaker_failures;

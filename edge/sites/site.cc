@@ -67,6 +67,7 @@ upstream::UpstreamGroupOptions group_options(const config::SiteConfig& site,
   to.retry_budget = from.retry_budget;
   to.retry_backoff_ms = from.retry_backoff_ms;
   to.connections = from.connections;
+  to.open_streams = from.open_streams;
   to.queue = from.queue;
   to.queue_timeout_ms = from.queue_timeout_ms;
   to.max_buffered_body_bytes = from.gather_bytes;
@@ -160,7 +161,7 @@ bool same_origin_options(const upstream::UpstreamGroupOptions& a, const upstream
                     o.breaker_span_ms, o.breaker_open_ms, o.eject_error_rate, o.server_errors_count,
                     o.eject_ms, o.slow_start_ms, o.tls.verify, o.tls.ca_file, o.tls.certificate_file,
                     o.tls.key_file, o.tls_files, o.tls_server_name, o.health_check, o.http2, o.streams,
-                    o.window_bytes, o.grpc_idle_timeout_ms);
+                    o.window_bytes, o.grpc_idle_timeout_ms, o.open_streams);
   };
   const auto same_target = [](const upstream::UpstreamTargetOptions& x,
                               const upstream::UpstreamTargetOptions& y) {

@@ -56,8 +56,11 @@ http::FieldNameSet hidden_fields(const config::SiteConfig& site) {
 
 }  // namespace
 
-WorkerSiteRegistry::WorkerSiteRegistry(EventLoop& loop, Resolver& resolver)
-    : loop_(loop), resolver_(resolver), release_timer_(loop, [this] { release_old_state(); }) {}
+WorkerSiteRegistry::WorkerSiteRegistry(EventLoop& loop, Resolver& resolver, stats::ThreadCounters* counters)
+    : loop_(loop),
+      resolver_(resolver),
+      counters_(counters),
+      release_timer_(loop, [this] { release_old_state(); }) {}
 
 void WorkerSiteRegistry::set_site_table(std::shared_ptr<const SiteTable> table) {
   auto view = std::make_shared<SiteView>();
@@ -110,7 +113,7 @@ std::shared_ptr<upstream::UpstreamGroup> WorkerSiteRegistry::connections_to(cons
   if (const auto known = connection_indexes_.find(site.origins.get()); known != connection_indexes_.end())
     return connections_[known->second].group;
   std::shared_ptr<upstream::UpstreamGroup> group =
-      upstream::UpstreamGroup::create(loop_, resolver_, site.origins);
+      upstream::UpstreamGroup::create(loop_, resolver_, site.origins, counters_);
   // A request that began before a reload may need origins that are already removed.
   if (view.table == view_->table || view_->table->has_origin_group(*site.origins)) {
     connection_indexes_.emplace(site.origins.get(), connections_.size());

@@ -58,7 +58,7 @@ struct SiteView {
 // and the state of the previous table is released in short steps.
 class WorkerSiteRegistry {
  public:
-  WorkerSiteRegistry(EventLoop& loop, Resolver& resolver);
+  WorkerSiteRegistry(EventLoop& loop, Resolver& resolver, stats::ThreadCounters* counters = nullptr);
   WorkerSiteRegistry(const WorkerSiteRegistry&) = delete;
   WorkerSiteRegistry& operator=(const WorkerSiteRegistry&) = delete;
 
@@ -99,6 +99,7 @@ class WorkerSiteRegistry {
 
   EventLoop& loop_;
   Resolver& resolver_;
+  stats::ThreadCounters* const counters_;  // see upstream::UpstreamGroup::create()
   std::shared_ptr<SiteView> view_;
   // One-entry lookup cache for `view_`: most requests have the same authority as the previous request.
   std::string last_authority_;

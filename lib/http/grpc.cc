@@ -23,6 +23,13 @@ bool is_grpc_content_type(std::string_view type) {
   return equals_ignoring_case(trim(type.substr(0, type.find_first_of("+;"))), kGrpcType);
 }
 
+bool is_web_rpc_content_type(std::string_view type) {
+  const std::string_view base = trim(type.substr(0, type.find_first_of("+;")));
+  return equals_ignoring_case(base, "application/grpc-web") ||
+         equals_ignoring_case(base, "application/grpc-web-text") ||
+         equals_ignoring_case(base, "application/connect");
+}
+
 bool is_grpc_call(const RequestHead& request) {
   return request.method == Method::kPost && request.version == Version::kHttp2 &&
          is_grpc_content_type(request.fields.value(FieldId::kContentType));

@@ -17,9 +17,10 @@ using GrpcCode = stats::GrpcCode;
 inline constexpr std::string_view kGrpcType = "application/grpc";
 inline constexpr std::string_view kGrpcTimeoutField = "grpc-timeout";
 
-// Returns true if the Content-Type `type` denotes gRPC. gRPC-Web has a different type and is treated as
-// ordinary HTTP.
+// Returns true if the Content-Type `type` denotes gRPC. gRPC-Web has a different type.
 bool is_grpc_content_type(std::string_view type);
+// Returns true for the types of gRPC-Web and of Connect streams, which work over any HTTP version.
+bool is_web_rpc_content_type(std::string_view type);
 // Returns true for an HTTP/2 POST with a gRPC content type.
 bool is_grpc_call(const RequestHead& request);
 

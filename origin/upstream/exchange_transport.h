@@ -8,6 +8,7 @@
 #include "lib/base/error.h"
 #include "lib/http/message.h"
 #include "origin/upstream/outgoing_request.h"
+#include "origin/upstream/response_kind.h"
 
 namespace meridian::upstream {
 
@@ -50,7 +51,15 @@ class ExchangeCallbacks {
 struct ExchangeTimeouts {
   std::int64_t first_byte_ms = 0;
   std::int64_t between_bytes_ms = 0;
+  // If set, replaces the other timeouts: the exchange may carry no data for this long. 0 means no timeout.
+  std::optional<std::int64_t> idle_ms = {};
 };
+
+// Returns the timeouts that apply until the response head arrives.
+ExchangeTimeouts request_timeouts(const UpstreamGroupOptions& options, bool is_rpc);
+// Returns the timeouts for a response body. See UpstreamRequest::unsized_body_grace_ms for `grace_ms`.
+ExchangeTimeouts response_timeouts(const UpstreamGroupOptions& options, ResponseKind kind,
+                                   std::int64_t grace_ms);
 
 // Transport for one exchange with an origin: an HTTP/1.1 connection or an HTTP/2 stream. Used on one event
 // loop; destroying it cancels the exchange.
@@ -74,6 +83,8 @@ class ExchangeTransport {
   virtual void start_exchange(const Exchange& exchange) = 0;
   // Sends newly available request data. Invokes no callbacks.
   virtual void send_pending_request_data() = 0;
+  // Replaces the timeouts of the running exchange. Invokes no callbacks.
+  virtual void set_timeouts(const ExchangeTimeouts& timeouts) = 0;
   // Suspends on_body() callbacks until resume_response_body(), applying backpressure to the origin.
   virtual void pause_response_body() = 0;
   virtual void resume_response_body() = 0;
@@ -81,14 +92,13 @@ class ExchangeTransport {
 
 // Returns the Content-Length, or nullopt if it is missing or not a number.
 std::optional<std::uint64_t> declared_content_length(const http::ResponseHead& head);
-// Returns true for server-sent events, which may be idle indefinitely.
-bool is_event_stream(const http::ResponseHead& head);
 
 // Returns the timeout that currently applies: for the origin to read more of the request, to send the first
 // response byte, or to send the next bytes. Returns nullopt while the edge is waiting for the client's
-// request body.
+// request body, or if the exchange may be idle indefinitely.
 std::optional<std::int64_t> current_timeout_ms(const ExchangeTransport::Exchange& exchange, bool has_head);
-// Returns the error message for an expired current_timeout_ms() timeout.
-const char* timeout_error_message(const ExchangeTransport::Exchange& exchange, bool has_head);
+// Returns the error for an expired current_timeout_ms() timeout. An idle stream is not a failure of the
+// origin.
+Error exchange_timeout_error(const ExchangeTransport::Exchange& exchange, bool has_head);
 
 }  // namespace meridian::upstream

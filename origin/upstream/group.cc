@@ -10,8 +10,9 @@ namespace {
 // A worker's handle to an upstream group. Running fetches share ownership of its PerWorkerUpstreamState.
 class WorkerGroup final : public UpstreamGroup {
  public:
-  WorkerGroup(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedUpstreamGroup> shared)
-      : core_(std::make_shared<PerWorkerUpstreamState>(loop, resolver, std::move(shared))) {}
+  WorkerGroup(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedUpstreamGroup> shared,
+              stats::ThreadCounters* counters)
+      : core_(std::make_shared<PerWorkerUpstreamState>(loop, resolver, std::move(shared), counters)) {}
   ~WorkerGroup() override { core_->stop_pooling_and_probing(); }
   WorkerGroup(const WorkerGroup&) = delete;
   WorkerGroup& operator=(const WorkerGroup&) = delete;
@@ -36,8 +37,9 @@ class WorkerGroup final : public UpstreamGroup {
 }  // namespace
 
 std::unique_ptr<UpstreamGroup> UpstreamGroup::create(EventLoop& loop, Resolver& resolver,
-                                                     std::shared_ptr<SharedUpstreamGroup> shared) {
-  return std::make_unique<WorkerGroup>(loop, resolver, std::move(shared));
+                                                     std::shared_ptr<SharedUpstreamGroup> shared,
+                                                     stats::ThreadCounters* counters) {
+  return std::make_unique<WorkerGroup>(loop, resolver, std::move(shared), counters);
 }
 
 }  // namespace meridian::upstream

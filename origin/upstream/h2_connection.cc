@@ -21,6 +21,9 @@ constexpr std::size_t kMaxUnsentBytes = std::size_t{8} << 20U;
 constexpr int kMaxH2ReadsPerEvent = 8;
 // Assumed bandwidth (1 Gbit/s) for the bandwidth-delay product, which caps the growth of stream windows.
 constexpr std::int64_t kBytesPerUs = 125;
+// Servers close a connection that resets many streams (Netty: 200 in 30 s), which ends the streams of other
+// clients too. So a connection gets no new streams after this burst of resets, which refills in 30 s.
+constexpr std::uint64_t kResetBurst = 50;
 
 Error broke_protocol(std::string_view how) {
   return {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "broke HTTP/2: " + std::string(how)};
@@ -35,7 +38,13 @@ Error speaks_no_http2() {
           "does not speak HTTP/2; turn it on there, or turn off `upstream.http2` and `grpc` here"};
 }
 
+bool is_http1_demand(const nghttp2_frame& frame) {
+  return (frame.hd.type == NGHTTP2_GOAWAY && frame.goaway.error_code == NGHTTP2_HTTP_1_1_REQUIRED) ||
+         (frame.hd.type == NGHTTP2_RST_STREAM && frame.rst_stream.error_code == NGHTTP2_HTTP_1_1_REQUIRED);
+}
+
 ExchangeFailure::Processing processing_for_reset_code(std::uint32_t code) {
+  if (code == NGHTTP2_HTTP_1_1_REQUIRED) return ExchangeFailure::Processing::kNotReceived;
   if (code == NGHTTP2_REFUSED_STREAM) return ExchangeFailure::Processing::kRefused;
   return code == NGHTTP2_ENHANCE_YOUR_CALM ? ExchangeFailure::Processing::kUnknown
                                            : ExchangeFailure::Processing::kMaybeProcessed;
@@ -51,6 +60,7 @@ H2Connection::H2Connection(const Context& setting, std::unique_ptr<Stream> strea
       session_(http::h2::Session::Side::kClient, *this, setting.target.options().limits.header_bytes),
       window_(kConnectionWindowBytes, kConnectionWindowBytes),
       probed_us_(setting.loop.now_us()),
+      resets_(kResetBurst, kResetBurst, setting.loop.now_ms()),
       timer_(setting.loop, [this] { on_timer(); }),
       deferred_flush_(setting.loop, [this] { flush_and_notify_owner(); }) {
   const nghttp2_settings_entry ours[] = {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
@@ -75,7 +85,7 @@ std::size_t H2Connection::max_streams() const {
 bool H2Connection::can_open_stream() const {
   const bool is_in_doubt =
       probed_us_ && (loop().now_us() - *probed_us_) / 1000 > options().connect_timeout_ms;
-  return is_ready_ && !is_in_doubt && !is_overloaded_ && !is_unwritable_ && streams_.size() < max_streams() &&
+  return is_ready_ && !is_in_doubt && !is_retired_ && !is_unwritable_ && streams_.size() < max_streams() &&
          session_.pending_output_bytes() < kCloggedBytes &&
          nghttp2_session_check_request_allowed(session_.native_handle()) != 0;
 }
@@ -98,6 +108,7 @@ void H2Connection::detach_stream(H2Stream& stream, bool is_unanswered) {
   if (find_stream(stream.id()) != nullptr) {
     stream_entries_[stream.id()]->stream = nullptr;
     nghttp2_submit_rst_stream(session_.native_handle(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
+    if (!resets_.try_spend(loop().now_ms())) is_retired_ = true;
     // A request was cancelled before its response ended, so the connection may be dead. Probe it only if it
     // has been silent for a while, because servers rate-limit their replies to probes.
     if (is_unanswered && loop().now_ms() - last_read_ms_ >= options().connect_timeout_ms)
@@ -236,6 +247,7 @@ void H2Connection::on_data(std::int32_t id, std::string_view bytes) {
 
 void H2Connection::on_frame(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_GOAWAY) goaway_ = frame.goaway.error_code;
+  if (is_http1_demand(frame)) context_.target.require_http1(loop().now_ms());
   if (frame.hd.type == NGHTTP2_SETTINGS && (frame.hd.flags & NGHTTP2_FLAG_ACK) != 0 && probed_us_) {
     const std::int64_t took_us = loop().now_us() - *std::exchange(probed_us_, std::nullopt);
     round_trip_us_ = std::min(round_trip_us_.value_or(took_us), took_us);
@@ -255,7 +267,7 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
   const std::uint32_t code = frame.rst_stream.error_code;
   // Open no more streams after ENHANCE_YOUR_CALM. Node.js resets every new stream with this code while a
   // large response waits for a slow client.
-  is_overloaded_ = is_overloaded_ || code == NGHTTP2_ENHANCE_YOUR_CALM;
+  is_retired_ = is_retired_ || code == NGHTTP2_ENHANCE_YOUR_CALM;
   stream->fail(closed_because(std::string("reset the stream with ") + nghttp2_http2_strerror(code)),
                processing_for_reset_code(code));
 }

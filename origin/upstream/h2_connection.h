@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "lib/http/h2/abuse_budget.h"
 #include "lib/http/h2/header_nv_list.h"
 #include "lib/http/h2/receive_window.h"
 #include "lib/http/h2/session.h"
@@ -127,7 +128,8 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   std::int64_t last_read_ms_ = 0;              // time of the last read
   bool is_ready_ = false;
   bool is_unwritable_ = false;
-  bool is_overloaded_ = false;  // the origin sent ENHANCE_YOUR_CALM
+  bool is_retired_ = false;       // gets no new streams, after ENHANCE_YOUR_CALM or too many resets
+  http::h2::AbuseBudget resets_;  // the resets that this connection may still send
 
   // True if the last stream has detached and the owner's on_idle() has not been called yet.
   bool has_emptied_ = false;

@@ -11,7 +11,6 @@ namespace meridian::upstream {
 H2Stream::H2Stream(H2Connection& connection)
     : loop_(connection.loop()),
       connection_(&connection),
-      call_idle_ms_(connection.options().grpc_idle_timeout_ms),
       response_(connection.target().options().limits),
       window_(H2Connection::kFirstWindowBytes, connection.max_window_bytes()),
       deadline_(loop_, [this] { on_deadline(); }),
@@ -149,8 +148,6 @@ void H2Stream::deliver_head(const H2ResponseBuffer::Head& from) {
   http::parse_header_block(from.block, head.fields);
   if (head.status == 100) return;
   if (head.status < 200) return exchange_.callbacks->on_informational(head);
-  is_event_stream_ = is_event_stream(head);
-  update_timeout();
   const bool is_bodiless = exchange_.is_head_request || head.status == 204 || head.status == 304;
   std::optional<std::uint64_t> length = declared_content_length(head);
   // Set the length of an empty body to 0, except for a gRPC trailers-only response, which must be forwarded
@@ -195,28 +192,20 @@ void H2Stream::resume_response_body() {
 
 // --- Timeouts
 
+void H2Stream::set_timeouts(const ExchangeTimeouts& timeouts) {
+  exchange_.timeouts = timeouts;
+  update_timeout();
+}
+
 void H2Stream::update_timeout() {
   std::optional<std::int64_t> wait_ms;
-  if (connection_ != nullptr && !is_paused_ && !is_event_stream_) {
-    if (!exchange_.call)
-      wait_ms = current_timeout_ms(exchange_, response_.has_head());
-    else if (call_idle_ms_ > 0)
-      wait_ms = call_idle_ms_;
-  }
+  if (connection_ != nullptr && !is_paused_) wait_ms = current_timeout_ms(exchange_, response_.has_head());
   if (wait_ms)
     deadline_.arm(*wait_ms);
   else
     deadline_.cancel();
 }
 
-// Fails the stream on a timeout. An idle gRPC call is not counted as an origin failure.
-void H2Stream::on_deadline() {
-  if (exchange_.call) {
-    return fail({ErrorCode::kTimeout, ErrorSource::kEdge, false,
-                 "the call carried no data for longer than upstream.grpc_idle_timeout"});
-  }
-  fail({ErrorCode::kTimeout, ErrorSource::kOrigin, true,
-        timeout_error_message(exchange_, response_.has_head())});
-}
+void H2Stream::on_deadline() { fail(exchange_timeout_error(exchange_, response_.has_head())); }
 
 }  // namespace meridian::upstream

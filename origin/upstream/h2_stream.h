@@ -33,6 +33,7 @@ class H2Stream final : public ExchangeTransport {
 
   void start_exchange(const Exchange& exchange) override;
   void send_pending_request_data() override;
+  void set_timeouts(const ExchangeTimeouts& timeouts) override;
   void pause_response_body() override;
   void resume_response_body() override;
 
@@ -59,7 +60,6 @@ class H2Stream final : public ExchangeTransport {
 
   EventLoop& loop_;
   H2Connection* connection_;  // the connection that carries this stream; nullptr once detached
-  const std::int64_t call_idle_ms_;
   std::int32_t id_ = 0;
   Exchange exchange_;
   H2ResponseBuffer response_;
@@ -68,7 +68,6 @@ class H2Stream final : public ExchangeTransport {
   bool is_sent_ = false;               // the request headers may have reached the origin
   bool has_request_progress_ = false;  // request data was sent and on_request_progress() is still due
   bool is_paused_ = false;
-  bool is_event_stream_ = false;
   Timer deadline_;
   DeferredCall deferred_dispatch_;
   DestructionGuard life_;

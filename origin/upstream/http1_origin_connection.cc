@@ -86,10 +86,15 @@ void Http1OriginConnection::update_poll_events() {
 void Http1OriginConnection::update_timeout() {
   const bool has_head = phase_ != Phase::kHead;
   const std::optional<std::int64_t> wait_ms = current_timeout_ms(exchange_, has_head);
-  if (paused_ || (has_head && event_stream_) || !wait_ms)
+  if (paused_ || !wait_ms)
     deadline_.cancel();
   else
     deadline_.arm(*wait_ms);
+}
+
+void Http1OriginConnection::set_timeouts(const ExchangeTimeouts& timeouts) {
+  exchange_.timeouts = timeouts;
+  update_timeout();
 }
 
 void Http1OriginConnection::pause_response_body() {
@@ -159,7 +164,7 @@ void Http1OriginConnection::on_deadline() {
     if (idle_owner_ != nullptr) idle_owner_->on_connection_unusable(*this);
     return;
   }
-  fail(ErrorCode::kTimeout, timeout_error_message(exchange_, phase_ != Phase::kHead));
+  fail(exchange_timeout_error(exchange_, phase_ != Phase::kHead));
 }
 
 void Http1OriginConnection::on_eof_or_error(const IoResult& result) {
@@ -321,7 +326,6 @@ Http1OriginConnection::Flow Http1OriginConnection::handle_final_head() {
            : framing.kind == Kind::kUntilClose ? Phase::kUntilClose
                                                : Phase::kLength;
   left_ = framing.kind == Kind::kLength ? framing.length : 0;
-  event_stream_ = is_event_stream(head_);
   if (phase_ == Phase::kChunked) chunks_.reset();
   http::ResponseHead head = std::move(head_);
   const Ref<RefCountedBuffer> keep = read_buffer_.block;
@@ -403,12 +407,15 @@ void Http1OriginConnection::end_exchange() {
 }
 
 Http1OriginConnection::Flow Http1OriginConnection::fail(ErrorCode code, std::string what) {
+  const bool retryable = code == ErrorCode::kClosed || code == ErrorCode::kInvalid;
+  return fail(Error{code, ErrorSource::kOrigin, retryable, std::move(what)});
+}
+
+Http1OriginConnection::Flow Http1OriginConnection::fail(Error error) {
   ExchangeCallbacks* user = exchange_.callbacks;
-  const bool retryable =
-      code == ErrorCode::kClosed || code == ErrorCode::kTimeout || code == ErrorCode::kInvalid;
   end_exchange();
   stream_->set_interest(false, false);
-  user->on_failed({Error{code, ErrorSource::kOrigin, retryable, std::move(what)}, received_});
+  user->on_failed({std::move(error), received_});
   return Flow::kStop;
 }
 

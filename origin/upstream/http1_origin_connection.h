@@ -41,6 +41,7 @@ class Http1OriginConnection final : public ExchangeTransport,
 
   void start_exchange(const Exchange& exchange) override;
   void send_pending_request_data() override;
+  void set_timeouts(const ExchangeTimeouts& timeouts) override;
   void pause_response_body() override;
   void resume_response_body() override;
   void enter_idle_state(IdleConnectionOwner& owner, std::int64_t timeout_ms);
@@ -85,6 +86,7 @@ class Http1OriginConnection final : public ExchangeTransport,
   void complete_response(const http::FieldList& trailers);
   void end_exchange();
   Flow fail(ErrorCode code, std::string what);
+  Flow fail(Error error);
   void on_eof_or_error(const IoResult& result);
   void record_keep_alive_timeout();
 
@@ -105,8 +107,7 @@ class Http1OriginConnection final : public ExchangeTransport,
   bool keep_alive_ = false;
   bool received_ = false;  // at least one byte was received in this exchange
   unsigned informational_ = 0;
-  std::uint64_t left_ = 0;     // remaining bytes of a body with Content-Length
-  bool event_stream_ = false;  // the response is an event stream, so no read timeout applies
+  std::uint64_t left_ = 0;  // remaining bytes of a body with Content-Length
   std::optional<std::int64_t> keep_alive_ms_;
   ReadBuffer read_buffer_;  // read buffer; released while there is nothing to parse
   std::size_t begin_ = 0;   // offset of the first unparsed byte; the data ends at `read_buffer_`.used

@@ -28,13 +28,16 @@ class PerConnectionFetchQuota {
     ++count;
     counted_ = connection;
   }
-  ~PerConnectionFetchQuota() {
-    if (counted_ != 0 && --counts_[counted_] == 0) counts_.erase(counted_);
-  }
+  ~PerConnectionFetchQuota() { release(); }
   PerConnectionFetchQuota(const PerConnectionFetchQuota&) = delete;
   PerConnectionFetchQuota& operator=(const PerConnectionFetchQuota&) = delete;
 
   QueueClass queue_class() const { return queue_class_; }
+  // Stops counting this fetch, because it no longer holds a concurrency slot.
+  void release() {
+    if (counted_ != 0 && --counts_[counted_] == 0) counts_.erase(counted_);
+    counted_ = 0;
+  }
 
  private:
   Counts& counts_;

@@ -12,10 +12,12 @@ constexpr std::size_t kHeadMemoryBytes = 16 * 1024;
 }  // namespace
 
 PerWorkerUpstreamState::PerWorkerUpstreamState(EventLoop& loop, Resolver& resolver,
-                                               std::shared_ptr<SharedUpstreamGroup> shared)
+                                               std::shared_ptr<SharedUpstreamGroup> shared,
+                                               stats::ThreadCounters* counters)
     : loop_(loop),
       resolver_(resolver),
       shared_(std::move(shared)),
+      counters_(counters),
       balance_(make_balance_policy(shared_->options().balance)),
       random_(static_cast<std::uint64_t>(loop.clock().mono_ns()) ^ reinterpret_cast<std::uintptr_t>(this)) {
   for (std::size_t i = 0; i < shared_->target_count(); ++i) {

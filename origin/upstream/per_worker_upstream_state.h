@@ -28,13 +28,18 @@ struct TargetChoice {
 // UpstreamGroup and each running fetch, so that fetches can outlive a replaced group. Used on one event loop.
 class PerWorkerUpstreamState {
  public:
-  PerWorkerUpstreamState(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedUpstreamGroup> shared);
+  PerWorkerUpstreamState(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedUpstreamGroup> shared,
+                         stats::ThreadCounters* counters);
 
   EventLoop& loop() { return loop_; }
   Resolver& resolver() { return resolver_; }
   SharedUpstreamGroup& shared_group() { return *shared_; }
   const UpstreamGroupOptions& options() const { return shared_->options(); }
   ReadBufferPool& read_buffers() { return blocks_; }
+  stats::ThreadCounters* counters() { return counters_; }  // nullptr if the group has no metrics
+  void record_limit_reached(stats::Limit limit) {
+    if (counters_ != nullptr) counters_->add(stats::kLimits, limit);
+  }
   SplitMix64Rng& random() { return random_; }
   PerConnectionFetchQuota::Counts& client_fetch_counts() { return client_fetch_counts_; }
 
@@ -103,6 +108,7 @@ class PerWorkerUpstreamState {
   EventLoop& loop_;
   Resolver& resolver_;
   const std::shared_ptr<SharedUpstreamGroup> shared_;
+  stats::ThreadCounters* const counters_;
   ReadBufferPool blocks_;
   PerConnectionFetchQuota::Counts client_fetch_counts_;
   std::vector<std::unique_ptr<IdleConnectionPool>> pools_;  // idle HTTP/1.1 connections, indexed by target

@@ -6,11 +6,15 @@
 namespace meridian::upstream {
 namespace {
 
+constexpr const char* kTooManyStreams = "too many streams are open at this origin";
+constexpr const char* kSlowClient =
+    "the client was slow, and other requests waited for its connection to the origin";
 constexpr unsigned kBackoffDoublings = 8;
 // Maximum immediate resends after GOAWAY; more indicate a fault, not connection recycling.
 constexpr unsigned kMaxMissed = 3;
 // The origin's timer for a gRPC deadline may fire this much earlier than ours.
 constexpr std::int64_t kDeadlineSlackMs = 5;
+constexpr std::int64_t kUnaryDeadlineMs = 10'000;
 
 }  // namespace
 
@@ -29,6 +33,8 @@ RunningFetch::RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const U
       upgrade_(request.upgrade),
       accepts_trailers_(request.accepts_trailers),
       call_(request.call),
+      web_rpc_(request.web_rpc),
+      unsized_body_grace_ms_(request.unsized_body_grace_ms),
       // Do not buffer a body of unknown length: it may be a live stream that is answered early.
       is_buffering_body_(request.has_body && request.body_length &&
                          *request.body_length <= core_->options().max_buffered_body_bytes),
@@ -86,10 +92,10 @@ std::optional<TargetChoice> RunningFetch::select_target() {
   return core_->choose_target({hash_, path, last_unreachable_}, tried_);
 }
 
-// Pinned TLS requests other than gRPC use HTTP/1.1: IIS rejects NTLM and Negotiate over HTTP/2.
-bool RunningFetch::uses_http2() {
-  if (!core_->options().http2 || upgrade_) return false;
-  return !pinned_ || call_ || !chosen_target().url().tls;
+// Returns true for an RPC that the target is known to serve, unless a short deadline shows that it is unary.
+bool RunningFetch::may_be_rpc_stream() {
+  if (call_) return !call_->is_past_deadline(core_->loop().now_ms() + kUnaryDeadlineMs);
+  return web_rpc_ == WebRpc::kConfigured || (web_rpc_ == WebRpc::kClaimed && chosen_target().serves_rpc());
 }
 
 void RunningFetch::wait_for_rate_limit() {
@@ -126,6 +132,7 @@ void RunningFetch::reuse_or_connect(bool fresh_only) {
   end_phase();
   ++info_.attempts;
   last_unreachable_ = false;
+  is_downgraded_ = should_downgrade();
   chosen_target().counters().requests.fetch_add(1, std::memory_order_relaxed);
   outgoing_.set_target_url(chosen_target().url());
   if (fresh_only || !try_reuse_connection()) return connect();
@@ -139,8 +146,8 @@ bool RunningFetch::try_reuse_connection() {
   const bool may_repeat = idempotent_ && outgoing_.is_finished() && outgoing_.is_replayable();
   if (uses_http2()) stream_ = h2_pool().try_open_stream(!may_repeat);
   if (stream_) return true;
-  // A pinned request that needs HTTP/2, such as gRPC, must not use a pinned HTTP/1.1 connection.
-  if (pinned_ && uses_http2()) return false;
+  // A request that needs HTTP/2 must not use an HTTP/1.1 connection that another request has left.
+  if ((pinned_ || call_) && uses_http2()) return false;
   connection_ = take_idle_connection();
   while (connection_ && !may_repeat && connection_->is_unfit_for_reuse())
     connection_ = take_idle_connection();
@@ -169,12 +176,14 @@ void RunningFetch::connect() {
 void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
   const std::unique_ptr<Connector> done = std::move(connector_);
   awaited_stream_.reset();
+  if (!granted && uses_http2() && should_downgrade()) return reuse_or_connect(false);
   if (granted)
     phase_.switch_phase_at(stats::OriginPhase::kTls, core_->loop().now_us() - granted->tls_us,
                            core_->phase_histograms());
   end_phase();
   last_unreachable_ = !granted;
   if (!granted) {
+    if (is_downgraded_) chosen_target().clear_http1_requirement();
     chosen_target().evidence().record_connect_failure(granted.error(), core_->loop().now_ms());
     Error error = record_with_url(std::move(granted.error()));
     if (error.code == ErrorCode::kTimeout) stall_.probe_target_now();
@@ -195,15 +204,16 @@ void RunningFetch::start_exchange_on_transport() {
   const UpstreamGroupOptions& options = core_->options();
   begin_phase(stats::OriginPhase::kFirstByte);
   info_.is_sent = true;
-  active_transport()->start_exchange(
-      {.callbacks = this,
-       .request = &outgoing_,
-       .is_head_request = is_head_request_,
-       .upgrade = upgrade_,
-       .timeouts = {options.first_byte_timeout_ms, options.between_bytes_timeout_ms},
-       .interim_responses = options.interim_responses,
-       .accepts_trailers = accepts_trailers_,
-       .call = call_});
+  active_transport()->start_exchange({.callbacks = this,
+                                      .request = &outgoing_,
+                                      .is_head_request = is_head_request_,
+                                      .upgrade = upgrade_,
+                                      .timeouts = request_timeouts(options, is_rpc()),
+                                      .interim_responses = options.interim_responses,
+                                      .accepts_trailers = accepts_trailers_,
+                                      .call = call_});
+  open_stream_.begin_exchange(chosen_target(), connection_ ? connection_->stream().fd() : -1,
+                              may_be_rpc_stream());
   if (paused_) active_transport()->pause_response_body();
   start_slow_client_check();
   // start_exchange() may have drained the body queue, so let the handler send more of the body.
@@ -222,17 +232,12 @@ void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   stream_.reset();
   slow_client_.unmark_preemptible();
   slot_.reset();
+  open_stream_.end_attempt();
   if (!std::exchange(chosen_, false)) return;
   reporter_.report_attempt_end(info_, status_, core_->loop().now_us());
   SharedUpstreamGroup& shared = core_->shared_group();
   const std::uint64_t path = shared.needs_path_hash(outcome) ? outgoing_.path_hash() : 0;
   shared.record_outcome(choice_.target, choice_.admission, outcome, path, core_->loop().now_ms());
-}
-
-void RunningFetch::on_informational(const http::ResponseHead& head) {
-  end_phase();
-  stall_.record_response();
-  handler_.on_informational(head);
 }
 
 // Handles the response head. A circuit breaker's trial request succeeds here, since its body may never end.
@@ -242,6 +247,11 @@ void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::ui
   stall_.record_response();
   status_ = head.status;
   if (status_ >= 500 && try_failover()) return;
+  const ResponseKind kind = no_body ? ResponseKind::kSized : classify_response_body(head, length);
+  if (!open_stream_.admit_response(kind))
+    return reject_request(record_with_url({ErrorCode::kRefused, ErrorSource::kEdge, false, kTooManyStreams}));
+  if (!call_)
+    active_transport()->set_timeouts(response_timeouts(core_->options(), kind, unsized_body_grace_ms_));
   head_delivered_ = true;
   if (pinned_) pinned_->record_status(status_);
   if (choice_.admission != CircuitBreaker::Admission::kNormal) {
@@ -249,11 +259,6 @@ void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::ui
     choice_.admission = CircuitBreaker::Admission::kNormal;
   }
   handler_.on_head(head, length, no_body);
-}
-
-void RunningFetch::on_body(SharedBytes bytes) {
-  slow_client_.count_bytes(bytes.size);
-  handler_.on_body(std::move(bytes));
 }
 
 void RunningFetch::on_complete(const http::FieldList& trailers, bool reusable) {
@@ -309,7 +314,12 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   const bool is_of_target = failure.error.source == ErrorSource::kOrigin;
   reporter_.record_error(failure.error.code);
   // If the request forced HTTP/1.1, do not blame the target: clients could get an HTTP/2-only origin ejected.
-  const bool counts = is_of_target && uses_http2() == core_->options().http2;
+  const bool lacks_http1 = is_downgraded_ && !head_delivered_ && failure.error.code != ErrorCode::kTimeout;
+  const bool counts =
+      is_of_target && (is_downgraded_ ? !lacks_http1 : uses_http2() == core_->options().http2);
+  if (lacks_http1) chosen_target().clear_http1_requirement();
+  if (failure.error.code == ErrorCode::kTimeout && !is_of_target)
+    core_->record_limit_reached(stats::Limit::kGrpcIdleTimeout);
   if (counts && !head_delivered_) chosen_target().evidence().record_unanswered(failure.error);
   // Add the origin's URL only to origin failures, because clients can see the other errors.
   Error error = is_of_target ? record_with_url(std::move(failure.error)) : std::move(failure.error);
@@ -370,7 +380,7 @@ void RunningFetch::abandon_unreachable_target() {
   if (retries_ >= core_->options().retries || !core_->has_healthy_untried_target(tried_, choice_.target))
     return;
   reporter_.record_error(ErrorCode::kTimeout);
-  finish_attempt(slot_ ? AttemptOutcome::kUnreachable : AttemptOutcome::kUnknown);
+  finish_attempt(is_admitted() ? AttemptOutcome::kUnreachable : AttemptOutcome::kUnknown);
   last_unreachable_ = true;
   schedule_retry();
 }
@@ -387,7 +397,7 @@ void RunningFetch::on_timer() {
   if (active_transport() != nullptr) {
     const bool waits =
         paused_ || (!call_ && outgoing_.send_progress() == OutgoingRequest::Progress::kWaitsForBody);
-    slow_client_.end_measurement(waits, *core_, chosen_target(), *this);
+    slow_client_.end_measurement(waits && slot_, *core_, chosen_target(), *this);
     return start_slow_client_check();
   }
   if (std::exchange(awaits_budget_, false)) return acquire_slot();
@@ -411,10 +421,10 @@ void RunningFetch::on_total_timeout() {
   if (call_ && call_->is_past_deadline(core_->loop().now_ms())) return fail_on_grpc_deadline();
   Error error{ErrorCode::kTimeout, ErrorSource::kOrigin, false,
               "the exchange took longer than total_timeout"};
-  if (slot_ && !head_delivered_) chosen_target().evidence().record_unanswered(error);
+  if (is_admitted() && !head_delivered_) chosen_target().evidence().record_unanswered(error);
   error = record_with_url(std::move(error));
   // Without a concurrency slot, the request timed out in the edge's own queue, so do not blame the target.
-  finish_attempt(slot_ ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
+  finish_attempt(is_admitted() ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   finish_with_error(std::move(error));
 }
 
@@ -422,12 +432,6 @@ void RunningFetch::reject_request(Error error) {
   chosen_target().counters().refused.fetch_add(1, std::memory_order_relaxed);
   finish_attempt(AttemptOutcome::kUnknown);
   schedule_failure(std::move(error));
-}
-
-void RunningFetch::schedule_failure(Error error) {
-  if (is_finished_ || failure_) return;
-  failure_ = std::move(error);
-  failing_.schedule();
 }
 
 void RunningFetch::finish_with_error(Error error) {
@@ -438,16 +442,10 @@ void RunningFetch::finish_with_error(Error error) {
   handler_.on_error(error);
 }
 
-Error RunningFetch::record_with_url(Error error) {
-  reporter_.record_error(error.code);
-  error.context = chosen_target().options().url + ": " + error.context;
-  return error;
-}
-
 // Starts measuring the client's speed while it uploads (except in gRPC) or is not reading.
 void RunningFetch::start_slow_client_check() {
   const bool may_wait = paused_ || (!call_ && !outgoing_.is_finished());
-  if (active_transport() == nullptr || !may_wait || timer_.is_armed() ||
+  if (active_transport() == nullptr || !may_wait || !slot_ || timer_.is_armed() ||
       core_->options().slow_client_bytes == 0)
     return;
   slow_client_.begin_measurement();
@@ -458,9 +456,8 @@ void RunningFetch::on_slot_preempted() {
   slow_client_.unmark_preemptible();
   if (is_finished_ || !slot_) return;
   chosen_target().counters().yielded.fetch_add(1, std::memory_order_relaxed);
-  finish_with_error(
-      record_with_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
-                       "the client was slow, and other requests waited for its connection to the origin"}));
+  const char* const why = open_stream_.is_over_budget() ? kTooManyStreams : kSlowClient;
+  finish_with_error(record_with_url({ErrorCode::kRefused, ErrorSource::kEdge, false, why}));
 }
 
 void RunningFetch::send_body(std::string_view bytes) {
@@ -486,12 +483,6 @@ void RunningFetch::finish_body(std::string_view trailer_block) {
   // Measure the time to first byte from now. Until now the origin was waiting for the request body.
   phase_.restart_phase(core_->loop().now_us());
   active_transport()->send_pending_request_data();
-}
-
-void RunningFetch::pause() {
-  paused_ = true;
-  if (ExchangeTransport* const from = active_transport()) from->pause_response_body();
-  start_slow_client_check();
 }
 
 }  // namespace meridian::upstream

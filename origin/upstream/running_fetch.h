@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lib/base/free_list_allocated.h"
@@ -10,6 +11,7 @@
 #include "origin/upstream/attempt_reporter.h"
 #include "origin/upstream/connector.h"
 #include "origin/upstream/http1_origin_connection.h"
+#include "origin/upstream/open_stream_tracker.h"
 #include "origin/upstream/outgoing_request.h"
 #include "origin/upstream/per_worker_upstream_state.h"
 #include "origin/upstream/pinned_connection_pool.h"
@@ -26,6 +28,7 @@ namespace meridian::upstream {
 // - A reused connection closed before any response byte (the keep-alive race). The request must be unsent, or
 //   idempotent and replayable.
 // - An HTTP/2 GOAWAY shows that the origin did not process the request. Any method, a few times.
+// - The origin answered HTTP_1_1_REQUIRED. Any method, if replayable; the resend uses HTTP/1.1.
 //
 // Retries after a backoff, at another target if possible, within `retries` and the retry budget:
 // - The connect failed. Any method.
@@ -40,13 +43,14 @@ namespace meridian::upstream {
 // - In a group with backups, a safe request that gets 502, 503 or 504 from a primary goes to another target,
 //   and finally to a backup.
 //
-// Slow clients do not block slots:
+// Streams and slow clients do not block slots:
+// - An established stream releases its slot; see OpenStreamTracker.
 // - A small body is buffered before a slot is acquired.
 // - Waiting requests may preempt the slot of a client that is slow in the middle of a body.
 class RunningFetch final : public UpstreamFetch,
                            private ExchangeCallbacks,
                            private SlotWaiter,
-                           private PreemptibleRequest,
+                           private OpenStreamTracker::Owner,
                            public FreeListAllocated<RunningFetch> {
  public:
   RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const UpstreamRequest& request,
@@ -60,7 +64,11 @@ class RunningFetch final : public UpstreamFetch,
   bool can_accept_body_bytes() const override {
     return is_buffering_body_ || outgoing_.can_accept_body_bytes();
   }
-  void pause() override;
+  void pause() override {
+    paused_ = true;
+    if (ExchangeTransport* const from = active_transport()) from->pause_response_body();
+    start_slow_client_check();
+  }
   void resume() override {
     paused_ = false;
     if (ExchangeTransport* const from = active_transport()) from->resume_response_body();
@@ -72,27 +80,52 @@ class RunningFetch final : public UpstreamFetch,
   void on_header_lines_dropped(std::size_t count) override {
     chosen_target().counters().dropped_lines.fetch_add(count, std::memory_order_relaxed);
   }
-  void on_informational(const http::ResponseHead& head) override;
+  void on_informational(const http::ResponseHead& head) override {
+    end_phase();
+    stall_.record_response();
+    handler_.on_informational(head);
+  }
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-  void on_body(SharedBytes bytes) override;
+  void on_body(SharedBytes bytes) override {
+    slow_client_.count_bytes(bytes.size);
+    handler_.on_body(std::move(bytes));
+  }
   void on_complete(const http::FieldList& trailers, bool reusable) override;
   void on_failed(ExchangeFailure failure) override;
   void on_protocol_switched(const http::ResponseHead& head, SharedBytes early) override;
   void on_request_progress() override;
   // Implements SlotWaiter.
   void on_slot_granted(ConcurrencySlot slot) override;
-  // Implements PreemptibleRequest.
+  // Implements OpenStreamTracker::Owner.
   void on_slot_preempted() override;
+  bool is_response_paused() const override { return paused_; }
+  void on_stream_established() override {
+    slow_client_.unmark_preemptible();
+    slot_.reset();
+    quota_.release();
+  }
 
   SharedTargetState& chosen_target() { return core_->shared_group().target(choice_.target); }
-  // Returns true if only the target delays the response, and has done so for long. A gRPC call may be silent.
+  // Returns true if only the target delays the response, and has done so for long. An RPC may be silent.
   bool has_waited_long_for_target() const {
-    return slot_ && !head_delivered_ && !call_ && outgoing_.is_finished() &&
+    return slot_ && !head_delivered_ && !is_rpc() && outgoing_.is_finished() &&
            core_->loop().now_us() - info_.began_us >= TargetEvidence::kLongWaitMs * 1000;
   }
+  bool is_rpc() const { return call_ || web_rpc_ != WebRpc::kNone; }
+  // Returns true once the request has left the edge's own queue.
+  bool is_admitted() const { return slot_ || open_stream_.is_established(); }
+  // Returns true if the target has demanded HTTP/1.1, and the request can use it. A gRPC call cannot.
+  bool should_downgrade() {
+    return core_->options().http2 && !call_ && chosen_target().requires_http1(core_->loop().now_ms());
+  }
+  bool may_be_rpc_stream();
   void begin_attempt();
   std::optional<TargetChoice> select_target();
-  bool uses_http2();
+  // Pinned TLS requests other than gRPC use HTTP/1.1: IIS rejects NTLM and Negotiate over HTTP/2.
+  bool uses_http2() {
+    if (!core_->options().http2 || upgrade_ || is_downgraded_) return false;
+    return !pinned_ || call_ || !chosen_target().url().tls;
+  }
   H2Pool& h2_pool() { return pinned_ ? pinned_->h2_pool(choice_.target) : core_->h2_pool(choice_.target); }
   std::unique_ptr<Http1OriginConnection> take_idle_connection() {
     return pinned_ ? pinned_->pop_idle_connection(choice_.target)
@@ -124,15 +157,23 @@ class RunningFetch final : public UpstreamFetch,
   // Ends the attempt and records its outcome. Closes the connection unless it was pooled.
   void finish_attempt(AttemptOutcome outcome);
   void reject_request(Error error);
-  void schedule_failure(Error error);
+  void schedule_failure(Error error) {
+    if (is_finished_ || failure_) return;
+    failure_ = std::move(error);
+    failing_.schedule();
+  }
   void finish_with_error(Error error);
   // Reports the error's code, and returns the error with the target's URL in front.
-  Error record_with_url(Error error);
+  Error record_with_url(Error error) {
+    reporter_.record_error(error.code);
+    error.context = chosen_target().options().url + ": " + error.context;
+    return error;
+  }
 
   const std::shared_ptr<PerWorkerUpstreamState> core_;
   const std::shared_ptr<PinnedConnectionPool> pinned_;
   FetchHandler& handler_;
-  const PerConnectionFetchQuota quota_;
+  PerConnectionFetchQuota quota_;
   FetchDiagnostics info_;
   AttemptPhaseTimer phase_{info_.phases};
   OutgoingRequest outgoing_;
@@ -144,6 +185,8 @@ class RunningFetch final : public UpstreamFetch,
   const bool upgrade_;
   const bool accepts_trailers_;
   const std::optional<GrpcCallOptions> call_;
+  const WebRpc web_rpc_;
+  const std::int64_t unsized_body_grace_ms_;
 
   TargetChoice choice_;
   bool chosen_ = false;            // true from choosing a target until the attempt's outcome is recorded
@@ -152,6 +195,7 @@ class RunningFetch final : public UpstreamFetch,
   bool awaits_budget_ = false;     // `timer_` is armed for the rate limit delay
   bool head_delivered_ = false;    // on_head() was called
   bool has_failed_over_ = false;   // a 5xx response was discarded in order to try another target
+  bool is_downgraded_ = false;     // this attempt uses HTTP/1.1 because of HTTP_1_1_REQUIRED
   bool paused_ = false;
   bool sender_blocked_ = false;
   bool is_finished_ = false;
@@ -171,6 +215,7 @@ class RunningFetch final : public UpstreamFetch,
   Timer timer_;  // rate limit delay, queue poll, retry backoff or slow-client check
   Timer total_;
   StallDetector stall_;
+  OpenStreamTracker open_stream_{*core_, *this};
   DeferredCall failing_;
   std::optional<Error> failure_;
 };

@@ -36,6 +36,8 @@ SharedTargetState::SharedTargetState(const UpstreamGroupOptions& group, const Up
       breaker_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
       failing_path_tracker_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
       slots_(std::make_shared<ConcurrencyLimiter>(group.connections, group.queue)),
+      // An origin's connection budget is a hard limit, so it includes the streams.
+      open_streams_(options.connections == 0 ? group.open_streams : 0),
       slow_start_ms_(group.slow_start_ms) {
   set_origin_budget_share(1);
 }

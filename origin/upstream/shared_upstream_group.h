@@ -13,6 +13,7 @@
 #include "lib/net/tls.h"
 #include "origin/upstream/concurrency_limiter.h"
 #include "origin/upstream/failing_url_path_tracker.h"
+#include "origin/upstream/open_stream_budget.h"
 #include "origin/upstream/origin_url.h"
 #include "origin/upstream/preemptible_slot_list.h"
 #include "origin/upstream/request_pacer.h"
@@ -40,6 +41,21 @@ class SharedTargetState {
   FailingUrlPathTracker& failing_path_tracker() { return failing_path_tracker_; }
   ConcurrencyLimiter& concurrency_limiter() { return *slots_; }
   const ConcurrencyLimiter& concurrency_limiter() const { return *slots_; }
+  OpenStreamBudget& open_streams() { return open_streams_; }
+  // Records a response of gRPC, gRPC-Web or Connect, which shows that the target serves RPCs.
+  void record_rpc_response() {
+    if (!serves_rpc()) serves_rpc_.store(true, std::memory_order_relaxed);
+  }
+  bool serves_rpc() const { return serves_rpc_.load(std::memory_order_relaxed); }
+  // Records HTTP_1_1_REQUIRED (RFC 9113 section 7). For some time, requests then start with HTTP/1.1, because
+  // a large upload cannot be resent.
+  void require_http1(std::int64_t now_ms) {
+    http1_until_ms_.store(now_ms + kHttp1RequiredMs, std::memory_order_relaxed);
+  }
+  void clear_http1_requirement() { http1_until_ms_.store(0, std::memory_order_relaxed); }
+  bool requires_http1(std::int64_t now_ms) const {
+    return now_ms < http1_until_ms_.load(std::memory_order_relaxed);
+  }
   PreemptibleSlotList& preemptible_slots() { return preemptible_slots_; }
   SlidingRatioCounter& failure_window() { return failure_window_; }
   RequestPacer& request_pacer() { return request_pacer_; }
@@ -102,6 +118,10 @@ class SharedTargetState {
   CircuitBreaker breaker_;
   FailingUrlPathTracker failing_path_tracker_;
   const std::shared_ptr<ConcurrencyLimiter> slots_;
+  OpenStreamBudget open_streams_;
+  std::atomic<bool> serves_rpc_{false};
+  static constexpr std::int64_t kHttp1RequiredMs = 300'000;
+  std::atomic<std::int64_t> http1_until_ms_{0};
   PreemptibleSlotList preemptible_slots_;
   SlidingRatioCounter failure_window_;
   RequestPacer request_pacer_;

@@ -71,6 +71,7 @@ struct UpstreamGroupOptions {
   double retry_budget = 0.2;
   std::int64_t retry_backoff_ms = 25;  // initial backoff; doubles with each retry, with full jitter
   unsigned connections = 256;          // maximum concurrent requests per target, across all workers
+  unsigned open_streams = 16'384;      // maximum established streams per target; 0: they keep their slots
   unsigned queue = 1024;               // maximum requests waiting for a slot; further requests are rejected
   std::int64_t queue_timeout_ms = 5000;
   // Request bodies with a declared length up to this size are buffered before a slot is acquired. 0 disables
@@ -110,7 +111,7 @@ struct UpstreamGroupOptions {
 
   // Upper limit of an HTTP/2 stream's receive window; the actual window also depends on the RTT.
   std::uint64_t window_bytes = std::uint64_t{2} << 20U;
-  std::int64_t grpc_idle_timeout_ms = 3'600'000;  // idle timeout of a gRPC call; 0 means no timeout
+  std::int64_t grpc_idle_timeout_ms = 3'600'000;  // idle timeout of RPCs and streams; 0 means none
 
   // Options for active health checks. They take effect only if the group is created with a
   // ServerHealthRegistry.
@@ -129,14 +130,20 @@ class ServerHealthRegistry;
 class AttemptTracer;         // defined in origin/upstream/attempt_tracer.h
 class PinnedConnectionPool;  // defined in origin/upstream/pinned_connection_pool.h
 
-// Marks a request as a gRPC call. Over HTTP/2, `grpc_idle_timeout_ms` replaces the first-byte and
-// between-bytes timeouts.
+// Marks a request as a gRPC call. `grpc_idle_timeout_ms` replaces the first-byte and between-bytes timeouts.
 struct GrpcCallOptions {
   // The client's deadline on the event loop's clock. The remaining time is sent to the target in
   // grpc-timeout.
   std::optional<std::int64_t> deadline_ms = {};
 
   bool is_past_deadline(std::int64_t now_ms) const { return deadline_ms && now_ms >= *deadline_ms; }
+};
+
+// Marks a gRPC-Web or Connect request, which has the idle timeout of a gRPC call.
+enum class WebRpc : std::uint8_t {
+  kNone,
+  kClaimed,     // only the client's Content-Type indicates an RPC
+  kConfigured,  // the site is also configured for gRPC
 };
 
 struct UpstreamRequest {
@@ -157,6 +164,10 @@ struct UpstreamRequest {
   std::string_view tier = "origin";  // cache tier name reported to `tracer`; must have static lifetime
   bool accepts_trailers = false;     // send "te: trailers" over HTTP/2
   std::optional<GrpcCallOptions> call = {};
+  WebRpc web_rpc = WebRpc::kNone;
+  // Time added to the between-bytes timeout if the response has no known length. A target that is a proxy
+  // needs it, because its own origin may pause.
+  std::int64_t unsized_body_grace_ms = 0;
   // Identifies the client connection, so that one connection cannot occupy all connections to the origin (see
   // PerConnectionFetchQuota). 0 if it carries only one request at a time and so needs no such limit.
   std::uint64_t client_connection = 0;
@@ -220,9 +231,9 @@ class FetchHandler {
   // stored. The values of `error.code` mean:
   // - kUnavailable: all circuit breakers are open, and `last_resort` is off.
   // - kRefused with source kEdge: the request got no concurrency slot (queue full or queue timeout), or lost
-  //   it because its client was slow.
+  //   it because its client was slow, or the response is a stream beyond `open_streams`.
   // - kRefused with source kOrigin: the origin refused the connection.
-  // - kTimeout: a timeout. Source kClient means a gRPC deadline, and source kEdge an idle gRPC call.
+  // - kTimeout: a timeout. Source kClient means a gRPC deadline, and source kEdge an idle RPC or stream.
   // - kUnresolved or kTls: DNS or TLS failed.
   // - kClosed: the origin closed the connection.
   // - kInvalid with source kOrigin: the origin violated the HTTP protocol.
@@ -262,8 +273,10 @@ class UpstreamFetch {
 // SharedUpstreamGroup; the old instance lives while a group or fetch references it.
 class UpstreamGroup {
  public:
+  // `counters`, if given, count open streams and reached limits, and must outlive all fetches.
   [[nodiscard]] static std::unique_ptr<UpstreamGroup> create(EventLoop& loop, Resolver& resolver,
-                                                             std::shared_ptr<SharedUpstreamGroup> shared);
+                                                             std::shared_ptr<SharedUpstreamGroup> shared,
+                                                             stats::ThreadCounters* counters = nullptr);
   virtual ~UpstreamGroup() = default;
   // Starts a fetch. The handler must outlive the fetch or destroy it.
   [[nodiscard]] virtual std::unique_ptr<UpstreamFetch> start_fetch(const UpstreamRequest& request,

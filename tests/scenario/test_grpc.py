@@ -243,6 +243,35 @@ def test_silence_ends_a_call_by_its_own_timeout_alone(shop, tmp_path):
         assert served.metric("meridian_edge_limit_reached_total", limit="grpc_idle_timeout") == 1
 
 
+def test_streams_leave_the_connections_to_other_calls_even_before_their_first_message(shop, tmp_path):
+    with Served(tmp_path, shop.url, "upstream: { connections: 2, queue_timeout: 10m }") as served:
+        silent, talking = [served.chat() for _ in range(2)], [served.chat() for _ in range(8)]
+        for requests, answers in talking:
+            requests.put(b"hello")
+            assert next(answers) == b"HELLO"
+        until(lambda: served.metric("meridian_edge_open_streams") == 10)
+        assert served.channel.unary_unary("/test.Shop/Echo")(b"unary", timeout=PATIENCE_S) == b"unary"
+        for requests, answers in silent + talking:
+            requests.put(None)
+            assert answers.code() == Code.OK
+
+
+def test_calls_that_reach_their_deadline_end_no_other_call(shop, tmp_path):
+    with Served(tmp_path, shop.url, top="http2: { resets: 10 }") as served:
+        requests, answers = served.chat()
+        requests.put(b"before")
+        assert next(answers) == b"BEFORE"
+        for _ in range(5):
+            silence = queue.Queue()
+            calls = [served.channel.stream_stream("/test.Shop/Chat")(iter(silence.get, None), timeout=0.3) for _ in range(5)]
+            assert {call.code() for call in calls} == {Code.DEADLINE_EXCEEDED}
+            for _ in calls:
+                silence.put(None)
+        requests.put(b"after")
+        assert next(answers) == b"AFTER"
+        requests.put(None)
+
+
 def test_streams_outlast_a_reload_and_go_on_in_a_drain(shop, tmp_path):
     with Served(tmp_path, shop.url) as served:
         chats = []

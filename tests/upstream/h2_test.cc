@@ -179,6 +179,42 @@ TEST_F(H2Test, AConnectionThatTheOriginCallsOverloadedGetsNoFurtherRequests) {
   EXPECT_TRUE(ends(*next) && ends(*running) && next->done && running->done);
 }
 
+TEST_F(H2Test, ConnectionWithManyResetsGetsNoFurtherRequests) {
+  use({origin.url()});
+  const auto watch = start();
+  asked(0, 1);
+  for (std::uint64_t i = 1; i <= 51; ++i) {
+    const auto cancelled = start();
+    asked(0, 2 * i + 1);
+  }
+  const auto next = start();
+  asked(1, 1).ok(1);
+  peers[0]->ok(1);
+  EXPECT_TRUE(ends(*next) && ends(*watch) && next->done && watch->done);
+}
+
+TEST_F(H2Test, SilentCallReleasesItsSlotUnlessItsDeadlineIsShort) {
+  use({origin.url()});
+  const auto stream = call(), unary = call(5000);
+  asked(0, 3);
+  advance(1100);
+  EXPECT_EQ(state().running, 1U);
+}
+
+TEST_F(H2Test, Http1RequirementEndsIfTheOriginLacksHttp1) {
+  use({origin.url()});
+  const auto refused = start();
+  H2Peer& peer = asked(0, 1);
+  origin.on_bytes = [](OriginConnection& http1) { http1.send(std::string("\0\0\0\4\0\0\0\0\0", 9)); };
+  peer.reset(1, NGHTTP2_HTTP_1_1_REQUIRED);
+  ASSERT_TRUE(ends(*refused));
+  EXPECT_THAT(refused->error.value().context, HasSubstr("speaks HTTP/2 alone"));
+  const auto next = start();
+  asked(0, 3).ok(3);
+  EXPECT_TRUE(ends(*next) && next->done);
+  EXPECT_EQ(state().failures, 0U);
+}
+
 TEST_F(H2Test, ABrokenResponseFailsAloneAndIsNeverWhole) {
   options.targets = {{.url = origin.url(), .limits = {.header_count = 2}}};
   use_options();

@@ -99,6 +99,48 @@ TEST_F(SlotsTest, AnAttemptThatFailsGivesItsSlotBackBeforeTheRetry) {
   EXPECT_TRUE(b->done);
 }
 
+TEST_F(SlotsTest, OnlyStreamsReleaseTheirSlots) {
+  const struct {
+    std::string fields;
+    unsigned at_head, later;
+  } cases[] = {{"Content-Type: text/event-stream", 0, 0},
+               {"Content-Type: application/x-ndjson", 0, 0},
+               {"Content-Type: application/x-ndjson\r\nETag: \"1\"", 1, 0},
+               {"Content-Type: text/plain", 1, 0},
+               {"Content-Type: text/html; charset=utf-8", 1, 1},
+               {"Content-Type: application/x-ndjson\r\nContent-Length: 9", 1, 1}};
+  for (const auto& each : cases) {
+    origin.always("HTTP/1.1 200 OK\r\n" + each.fields + "\r\n\r\n");
+    const auto client = start();
+    ASSERT_TRUE(drive([&] { return client->saw("head"); }));
+    EXPECT_EQ(state().running, each.at_head) << each.fields;
+    advance(1100);
+    EXPECT_EQ(state().running, each.later) << each.fields;
+  }
+}
+
+TEST_F(SlotsTest, DownloadThatWaitsForItsClientKeepsItsSlot) {
+  origin.always("HTTP/1.1 200 OK\r\n\r\n");
+  const auto client = start();
+  ASSERT_TRUE(drive([&] { return client->saw("head"); }));
+  client->fetch->pause();
+  advance(1100);
+  EXPECT_EQ(state().running, 1U);
+}
+
+TEST_F(SlotsTest, StreamsKeepTheirSlotsUnderAnOriginBudgetOrWithoutOpenStreams) {
+  origin.always("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n");
+  for (const bool has_budget : {true, false}) {
+    options.targets[0].connections = has_budget ? 2 : 0;
+    options.open_streams = has_budget ? 10 : 0;
+    use_options();
+    const auto client = start();
+    ASSERT_TRUE(drive([&] { return client->saw("head"); }));
+    advance(1100);
+    EXPECT_EQ(state().running, 1U);
+  }
+}
+
 class SlowClientTest : public SlotsTest {
  protected:
   void SetUp() override {

@@ -21,6 +21,8 @@ namespace meridian::edge {
 // Returns nullopt if the request is not a gRPC call or the site does not serve gRPC. The request then goes to
 // the origin like any other.
 std::optional<upstream::GrpcCallOptions> begin_grpc_call(const RequestState& request_state);
+// Like begin_grpc_call(), for a gRPC-Web or Connect request on any site. Returns kNone for other requests.
+upstream::WebRpc begin_web_rpc(const RequestState& request_state);
 
 void record_grpc_status(http::GrpcCode code, RequestOutcome& outcome, stats::ThreadCounters& counters);
 // Records the gRPC status that the origin sent in the trailers or the response head.

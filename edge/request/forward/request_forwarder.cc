@@ -176,9 +176,10 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
   const bool has_body = request.has_body;
   plan.client_validates = !stored_ && is_hit_for_miss_ && request.skips_peers;
   request.call = begin_grpc_call(request_state_);
+  request.web_rpc = begin_web_rpc(request_state_);
   // A fetch marked `unsafe` continues after its client disconnects, because its response may invalidate
-  // cached responses. A gRPC call invalidates nothing, so it is not marked, and is cancelled at once.
-  plan.unsafe = !http::is_safe_method(method) && !request.call;
+  // cached responses. An RPC invalidates nothing, so it is not marked, and is cancelled at once.
+  plan.unsafe = !http::is_safe_method(method) && !request.call && request.web_rpc == upstream::WebRpc::kNone;
   plan.tunnel = request_state_.bypass == http::MissReason::kUpgrade && request_state_.site->config.upgrade;
   CHECK(fill_.join_as_leader(fill));
   if (may_store && may_use_stale_when_slow(request_state_, stored_))
@@ -289,6 +290,7 @@ std::optional<Step> RequestForwarder::check_response_head_usable() {
     context_.counters().add(stats::kCollapsed);
   }
   head_timer_.cancel();
+  if (!head.length && !head.is_cacheable) peer_service_.release_admission();
   if (is_follower || fill.is_peer_cache_hit()) limits_.refund_origin_fetch_quota();
   const bool is_personal = request_state_.bypass == http::MissReason::kPersonalCookie ||
                            request_state_.bypass == http::MissReason::kIdentity;

@@ -1,6 +1,7 @@
 #include "edge/request/peer/peer_request_service.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "edge/control/control_thread.h"
 #include "edge/store/stored_object.h"
@@ -48,6 +49,7 @@ bool PeerRequestService::admit_peer_request() {
   }
   caller_.set_peer_request_header(*std::move(edge));
   const std::uint32_t serving = peers.peer_request_counts().serving.fetch_add(1, std::memory_order_relaxed);
+  is_counted_ = true;
   counters.adjust_gauge(stats::kHopsRunning, +1);
   counters.add(stats::kHopsServed, static_cast<stats::HopRole>(caller_.peer_request_header()->role));
   if (serving >= peers.config().served_at_once) {
@@ -56,6 +58,12 @@ bool PeerRequestService::admit_peer_request() {
     return false;
   }
   return true;
+}
+
+void PeerRequestService::release_admission() {
+  if (!std::exchange(is_counted_, false)) return;
+  request_state_.view->peers->peer_table().peer_request_counts().serving.fetch_sub(1,
+                                                                                   std::memory_order_relaxed);
 }
 
 Step PeerRequestService::refuse_peer_request(wire::PeerRefusalReason refusal) {
@@ -143,8 +151,7 @@ void PeerRequestService::append_refusal_header(std::string& block) {
 void PeerRequestService::reset() {
   may_be_retried_ = true;
   if (caller_.peer_request_header() != nullptr) {
-    request_state_.view->peers->peer_table().peer_request_counts().serving.fetch_sub(
-        1, std::memory_order_relaxed);
+    release_admission();
     context_.counters().adjust_gauge(stats::kHopsRunning, -1);
     if (heartbeat_timer_) heartbeat_timer_->cancel();
     peer_refusal_.reset();

@@ -37,6 +37,9 @@ class PeerRequestService {
   // Accepts the Meridian-Hop field from an edge, and ignores it from any other sender. Returns false if the
   // request is refused.
   bool admit_peer_request();
+  // Stops counting the request against `peers.served_at_once`. Call for a response that may be a stream,
+  // which the limits of its origin bound.
+  void release_admission();
   // Refuses the request with 503, so that the requesting edge tries another edge.
   Step refuse_peer_request(wire::PeerRefusalReason refusal);
   // Returns false only for a relayed request, and only if this edge knows that it cannot reach the origin
@@ -86,6 +89,7 @@ class PeerRequestService {
       // recent purge; see wire::serialize_purge_verifier().
       false;
   bool may_be_retried_ = true;
+  bool is_counted_ = false;  // the request counts against `peers.served_at_once`
   std::string header_lines_;
   std::unique_ptr<Timer> heartbeat_timer_;  // sends heartbeats; created on the first peer request
 };

@@ -92,7 +92,7 @@ void FrameDispatcher::update_priority(const PeekedFrameHeader& frame) {
 
 void FrameDispatcher::record_exchange_end(const ServerExchange& exchange) {
   if (exchange.has_sent_full_response()) return resets_.add_credit(0.25);
-  charge_reset_budget();
+  if (exchange.has_ended_early()) charge_reset_budget();
 }
 
 void FrameDispatcher::record_body_bytes_sent(std::uint64_t body_bytes) {

@@ -71,6 +71,10 @@ class ServerExchange final : public Exchange {
 
   // Returns true if the handler's complete response was sent.
   bool has_sent_full_response() const { return response_sender_.is_fully_sent() && !is_refused_; }
+  // For an exchange that has ended without its full response: returns true if it was rejected, or was reset
+  // before the client could expect a response. Only such streams let a client evade the limit on concurrent
+  // streams (CVE-2023-44487).
+  bool has_ended_early() const;
   bool is_websocket() const { return fields_.is_websocket(); }
   const RequestBodyBuffer& request_body() const { return request_body_; }
   const ResponseSender& response_sender() const { return response_sender_; }
@@ -88,6 +92,9 @@ class ServerExchange final : public Exchange {
   void reject_request(std::optional<BadMessageReason> bad);
   void send_error_response();
   void send_grpc_error(BadMessageReason bad);
+  bool is_body_presence_unknown() const;
+  std::int64_t body_presence_deadline_ms() const;
+  bool wait_for_body_presence();
   void dispatch_request();
   void check_request_body_timeouts();
 

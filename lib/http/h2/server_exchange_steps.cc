@@ -13,6 +13,20 @@ namespace {
 // Delay before resetting a stream that still uploads after its response (RFC 9113 section 8.1). Some curl
 // releases drop a response that arrives together with the reset.
 constexpr std::int64_t kStopUploadMs = 1000;
+// A stream that is reset before this age, and before its response begins, counts towards a reset flood. For a
+// gRPC call with a short deadline the age is half of the deadline, but at least the second value.
+constexpr std::int64_t kEarlyResetMs = 100;
+constexpr std::int64_t kMinEarlyResetMs = 10;
+// How long a request without Content-Length waits for its first DATA frame, which may show that it has no
+// body.
+constexpr std::int64_t kBodyPresenceWaitMs = 1000;
+
+// Returns true for the methods of full-duplex exchanges, in which the client may wait for the response first.
+bool may_be_full_duplex(Method method) {
+  return method == Method::kPost || method == Method::kPut || method == Method::kPatch;
+}
+
+bool is_get_or_head(Method method) { return method == Method::kGet || method == Method::kHead; }
 
 }  // namespace
 
@@ -27,6 +41,9 @@ bool ServerExchange::on_field(std::string_view name, std::string_view value) {
 
 void ServerExchange::on_data(std::string_view bytes) {
   if (is_refused_ || stop_ms_ != 0 || !is_open()) return;
+  // The handler was told that this GET or HEAD has no body, so its response would be for another request.
+  if (phase_ == Phase::kRunning && !has_body_ && !is_websocket() && !bytes.empty())
+    return reset_stream(NGHTTP2_CANCEL);
   request_body_.append_data(bytes);
   if (!is_websocket()) reject_request(request_body_.exceeded_limit());
   // Do not count tunnel bytes as received here, because the tunnel's owner counts them.
@@ -85,6 +102,7 @@ bool ServerExchange::run_next_action() {
   if (stop_ms_ != 0) return false;
   if (refusal_) send_error_response();
   if (phase_ == Phase::kNew && !is_refused_) {
+    if (is_body_presence_unknown() && wait_for_body_presence()) return refusal_.has_value();
     dispatch_request();
     return true;
   }
@@ -108,12 +126,39 @@ bool ServerExchange::run_next_action() {
   return refusal_.has_value();
 }
 
-// Passes the request to the application. Runs only after all frames from the same read are processed, because
-// some clients end a GET with an empty DATA frame.
+// Returns true if only a later frame can show whether the request has a body. Many clients and proxies end a
+// request without a body by an empty DATA frame. The client of an RPC stream may wait for the server instead.
+bool ServerExchange::is_body_presence_unknown() const {
+  return !request_body_.has_ended() && !request_body_.has_received_data() && !fields_.content_length() &&
+         !is_websocket() && !fields_.expects_continue() && !fields_.has_grpc_content_type() &&
+         !is_web_rpc_content_type(request().fields.value(FieldId::kContentType));
+}
+
+std::int64_t ServerExchange::body_presence_deadline_ms() const {
+  const std::int64_t timeout_ms = context_.limits.body_timeout_ms;
+  const bool is_short = may_be_full_duplex(request().method) || is_get_or_head(request().method);
+  return started_us_ / 1000 + (is_short ? std::min(kBodyPresenceWaitMs, timeout_ms) : timeout_ms);
+}
+
+// Returns false if the request should be dispatched without further waiting. Rejects a request whose method
+// allows neither assumption, such as DELETE.
+bool ServerExchange::wait_for_body_presence() {
+  if (const std::int64_t deadline_ms = body_presence_deadline_ms(); context_.loop.now_ms() < deadline_ms) {
+    context_.owner.schedule_deadline_check(deadline_ms);
+    return true;
+  }
+  if (may_be_full_duplex(request().method) || is_get_or_head(request().method)) return false;
+  reject_request(BadMessageReason::kBodyTimeout);
+  return true;
+}
+
+// Passes the request to the application. Runs only after all frames from the same read are processed, so that
+// a body that arrives with its headers has a known length.
 void ServerExchange::dispatch_request() {
   phase_ = Phase::kRunning;
   has_body_ = !is_websocket() && fields_.content_length() != 0U &&
-              (!request_body_.has_ended() || request_body_.has_received_data());
+              (!request_body_.has_ended() || request_body_.has_received_data()) &&
+              !(is_body_presence_unknown() && is_get_or_head(request().method));
   expects_continue_ = has_body_ && fields_.expects_continue();
   // Parse the Priority header here if nghttp2's message validation is disabled, because nghttp2 reads that
   // header only during validation.
@@ -174,6 +219,10 @@ bool ServerExchange::check_deadlines() {
     context_.owner.schedule_deadline_check(deadline_ms);
     return true;
   }
+  if (phase_ == Phase::kNew && !is_refused_) {
+    context_.owner.schedule_exchange(*this);  // see wait_for_body_presence()
+    return true;
+  }
   if (stop_ms_ != 0) {
     if (context_.loop.now_ms() >= stop_ms_)
       reset_stream(NGHTTP2_NO_ERROR);
@@ -201,6 +250,17 @@ bool ServerExchange::check_deadlines() {
 bool ServerExchange::is_finished() const {
   return is_closed_ &&
          !(is_tunnel_ && is_clean_ && handler_ != nullptr && !request_body_.is_fully_delivered());
+}
+
+bool ServerExchange::has_ended_early() const {
+  if (phase_ != Phase::kRunning || is_refused_) return true;
+  if (response_sender_.has_begun()) return false;
+  std::int64_t min_age_ms = kEarlyResetMs;
+  if (const Field* const timeout = request().fields.find(kGrpcTimeoutField)) {
+    if (const std::optional<std::int64_t> timeout_ms = parse_grpc_timeout(timeout->value))
+      min_age_ms = std::clamp(*timeout_ms / 2, kMinEarlyResetMs, kEarlyResetMs);
+  }
+  return context_.loop.now_us() - started_us_ < min_age_ms * 1000;
 }
 
 void ServerExchange::notify_closed() {

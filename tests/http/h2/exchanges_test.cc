@@ -70,6 +70,34 @@ TEST(H2Exchange, AGetMayEndWithAnEmptyFrame) {
   EXPECT_EQ(c.h.last().authority, "b");
 }
 
+TEST(H2Exchange, RequestEndedByALaterEmptyFrameHasNoBody) {
+  for (const char* const method : {"GET", "DELETE", "POST"}) {
+    FrameClient c;
+    bool has_body = true;
+    c.h.on_request_ = [&](Seen& seen) { has_body = seen.exchange->has_request_body(); };
+    c.h.send(c.headers(1, {{":method", method}, {":scheme", "http"}, {":path", "/"}, {"host", "b"}}, false));
+    c.h.pass_ms(500);
+    EXPECT_TRUE(c.h.seen_.empty()) << method;
+    c.h.send(frame(NGHTTP2_DATA, NGHTTP2_FLAG_END_STREAM, 1));
+    EXPECT_FALSE(has_body) << method;
+  }
+}
+
+TEST(H2Exchange, OpenGetIsResetByALateBodyAndOpenDeleteTimesOut) {
+  FrameClient c;
+  c.h.on_request_ = nullptr;
+  c.h.send(c.headers(1, {{":method", "GET"}, {":scheme", "http"}, {":path", "/"}, {"host", "b"}}, false));
+  c.h.send(c.headers(3, {{":method", "DELETE"}, {":scheme", "http"}, {":path", "/"}, {"host", "b"}}, false));
+  c.h.pass_ms(1100);
+  ASSERT_EQ(c.h.seen_.size(), 1U);
+  EXPECT_FALSE(c.h.last().exchange->has_request_body());
+  c.h.send(frame(NGHTTP2_DATA, 0, 1, "late"));
+  EXPECT_EQ(c.read(NGHTTP2_RST_STREAM).at(0).stream, 1U);
+  c.h.pass_ms(30'000);
+  EXPECT_EQ(c.read(NGHTTP2_HEADERS).at(0).fields.at(":status"), "408");
+  EXPECT_EQ(c.h.seen_.size(), 1U);
+}
+
 TEST(H2Exchange, ABodyOfAnotherLengthThanAnnouncedIsReset) {
   FrameClient c;
   c.h.on_request_ = [](Seen& seen) {
@@ -106,7 +134,7 @@ TEST(H2Exchange, BodyLongerThanItsContentLengthIsResetWithoutSendingTheExcess) {
 
 TEST(H2Exchange, AnEarlyAnswerStopsTheUpload) {
   FrameClient c;
-  c.h.send(c.request(1, "/", {}, "POST"));
+  c.begin_upload(1);
   EXPECT_TRUE(c.h.last().completed && c.read(NGHTTP2_RST_STREAM).empty());
   c.h.pass_ms(1100);
   EXPECT_EQ(c.read(NGHTTP2_RST_STREAM).at(0).number(), NGHTTP2_NO_ERROR);
@@ -147,7 +175,7 @@ class H2Windows : public testing::Test {
     c_.h.on_request_ = [is_read](Seen& seen) {
       if (is_read) seen.exchange->read_body();
     };
-    c_.h.send(c_.request(stream, "/", {}, "POST"));
+    c_.h.send(c_.request(stream, "/", {{"content-length", "1000000000"}}, "POST"));
     open_[stream] = 128 << 10;
   }
   int upload(std::uint32_t stream, int most_frames) {

@@ -77,6 +77,11 @@ class FrameClient {
     fields.insert(fields.end(), more.begin(), more.end());
     return headers(stream, fields, method != "POST");
   }
+  // Begins a POST of unknown length, and waits until the server passes it on without its first DATA frame.
+  void begin_upload(std::uint32_t stream) {
+    h.send(request(stream, "/", {}, "POST"));
+    h.pass_ms(1100);
+  }
   void open_window(std::uint32_t stream, std::uint32_t bytes) {
     h.send(frame(NGHTTP2_WINDOW_UPDATE, 0, stream, u32(bytes)));
   }

@@ -50,7 +50,7 @@ TEST(H2Limits, ARefusedRequestGetsItsStatusAndTheConnectionGoesOn) {
 TEST(H2Limits, NoByteBeyondTheLimitOfABodyReachesTheHandler) {
   FrameClient c({.body_bytes = 100});
   c.h.on_request_ = [](Seen& seen) { seen.exchange->read_body(); };
-  c.h.send(c.request(1, "/", {}, "POST"));
+  c.begin_upload(1);
   c.h.send(frame(NGHTTP2_DATA, 0, 1, std::string(1000, 'x')).substr(0, 500));
   EXPECT_EQ(c.read(NGHTTP2_HEADERS).at(0).fields.at(":status"), "413");
   EXPECT_TRUE(c.h.last().closed && c.h.last().body.empty());
@@ -115,13 +115,35 @@ TEST(H2Limits, ResetsOfBothSidesShareABudgetThatRefills) {
   EXPECT_EQ(c.h.refused_.back(), "h2-too-many-resets");
 }
 
+TEST(H2Limits, OnlyEarlyResetsSpendTheBudget) {
+  const struct {
+    Fields more;
+    std::int64_t age_ms;
+    bool is_flood;
+  } cases[] = {{{}, 90, true},
+               {{}, 110, false},
+               {{{"grpc-timeout", "20m"}}, 20, false},
+               {{{"grpc-timeout", "1n"}}, 5, true},
+               {{{"grpc-timeout", "1H"}}, 90, true}};
+  for (const auto& each : cases) {
+    FrameClient c({}, {.resets = 10});
+    c.h.on_request_ = nullptr;
+    for (std::uint32_t i = 0; i < 20; ++i) c.h.send(c.request(2 * i + 1, "/", each.more));
+    c.h.pass_ms(each.age_ms);
+    for (std::uint32_t i = 0; i < 11; ++i)
+      c.h.send(frame(NGHTTP2_RST_STREAM, 0, 2 * i + 1, u32(NGHTTP2_CANCEL)));
+    EXPECT_EQ(goaway_code(c), each.is_flood ? static_cast<int>(NGHTTP2_ENHANCE_YOUR_CALM) : -1)
+        << each.age_ms;
+  }
+}
+
 TEST(H2Limits, FloodsOfControlFramesEndTheConnection) {
   for (const std::string& one : {frame(NGHTTP2_PING, 0, 0, "12345678"), frame(NGHTTP2_SETTINGS, 0, 0),
                                  frame(NGHTTP2_WINDOW_UPDATE, 0, 0, u32(1)), frame(NGHTTP2_DATA, 0, 1),
                                  frame(NGHTTP2_PRIORITY, 0, 9, u32(0) + "w"), frame(99, 0, 0)}) {
     FrameClient c({}, {.control_frames = 100});
     c.h.on_request_ = nullptr;
-    c.h.send(c.request(1, "/", {}, "POST"));
+    c.begin_upload(1);
     for (int i = 0; i < 90; ++i) c.h.send(one);
     EXPECT_EQ(goaway_code(c), -1);
     for (int i = 0; i < 30; ++i) c.h.send(one);
@@ -252,7 +274,7 @@ TEST(H2Timeouts, AStalledStreamGivesItsBodyBack) {
 TEST(H2Timeouts, HeadsBodiesAndIdleConnections) {
   FrameClient c;
   c.h.on_request_ = [](Seen& seen) { seen.exchange->read_body(); };
-  c.h.send(c.request(1, "/", {}, "POST"));
+  c.begin_upload(1);
   EXPECT_FALSE(c.h.connection_->is_idle());
   c.h.pass_ms(30'100);
   EXPECT_EQ(c.read(NGHTTP2_HEADERS).at(0).fields.at(":status"), "408");
