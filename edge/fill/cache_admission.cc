@@ -69,10 +69,10 @@ bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
                                               CacheabilityPredictor::ClientType::kCrossOrigin),
         CacheabilityPredictor::Prediction::kUnshared);
 
-  build_fill_head(head, decision, fill_head);
   fill_head.length = length;
   fill_head.no_body = no_body;
   fill_head.is_cacheable = may_keep;
+  build_fill_head(head, decision, fill_head);
   // Purge tags are needed only if other requests can find the response, in the cache or by joining the fill.
   if (may_keep || !scope_.plan.collapse_key.empty()) {
     fill_head.edge_fields = rules_.extract_edge_only_fields(head.fields, {});
@@ -85,24 +85,12 @@ bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
                                 may_keep && !is_guessed && rules_.may_share_response(decision.times));
   }
   bool shareable = false;
-  if (fill_head.stored) {
-    writer_.begin_storing(choose_storage_key(head, decision.partial, fill_head), decision.partial);
-    shareable = rules_.may_share_response(decision.times);
-    record_shareability(shareable, fill_head.vary, (fill_head.meta.flags & http::kStoredAssumedPublic) != 0);
-  } else if (scope_.plan.may_store) {
-    scope_.record_not_stored_reason(decision.reason);
-    store_hit_for_miss_marker(head.status, decision.reason);
-  }
-  // If the body is cached as slices (fixed-size byte ranges), do not let other requests share this fetch.
-  // They read the slices from the cache.
-  if (slices && writer_.try_begin_sliced_storage(fill_head, request_.head())) shareable = false;
-  // Do not share a 206 that answers a revalidation, because other requests may need other ranges.
-  if (scope_.plan.validate_range && head.status == 206) shareable = false;
-  if (!writer_.try_reserve_storage(fill_head)) {
-    fill_head.stored = shareable = false;
-    fill_head.reason = http::reason_token(http::NotStoredReason::kTierRefused);
-    scope_.record_not_stored_reason(http::NotStoredReason::kTierRefused);
-    store_hit_for_miss_marker(head.status, http::NotStoredReason::kTierRefused);
+  if (scope_.plan.may_store) {
+    if (!fill_head.stored) scope_.record_not_stored_reason(decision.reason);
+    if (may_keep)
+      shareable = admit_cacheable_response(head, decision, slices, fill_head);
+    else
+      store_hit_for_miss_marker(fill_head, decision.reason);
   }
   if (scope_.range_not_stored_reason != http::NotStoredReason::kNone) return false;
   // Slow clients refetch the rest of a body (`is_remainder`). They may share that refetch in two more cases:
@@ -111,6 +99,36 @@ bool CacheAdmission::decide_storage_and_sharing(const http::ResponseHead& head,
   // Otherwise the clients can verify only the bytes that they already have, and the rest may be specific to
   // the requester.
   return shareable || (scope_.plan.is_remainder && (may_keep || head.status == 206));
+}
+
+// Starts storing a response that a shared cache may store, if this edge has space for it. Returns true if
+// other requests may share the fetch.
+bool CacheAdmission::admit_cacheable_response(const http::ResponseHead& head,
+                                              const http::StorabilityDecision& decision, bool may_slice,
+                                              FillHead& fill_head) {
+  std::string key = select_variant(head, fill_head);
+  const bool is_for_all = rules_.may_share_response(decision.times);
+  record_shareability(is_for_all, fill_head);
+  http::NotStoredReason reason = decision.reason;
+  if (fill_head.stored) {
+    if (!fill_head.vary.empty()) register_variant(fill_head, decision.partial);
+    writer_.begin_storing(std::move(key), decision.partial);
+    if (decision.partial) writer_.choose_partial_storage(fill_head, request_.head(), may_slice);
+    if (!writer_.try_reserve_storage(fill_head)) {
+      reason = http::NotStoredReason::kTierRefused;
+      fill_head.stored = false;
+      fill_head.reason = http::reason_token(reason);
+      scope_.record_not_stored_reason(reason);
+    }
+  }
+  // A lack of space alone leaves no hit-for-miss marker, because later requests can still share a fetch.
+  if (!is_for_all && reason != http::NotStoredReason::kNone) store_hit_for_miss_marker(fill_head, reason);
+  // Do not share a 206 that answers a revalidation, because other requests may need other ranges.
+  if (!is_for_all || (scope_.plan.validate_range && head.status == 206)) return false;
+  if (writer_.is_storing()) return true;
+  // If the range contains no whole slice, the waiting requests fetch the slice, which is then stored.
+  if (fill_head.sliced && !fill_head.stored) return false;
+  return writer_.try_share_with_waiting_requests();
 }
 
 void CacheAdmission::build_fill_head(const http::ResponseHead& head,
@@ -125,18 +143,16 @@ void CacheAdmission::build_fill_head(const http::ResponseHead& head,
   to.meta.site = scope_.site().id;
   to.meta.fill_seq = scope_.purge_log_position().fill_seq;
   rules_.append_headers_for_client(head, {}, to.block);
-  // The original requester gets all header fields; only the cached copy omits those named by no-cache or
-  // private (RFC 9111 sections 5.2.2.4 and 5.2.2.7).
-  if (to.stored && !decision.strip.empty())
+  // The original requester gets all header fields. The cached copy and other requests omit those named by
+  // no-cache or private (RFC 9111 sections 5.2.2.4 and 5.2.2.7).
+  if (to.is_cacheable && !decision.strip.empty())
     rules_.append_headers_for_client(head, decision.strip, to.stored_block);
 }
 
-// Returns the key under which to store the response. With Vary, this is the variant's key. The running fetch
-// is then registered under that key too, so that requests for the same variant can join it.
-std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, bool is_partial,
-                                               FillHead& fill_head) {
-  LoopContext& context = scope_.context;
-  FetchPlan& plan = scope_.plan;
+// Returns the key under which to store the response. With Vary, this is the variant's key, and `fill_head`
+// gets the variant.
+std::string CacheAdmission::select_variant(const http::ResponseHead& head, FillHead& fill_head) const {
+  const FetchPlan& plan = scope_.plan;
   const config::CachePolicyConfig& cache = scope_.site().config.cache;
   const http::VaryPolicy& policy = scope_.site_state().vary_policy;
   http::FieldList fields = head.fields;
@@ -162,29 +178,43 @@ std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, b
   }
   http::append_variant_key(fill_head.vary, request_.head().fields, policy, key);
   fill_head.variant = key;
-  if (!scope_.is_still_storable()) return key;
+  return key;
+}
+
+// Adds the variant to the URL's variant index. Also registers the running fetch under the variant's key, so
+// that requests for the same variant can join it.
+void CacheAdmission::register_variant(const FillHead& fill_head, bool is_partial) {
+  if (!scope_.is_still_storable()) return;
+  LoopContext& context = scope_.context;
+  FetchPlan& plan = scope_.plan;
+  const config::CachePolicyConfig& cache = scope_.site().config.cache;
+  const std::string& key = fill_head.variant;
   const std::size_t dropped =
       add_variant(context.store(), plan.vary_index_key(), fill_head.vary, key,
                   {cache.vary_max_variants, scope_.site().id, context.now_s(), fill_head.meta.fill_seq});
   context.counters().add_n(stats::kLimits, dropped, stats::Limit::kVaryVariants);
-  if (plan.collapse_key.empty() || plan.variant != plan.unnormalized_key || is_partial) return key;
+  if (plan.collapse_key.empty() || plan.variant != plan.unnormalized_key) return;
+  // Only requests for the same range may join a 206, so its collapse key keeps the range.
+  const std::size_t range_at = is_partial ? plan.collapse_key.find("\n\nrange ") : plan.collapse_key.size();
+  if (range_at == std::string::npos) return;
   scope_.close_to_new_requests();
-  plan.collapse_key = key + "\n\nsite " + std::to_string(scope_.site().id);
+  plan.collapse_key =
+      key + "\n\nsite " + std::to_string(scope_.site().id) + plan.collapse_key.substr(range_at);
   context.fills().add_alias_key(hash_cache_key(plan.collapse_key), plan.collapse_key, plan.hash,
                                 scope_.generation, scope_.fill);
-  return key;
 }
 
 // Records in the cacheability predictor whether this response was shareable. The predictor decides whether
 // later, similar requests are collapsed.
 //
 // A response with Vary: Cookie counts as unshareable for requests with cookies.
-void CacheAdmission::record_shareability(bool shareable, std::string_view vary, bool is_guessed) {
+void CacheAdmission::record_shareability(bool shareable, const FillHead& fill_head) {
+  if (!shareable && is_missing_file_status(fill_head.status)) return;
   using Last = CacheabilityPredictor::Prediction;
   using Asker = CacheabilityPredictor::ClientType;
   CacheabilityPredictor& kinds = scope_.context.fills().cacheability_predictor();
   const std::uint64_t group = CacheabilityPredictor::path_group_hash(scope_.plan.key);
-  const bool for_all = shareable && !http::list_contains(vary, "cookie");
+  const bool for_all = shareable && !http::list_contains(fill_head.vary, "cookie");
   if (http::may_be_personalized(request_.head().fields, scope_.site().config.cache.cookies.ignore))
     return kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kCredentialed),
                                 for_all ? Last::kShared : Last::kUnshared);
@@ -193,18 +223,22 @@ void CacheAdmission::record_shareability(bool shareable, std::string_view vary, 
   // If the origin explicitly made the response cacheable for all users, also predict a shareable response for
   // similar requests with cookies. Do not overwrite an existing prediction.
   const std::uint64_t with_cookies = CacheabilityPredictor::prediction_key(group, Asker::kCredentialed);
+  const bool is_guessed = (fill_head.meta.flags & http::kStoredAssumedPublic) != 0;
   if (for_all && !is_guessed && kinds.predict(with_cookies) == Last::kUnknown)
     kinds.record_outcome(with_cookies, Last::kShared);
 }
 
 // Stores a hit-for-miss marker, so that later requests for the key go to the origin without waiting for each
 // other.
-void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason reason) {
+void CacheAdmission::store_hit_for_miss_marker(const FillHead& fill_head, http::NotStoredReason reason) {
+  const int status = fill_head.status;
   const FetchPlan& plan = scope_.plan;
   const std::int64_t lifetime_s = (scope_.site().config.cache.hit_for_miss_ms + 999) / 1000;
-  // Store no hit-for-miss marker after a 5xx, or for a request with Authorization. Neither shows whether the
-  // next response will be cacheable.
-  if (lifetime_s == 0 || status >= 500 || request_.head().fields.has(http::FieldId::kAuthorization)) return;
+  // Store no hit-for-miss marker after a 5xx, for a missing file, or for a request with Authorization. None
+  // of them shows whether the next response will be cacheable.
+  if (lifetime_s == 0 || status >= 500 || is_missing_file_status(status) ||
+      request_.head().fields.has(http::FieldId::kAuthorization))
+    return;
   if (reason == http::NotStoredReason::kCookie)
     return scope_.context.fills().cacheability_predictor().record_outcome(
         CacheabilityPredictor::prediction_key(plan.key, CacheabilityPredictor::ClientType::kCredentialed),
@@ -214,7 +248,7 @@ void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason
   //   all clients.
   // - Another edge caches the response.
   if (is_request_specific_reason(reason) || reason == http::NotStoredReason::kOtherEdge) return;
-  if (status != 304) record_shareability(false);
+  if (status != 304) record_shareability(false, fill_head);
   if (plan.collapse_key.empty()) return;
   // If a stale response is cached, normally keep it and store no hit-for-miss marker.
   //

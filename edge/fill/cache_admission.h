@@ -31,9 +31,12 @@ class CacheAdmission {
  private:
   void build_fill_head(const http::ResponseHead& head, const http::StorabilityDecision& decision,
                        FillHead& to) const;
-  std::string choose_storage_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head);
-  void record_shareability(bool shareable, std::string_view vary = {}, bool is_guessed = false);
-  void store_hit_for_miss_marker(int status, http::NotStoredReason reason);
+  bool admit_cacheable_response(const http::ResponseHead& head, const http::StorabilityDecision& decision,
+                                bool may_slice, FillHead& fill_head);
+  std::string select_variant(const http::ResponseHead& head, FillHead& fill_head) const;
+  void register_variant(const FillHead& fill_head, bool is_partial);
+  void record_shareability(bool shareable, const FillHead& fill_head);
+  void store_hit_for_miss_marker(const FillHead& fill_head, http::NotStoredReason reason);
 
   FetchContext& scope_;
   const OriginRequest& request_;

@@ -20,6 +20,14 @@ namespace {
 const std::string& stored_lines(const FillHead& head) {
   return head.stored_block.empty() ? head.block : head.stored_block;
 }
+
+std::string lines_without_content_range(const http::FieldList& fields) {
+  std::string lines;
+  for (const http::Field& field : fields) {
+    if (field.id != http::FieldId::kContentRange) http::append_field(lines, field.name, field.value);
+  }
+  return lines;
+}
 }  // namespace
 
 CacheBodyWriter::CacheBodyWriter(FetchContext& scope, std::function<void()> on_writable)
@@ -28,7 +36,8 @@ CacheBodyWriter::CacheBodyWriter(FetchContext& scope, std::function<void()> on_w
 std::uint64_t CacheBodyWriter::max_storable_bytes() const {
   const std::uint64_t site_limit = scope_.site().config.cache.max_object_bytes;
   const TieredStore& store = scope_.context.store();
-  const std::uint64_t most = partial_ ? store.max_object_bytes() : store.max_body_bytes();
+  const std::uint64_t most =
+      partial_ && !has_whole_range_ ? store.max_object_bytes() : store.max_body_bytes();
   return site_limit == 0 ? most : std::min(most, site_limit);
 }
 
@@ -48,7 +57,34 @@ void CacheBodyWriter::mark_as_not_storing() {
   scope_.context.counters().adjust_gauge(stats::kFillsRunning, -1);
 }
 
-bool CacheBodyWriter::try_begin_sliced_storage(FillHead& head, const http::RequestHead& request) {
+void CacheBodyWriter::choose_partial_storage(FillHead& head, const http::RequestHead& request,
+                                             bool may_slice) {
+  http::FieldList fields;
+  http::parse_header_block(stored_lines(head), fields);
+  const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
+  // The response to If-Range may lack headers of the 200 (RFC 9110 section 15.3.7).
+  has_whole_range_ = range && range->has_range && head.length && range->complete_length == head.length &&
+                     range->range.size() == *head.length && !request.fields.has(http::FieldId::kIfRange);
+  if (!may_slice) return;
+  slices_if_incomplete_ = has_whole_range_ && should_buffer_whole_body(head.length.value_or(0));
+  if (slices_if_incomplete_ || !try_begin_slices(head, request)) return;
+  head.stored = slices_.has_value();
+  head.sliced = true;
+  mark_as_not_storing();
+}
+
+// Players request even short videos and segments as "bytes=0-". Such a body is buffered like that of a 200,
+// so that requests can join the fetch at any time, and no client's speed limits it.
+bool CacheBodyWriter::should_buffer_whole_body(std::uint64_t length) const {
+  constexpr std::uint64_t kMaxBytes = std::uint64_t{16} << 20U;
+  const std::uint64_t buffered = scope_.context.buffered_fill_bytes().load(std::memory_order_relaxed);
+  return !scope_.plan.stale && length <= kMaxBytes && fits_ram(length) &&
+         buffered + length <= scope_.view->table->config().cache.fill_bytes / 2;
+}
+
+// Stores the head of a sliced object, and sets `slices_` if the 206 contains a complete slice. Returns false
+// if there is no strong validator or no tier has capacity.
+bool CacheBodyWriter::try_begin_slices(const FillHead& head, const http::RequestHead& request) {
   LoopContext& context = scope_.context;
   http::FieldList fields;
   http::parse_header_block(stored_lines(head), fields);
@@ -65,13 +101,21 @@ bool CacheBodyWriter::try_begin_sliced_storage(FillHead& head, const http::Reque
   // Store slices from this response only if it has a Content-Length. Without one, a body that contradicts its
   // Content-Range is detected only at its end, which is never reached if the client disconnects early. The
   // slices can still be stored by later slice fetches, which check the size first.
-  head.stored = head.length && grid.has_whole_slice(part);
-  head.sliced = true;
-  if (head.length)
+  if (head.length && grid.has_whole_slice(part))
     slices_.emplace(context.store(), object, grid, part, head.meta,
                     [this] { return scope_.is_still_storable(); });
-  mark_as_not_storing();
   return true;
+}
+
+// Stores the complete slices of a buffered 206 that has ended early. The missing slices are fetched on
+// demand, first by the current readers.
+void CacheBodyWriter::store_buffered_slices() {
+  pages_.reset();
+  if (!try_begin_slices(scope_.fill->head(), http::RequestHead()) || !slices_) return;
+  // The bytes are copied, because the eviction of a slice must free its memory.
+  for (const SharedBytes& piece : scope_.fill->body().retained_pieces())
+    slices_->append(SharedBytes::copy_of(piece.view()));
+  slices_.reset();
 }
 
 bool CacheBodyWriter::try_reserve_storage(const FillHead& head) {
@@ -82,12 +126,22 @@ bool CacheBodyWriter::try_reserve_storage(const FillHead& head) {
 
 // Starts writing the body to SSD. Returns false if the SSD tier does not accept it.
 bool CacheBodyWriter::try_begin_ssd_write(const FillHead& head) {
-  if (partial_ || scope_.is_response_from_key_owner()) return false;
-  TieredStore& store = scope_.context.store();
+  if ((partial_ && !has_whole_range_) || scope_.is_response_from_key_owner()) return false;
   ObjectMeta meta = head.meta;
+  std::string lines = stored_lines(head);
+  if (partial_) {
+    http::FieldList fields;
+    http::parse_header_block(stored_lines(head), fields);
+    lines = lines_without_content_range(fields);
+    meta.status = 200;
+    meta.flags = static_cast<std::uint16_t>(meta.flags & ~http::kStoredPartial);
+  }
   const std::string encoded_head =
-      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.edge_name(), meta);
-  std::unique_ptr<SsdFill> fill = store.begin_ssd_fill(key_, meta, encoded_head, head.length);
+      encode_stored_head(lines, head.edge_fields, scope_.context.edge_name(), meta);
+  // Collapsed requests show the admission policy that the body is requested more than once.
+  const bool is_reused = scope_.fill->body().total_readers_joined() > 1;
+  std::unique_ptr<SsdFill> fill =
+      scope_.context.store().begin_ssd_fill(key_, meta, encoded_head, head.length, is_reused);
   if (!fill) return false;
   ssd_ = std::make_unique<SsdBodyWriter>(scope_, std::move(fill),
                                          [this](bool has_capacity) { on_ssd_progress(has_capacity); });
@@ -194,6 +248,7 @@ void CacheBodyWriter::on_ssd_commit_done(SsdFill::WriteResult written) {
 void CacheBodyWriter::abandon_incomplete_body(http::NotStoredReason reason) {
   if (!storing_) return;
   if (is_writing_to_ssd()) store_received_slices();
+  if (slices_if_incomplete_) store_buffered_slices();
   stop_storing(reason);
 }
 
@@ -232,18 +287,31 @@ void CacheBodyWriter::stop_storing(http::NotStoredReason reason) {
   share_uncached_response(SlowReaderBudget::Audience::kAll);
 }
 
-void CacheBodyWriter::share_uncached_response(SlowReaderBudget::Audience readers) {
+// Returns the method by which a dropped reader can verify a refetch of the body.
+FanoutBuffer::ResumeCheck CacheBodyWriter::resume_check() const {
   http::FieldList fields;
   http::parse_header_block(scope_.fill->head().block, fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   const bool has_place = scope_.fill->head().status != 206 || (range && range->complete_length);
   using Proof = FanoutBuffer::ResumeCheck;
-  Proof proof =
-      scope_.fill->head().status == 206 || is_compressed_on_the_fly(fields) ? Proof::kNone : Proof::kDigest;
-  if (has_place && !strong_validator(fields, scope_.context.now_s()).empty()) proof = Proof::kValidator;
+  if (has_place && !strong_validator(fields, scope_.context.now_s()).empty()) return Proof::kValidator;
+  return scope_.fill->head().status == 206 || is_compressed_on_the_fly(fields) ? Proof::kNone
+                                                                               : Proof::kDigest;
+}
+
+void CacheBodyWriter::share_uncached_response(SlowReaderBudget::Audience readers) {
   const std::uint64_t max_bytes = scope_.view->table->config().cache.fill_bytes / SlowReaderBudget::kShare;
   scope_.fill->body().stop_retaining(
-      std::make_unique<SlowReaderBudget>(scope_.context.buffered_fill_bytes(), max_bytes, readers), proof);
+      std::make_unique<SlowReaderBudget>(scope_.context.buffered_fill_bytes(), max_bytes, readers),
+      resume_check());
+}
+
+bool CacheBodyWriter::try_share_with_waiting_requests() {
+  if (scope_.fill->body().total_readers_joined() < 2 || resume_check() == FanoutBuffer::ResumeCheck::kNone)
+    return false;
+  scope_.close_to_new_requests();
+  share_uncached_response(SlowReaderBudget::Audience::kAll);
+  return true;
 }
 
 void CacheBodyWriter::close_and_release_memory() {
@@ -295,10 +363,7 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
     merge_edge_only_fields(parse_edge_only_fields(*old), scope_.site().config.cache.tags_max, own);
   }
 
-  std::string block;
-  for (const http::Field& field : fields) {
-    if (field.id != http::FieldId::kContentRange) http::append_field(block, field.name, field.value);
-  }
+  std::string block = lines_without_content_range(fields);
   scope_.cap_ttl_if_from_key_owner(meta);
   const http::ContentRange& held = part.range;
   if (held.complete_length && held.range.first == 0 && held.range.size() == *held.complete_length) {

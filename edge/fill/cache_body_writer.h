@@ -33,12 +33,10 @@ class CacheBodyWriter {
   bool fits_in_cache(std::uint64_t body_bytes) const { return body_bytes <= max_storable_bytes(); }
   // Starts storing the response under `key`. `is_partial` is true for a 206.
   void begin_storing(std::string key, bool is_partial);
-  // Switches to caching this 206 as slices (fixed-size byte ranges) of one large object, instead of as a
-  // response of its own. Only complete slices are stored.
-  //
-  // Returns false, and leaves normal storing in effect, if there is no strong validator or no tier has
-  // capacity. `request` is the request head.
-  bool try_begin_sliced_storage(FillHead& head, const http::RequestHead& request);
+  // Chooses how to store a 206: as a response of its own, as a 200 if it has the whole body, or, if
+  // `may_slice`, as slices (fixed-size byte ranges) of one large object. With slices, `head.sliced` is set
+  // and is_storing() is false.
+  void choose_partial_storage(FillHead& head, const http::RequestHead& request, bool may_slice);
   // Reserves space for the body. Returns false, and stops storing, if no tier accepts a body of this length.
   bool try_reserve_storage(const FillHead& head);
   bool is_storing() const { return storing_; }
@@ -56,8 +54,15 @@ class CacheBodyWriter {
   // Lets the requests that read this fetch share a response that is not cached. The body is buffered for slow
   // clients while the memory budget allows.
   void share_uncached_response(SlowReaderBudget::Audience readers);
+  // Shares a body that the fill does not retain with the requests that already wait for it, and admits no
+  // further ones. Returns false if none wait, or if a slow reader could not fetch the rest by itself.
+  bool try_share_with_waiting_requests();
 
  private:
+  bool should_buffer_whole_body(std::uint64_t length) const;
+  bool try_begin_slices(const FillHead& head, const http::RequestHead& request);
+  void store_buffered_slices();
+  FanoutBuffer::ResumeCheck resume_check() const;
   std::uint64_t max_storable_bytes() const;
   bool fits_ram(std::uint64_t body_bytes) const;
   bool is_writing_to_ssd() const { return ssd_ && ssd_->is_open(); }
@@ -82,7 +87,9 @@ class CacheBodyWriter {
   std::string key_;
   bool storing_ = false;
   bool partial_ = false;
-  bool is_complete_ = false;  // the whole body has been received
+  bool has_whole_range_ = false;       // the response is a 206 whose range is the whole body
+  bool slices_if_incomplete_ = false;  // a buffered 206 is stored as slices if its body ends early
+  bool is_complete_ = false;           // the whole body has been received
   bool closed_ = false;
   std::optional<PageWriter> pages_;     // page writer for a large body in RAM
   std::unique_ptr<SsdBodyWriter> ssd_;  // SSD writer for a body that is too large for RAM

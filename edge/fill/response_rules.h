@@ -16,6 +16,11 @@ namespace meridian::edge {
 // Returns true if the reason for not storing a response is a property of the request, not of the response.
 bool is_request_specific_reason(http::NotStoredReason reason);
 
+// Returns true for the statuses with which origins report a missing file, such as a live segment that does
+// not exist yet. They do not show whether the file will be shareable. S3 sends 403 unless the client may list
+// the bucket.
+inline bool is_missing_file_status(int status) { return status == 403 || status == 404 || status == 410; }
+
 // Applies the rules of HTTP and the site's configuration to a response: whether it may be stored and for how
 // long, which fields clients get, and which fields only edges keep.
 class ResponseCachingRules {

@@ -15,6 +15,7 @@
 #include "edge/sites/traffic_evidence.h"
 #include "lib/base/check.h"
 #include "lib/http/conditional.h"
+#include "lib/http/credential_names.h"
 #include "lib/http/forwarding.h"
 #include "lib/http/http1.h"
 
@@ -60,6 +61,16 @@ http::MissReason cache_bypass_reason(const RequestState& request_state) {
   if (http::has_origin_only_precondition(request.fields.present_ids()))
     return http::MissReason::kPrecondition;
   return http::MissReason::kNone;
+}
+
+// Removes the credentials that `request_headers` removes or replaces. The origin never sees them, so they
+// cannot personalize a response, and must not keep the request from the cache or from other edges.
+[[gnu::noinline]] void remove_unforwarded_credentials(RequestState& request_state) {
+  for (const config::HeaderValue& header : request_state.site->config.request_headers) {
+    if (request_state.head().fields.find(header.name) != nullptr &&
+        http::is_credential_like_name(header.name))
+      request_state.remove_field(header.name);
+  }
 }
 
 Step deny(config::DenyStatus status, Rejection& refusal) {
@@ -319,7 +330,10 @@ Step Request::admit_and_check_cache_bypass() {
   if (!limits_.admit_under_token_claim_limits()) return Step::kRefuse;
   if (request_state_.site->is_compression_enabled) prepare_for_compression(request_state_);
   request_state_.bypass = cache_bypass_reason(request_state_);
-  if (request_state_.bypasses_cache()) outcome_.cache.record_miss(request_state_.bypass);
+  if (request_state_.bypasses_cache())
+    outcome_.cache.record_miss(request_state_.bypass);
+  else if (!config.request_headers.empty())
+    remove_unforwarded_credentials(request_state_);
   // Skip geolocation for a peer request: the requesting edge has already done it for its client.
   if (request_state_.site->needs_geolocation && !caller_.peer_request_header()) {
     if (config.region_redirect.enabled && region_.should_redirect()) {

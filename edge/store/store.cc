@@ -231,8 +231,12 @@ std::uint64_t TieredStore::max_body_bytes() const {
 
 std::unique_ptr<SsdFill> TieredStore::begin_ssd_fill(std::string_view key, const ObjectMeta& meta,
                                                      std::string_view head,
-                                                     std::optional<std::uint64_t> length) {
-  return ssd_ ? cold_->ssd()->begin_fill(key, meta, head, length) : nullptr;
+                                                     std::optional<std::uint64_t> length, bool is_reused) {
+  if (!ssd_) return nullptr;
+  // While the tier has free space, a body displaces nothing, so it need not have been requested before.
+  const TierStats usage = cold_->ssd()->stats();
+  const bool has_space = usage.bytes + length.value_or(0) <= usage.capacity_bytes / 4 * 3;
+  return cold_->ssd()->begin_fill(key, meta, head, length, is_reused || has_space);
 }
 
 void TieredStore::on_ssd_fill_committed(std::string_view key) {

@@ -97,9 +97,10 @@ class TieredStore {
 
   // Returns the largest body size that any tier accepts. Bodies too large for RAM are streamed to SSD.
   std::uint64_t max_body_bytes() const;
-  // Starts streaming a body to SSD. Returns nullptr if SSD does not accept it.
+  // Starts streaming a body to SSD. Returns nullptr if SSD does not accept it. `is_reused` is true if
+  // several requests want the body.
   std::unique_ptr<SsdFill> begin_ssd_fill(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                                          std::optional<std::uint64_t> length);
+                                          std::optional<std::uint64_t> length, bool is_reused = false);
   // Removes the older copies of `key` from RAM and memcached. Call after committing an SSD fill.
   void on_ssd_fill_committed(std::string_view key);
 

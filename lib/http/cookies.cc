@@ -1,10 +1,10 @@
 #include "lib/http/cookies.h"
 
 #include <algorithm>
-#include <iterator>
 #include <string_view>
 
 #include "lib/http/chars.h"
+#include "lib/http/credential_names.h"
 #include "lib/http/pattern.h"
 
 namespace meridian::http {
@@ -59,15 +59,8 @@ bool has_credentials(const FieldList& request, const std::vector<std::string>& i
 }
 
 bool has_credential_like_header(const FieldList& request) {
-  constexpr std::string_view kWords[] = {"token", "auth", "api-key", "apikey", "session"};
-  const auto has_word = [](std::string_view name, std::string_view word) {
-    const auto same = [](char a, char b) { return to_lower(a) == b; };
-    return std::search(name.begin(), name.end(), word.begin(), word.end(), same) != name.end();
-  };
-  return std::any_of(request.begin(), request.end(), [&](const Field& field) {
-    return field.id == FieldId::kOther &&
-           std::any_of(std::begin(kWords), std::end(kWords),
-                       [&](std::string_view word) { return has_word(field.name, word); });
+  return std::any_of(request.begin(), request.end(), [](const Field& field) {
+    return field.id == FieldId::kOther && is_credential_like_name(field.name);
   });
 }
 

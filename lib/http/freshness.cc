@@ -33,6 +33,8 @@ Freshness by_heuristic(const FieldList& fields, std::int64_t response_time_s, co
 }
 
 Freshness by_policy(int status, const FreshnessPolicy& policy) {
+  // A 206 is a part of a 200, and has its lifetime (RFC 9111 section 3.3).
+  if (status == 206) status = 200;
   for (const FreshnessPolicy::StatusLifetime& entry : policy.by_status) {
     if (entry.status == status) return {bounded(entry.lifetime_s), LifetimeSource::kPolicy};
   }

@@ -56,5 +56,12 @@ TEST(Cookies, OtherCredentialsByTheirNames) {
       fields({{"Accept", "*/*"}, {"X-Requested-With", "token"}, {"Sec-Fetch-Mode", "cors"}})));
 }
 
+TEST(Cookies, HeadersOfPlayersAndPackageManagersAreNotCredentials) {
+  for (const char* name : {"npm-auth-type", "npm-session", "x-playback-session-id", "CMCD-Session"}) {
+    EXPECT_FALSE(has_credential_like_header(fields({{name, "1"}}))) << name;
+    EXPECT_TRUE(has_credential_like_header(fields({{name, "1"}, {"npm-auth-token", "1"}}))) << name;
+  }
+}
+
 }  // namespace
 }  // namespace meridian::http

@@ -29,14 +29,30 @@ std::string RequestCollapser::make_collapse_key() const {
   return key;
 }
 
+CacheabilityPredictor::Prediction RequestCollapser::predict() const {
+  return context_.fills().cacheability_predictor().predict(
+      CacheabilityPredictor::prediction_key(request_state_.key.text, request_state_.predictor_client_type()));
+}
+
+// Returns true for a request for an event stream or for JSON. JSON is exempt if the site gives it a default
+// lifetime, or if a package manager asks a registry for it.
+bool RequestCollapser::may_be_long_poll() const {
+  const http::FieldList& fields = request_state_.head().fields;
+  const std::string_view accept = fields.value(http::FieldId::kAccept);
+  if (!accept.starts_with("application/json")) return accept.starts_with("text/event-stream");
+  if (http::has_default_lifetime(request_state_.worker_site_state().store_policy.freshness, 200))
+    return false;
+  // pnpm and Yarn name npm in their User-Agent too.
+  const http::Field* const agent = fields.find("User-Agent");
+  return agent == nullptr || agent->value.find("npm/") == std::string_view::npos;
+}
+
 // Returns true if a cached response exists, or if recent responses for similar URLs were shareable. Without
-// such history, a request with credentials or cookies is assumed to be unshareable. So is a request for JSON
-// or an event stream, which is often a long poll.
+// such history, a request with credentials or cookies is assumed to be unshareable. So is a possible long
+// poll.
 bool RequestCollapser::expects_shareable_response() const {
   if (stored_) return true;
-  const CacheabilityPredictor::ClientType requester = request_state_.predictor_client_type();
-  switch (context_.fills().cacheability_predictor().predict(
-      CacheabilityPredictor::prediction_key(request_state_.key.text, requester))) {
+  switch (predict()) {
     case CacheabilityPredictor::Prediction::kShared:
       return true;
     case CacheabilityPredictor::Prediction::kUnshared:
@@ -44,9 +60,7 @@ bool RequestCollapser::expects_shareable_response() const {
     case CacheabilityPredictor::Prediction::kUnknown:
       break;
   }
-  const std::string_view accept = request_state_.head().fields.value(http::FieldId::kAccept);
-  return requester == CacheabilityPredictor::ClientType::kAnonymous &&
-         !accept.starts_with("application/json") && !accept.starts_with("text/event-stream");
+  return !request_state_.may_be_user_specific() && !may_be_long_poll();
 }
 
 bool RequestCollapser::expects_private_response() const {

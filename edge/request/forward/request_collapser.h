@@ -28,6 +28,8 @@ class RequestCollapser {
   // Returns true if the response is probably shareable. Then this request may wait for the head of another
   // request's fetch, and others may wait for its own.
   bool expects_shareable_response() const;
+  // Returns true if the last response to a similar request was shareable.
+  bool was_similar_response_shared() const { return predict() == CacheabilityPredictor::Prediction::kShared; }
   // Returns true if the origin is known to send each visitor a personal response. Then no other edge has it
   // cached, and only the origin can revalidate the browser's copy.
   bool expects_private_response() const;
@@ -77,6 +79,8 @@ class RequestCollapser {
 
  private:
   std::string full_body_collapse_key() const;
+  CacheabilityPredictor::Prediction predict() const;
+  bool may_be_long_poll() const;
   std::shared_ptr<Fill> create_fill(std::string key);
   bool was_purged_meanwhile(const Fill& fill) const;
   static bool is_awaiting_response_head(const Fill& fill) {

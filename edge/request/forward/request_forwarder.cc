@@ -101,10 +101,12 @@ bool RequestForwarder::may_collapse() const {
   if (request_state_.has_no_store()) return false;
   if (!stored_) return true;
   // Do not join an earlier fetch if the client demands revalidation, or if the cached response needs it on
-  // every use (no-cache or a zero lifetime; RFC 9111 section 5.2.2.4).
+  // every use (no-cache or a zero lifetime; RFC 9111 section 5.2.2.4). The directives of a cached 404 do not
+  // apply to the file that may have appeared since.
   const ObjectMeta& meta = stored_.object->meta();
-  return stored_.reuse.reason != http::MissReason::kRequest && (meta.flags & http::kStoredNoCache) == 0 &&
-         meta.lifetime_s != 0;
+  if (stored_.reuse.reason == http::MissReason::kRequest) return false;
+  return ((meta.flags & http::kStoredNoCache) == 0 && meta.lifetime_s != 0) ||
+         is_missing_file_status(meta.status);
 }
 
 Step RequestForwarder::start_collapsed_fetch() {
@@ -225,11 +227,17 @@ Step RequestForwarder::await_response_head() {
 // slices, they repeat the cache lookup first.
 Step RequestForwarder::refetch_unshared() {
   const Fill& fill = fill_.fill();
-  if (has_private_head(fill)) collapser_.bypass_peer_edges();
-  const bool has_begun_slices = fill.current_status().result == Fill::Result::kPrivate &&
-                                !fill.published_object() && fill.head().sliced;
+  const bool has_head = fill.current_status().result == Fill::Result::kPrivate && !fill.published_object();
+  const bool has_begun_slices = has_head && fill.head().sliced;
+  const bool is_missing = has_head && is_missing_file_status(fill.head().status);
+  if (has_private_head(fill) && !is_missing) collapser_.bypass_peer_edges();
   leave_fill();
   if (lookup_.may_restart() && (stored_.is_partial || has_begun_slices)) return Step::kRestart;
+  // Among shareable files, a missing one may be a live segment that has appeared meanwhile. The requests
+  // collapse only once more, so that those for a file that stays missing do not form a queue.
+  if (is_missing && lookup_.may_restart() && collapser_.was_similar_response_shared() &&
+      !std::exchange(has_waited_for_missing_file_, true))
+    return Step::kRestart;
   is_hit_for_miss_ = true;
   return Step::kFetch;
 }
@@ -382,7 +390,7 @@ void RequestForwarder::on_closed() {
 
 void RequestForwarder::reset() {
   request_body_bytes_ = 0;
-  is_hit_for_miss_ = fetches_own_range_ = false;
+  is_hit_for_miss_ = fetches_own_range_ = has_waited_for_missing_file_ = false;
   hints_.reset();
 }
 

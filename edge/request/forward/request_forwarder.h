@@ -115,6 +115,8 @@ class RequestForwarder final : private FetchRequester {
 
   // True if the request fetches its range separately although the whole body is being fetched.
   bool fetches_own_range_ = false;
+  // True if the request has already waited for another request's fetch that found the file missing.
+  bool has_waited_for_missing_file_ = false;
   UpgradedConnection upgrade_;
 };
 

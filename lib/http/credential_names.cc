@@ -1,0 +1,36 @@
+#include "lib/http/credential_names.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "lib/http/chars.h"
+
+namespace meridian::http {
+namespace {
+
+// Headers that clients send without a login, although their names suggest a credential. The session IDs only
+// correlate the requests of one playback or command in logs.
+constexpr std::string_view kNonCredentialHeaders[] = {
+    "npm-auth-type",          // npm: the preferred login method
+    "npm-session",            // npm
+    "X-NuGet-Session-Id",     // NuGet
+    "X-Pub-Session-ID",       // Dart's pub
+    "X-Playback-Session-Id",  // Apple's players
+    "CMCD-Session",           // players with Common Media Client Data (CTA-5004)
+    "Authority",              // HTTP/2's :authority, in requests copied from a browser
+};
+
+}  // namespace
+
+bool is_credential_like_name(std::string_view name) {
+  constexpr std::string_view kWords[] = {"token", "auth", "api-key", "apikey", "session"};
+  const auto has_word = [name](std::string_view word) {
+    const auto same = [](char a, char b) { return to_lower(a) == b; };
+    return std::search(name.begin(), name.end(), word.begin(), word.end(), same) != name.end();
+  };
+  const auto is_name = [name](std::string_view known) { return equals_ignoring_case(name, known); };
+  return std::any_of(std::begin(kWords), std::end(kWords), has_word) &&
+         std::none_of(std::begin(kNonCredentialHeaders), std::end(kNonCredentialHeaders), is_name);
+}
+
+}  // namespace meridian::http
