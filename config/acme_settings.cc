@@ -1,6 +1,9 @@
 #include "config/acme_settings.h"
 
+#include <algorithm>
+
 #include "config/regional_host_names.h"
+#include "lib/acme/schedule.h"
 #include "lib/wire/managed_certificate.h"
 
 namespace meridian::config {
@@ -24,14 +27,20 @@ acme::AcmeSettings to_acme_settings(const AcmeConfig& config, const std::vector<
   if (settings.cas.empty()) settings.cas.emplace_back().directory = kLetsEncrypt;
   settings.retry_ms = config.retry_ms;
   settings.timeout_ms = config.timeout_ms;
+  settings.max_names = config.names;
+  settings.dns.hook = config.dns_hook;
+  settings.dns.timeout_ms = config.dns_timeout_ms;
   if (const auto& demand = config.on_demand)
     settings.on_demand =
         acme::OnDemandSettings{demand->ask, demand->budget, demand->hosts, demand->remember_ms};
   for (const HostPattern& host : config.pass_challenges)
     settings.forwarded_hosts.insert(certified_name(host));
   for (const HostPattern& host : config.except) settings.excepted.insert(certified_name(host));
-  const auto add = [&settings](const std::string& name) {
-    if (wire::is_publicly_certifiable(name) && !settings.excepted.contains(name)) settings.names.insert(name);
+  const bool has_private_ca = !std::all_of(settings.cas.begin(), settings.cas.end(), acme::is_public_ca);
+  const auto add = [&settings, has_private_ca](const std::string& name) {
+    if (!wire::is_certifiable(name) || settings.excepted.contains(name)) return;
+    const bool has_ca = has_private_ca || wire::is_publicly_certifiable(name);
+    (has_ca ? settings.names : settings.unserved_private_names).insert(name);
   };
   for (const SiteConfig& site : sites) {
     for (const HostPattern& host : site.hosts) {

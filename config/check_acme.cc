@@ -1,4 +1,7 @@
+#include <unistd.h>
+
 #include <algorithm>
+#include <filesystem>
 
 #include "config/check_parts.h"
 #include "config/secret_references.h"
@@ -44,18 +47,32 @@ void check_acme(const AcmeConfig& acme, FileLocation files, Diagnostics& problem
 
 }  // namespace
 
+void check_dns_hook(const std::string& program, const std::string& path, Diagnostics& problems) {
+  std::error_code error;
+  if (program.empty() ||
+      (std::filesystem::is_regular_file(program, error) && ::access(program.c_str(), X_OK) == 0))
+    return;
+  problems.add_invalid_value(path, quote_for_error_message(program),
+                             "the path of an executable file, without arguments");
+}
+
 void check_edge_acme_config(const EdgeConfig& config, Diagnostics& problems) {
   if (std::none_of(config.listen.begin(), config.listen.end(),
                    [](const ListenConfig& listen) { return listen.tls.has_value(); }))
     problems.add_error("acme",
                        "has no effect without a listener for HTTPS; add { address: \":443\", tls: {} }");
   check_acme(*config.acme, FileLocation::kThisMachine, problems);
+  check_dns_hook(config.acme->dns_hook, "acme.dns_hook", problems);
 }
 
 void check_fleet_acme_config(const AcmeConfig& acme, Diagnostics& problems) {
   if (acme.data_folder != kAcmeFolder)
     problems.add_error("acme.data",
                        "has no effect in a fleet, whose edges keep certificates in `control.data`");
+  if (!acme.dns_hook.empty())
+    problems.add_error("acme.dns_hook",
+                       "is not allowed in a fleet's configuration, which must not name programs to run; set "
+                       "`acme_dns_hook` in the file of each control node");
   check_acme(acme, FileLocation::kOtherMachine, problems);
 }
 

@@ -108,6 +108,8 @@ void check_bgp_announce_config(const EdgeConfig& config, Diagnostics& problems);
 // validates that of the fleet configuration.
 void check_edge_acme_config(const EdgeConfig& config, Diagnostics& problems);
 void check_fleet_acme_config(const AcmeConfig& acme, Diagnostics& problems);
+// Checks that `program`, if it is set, is an executable file on this machine.
+void check_dns_hook(const std::string& program, const std::string& path, Diagnostics& problems);
 // Checks `region`, `peers` and `regions`, and the shields of the sites.
 void check_regions(const EdgeConfig& config, Diagnostics& problems);
 

@@ -46,6 +46,7 @@ void check(const ControlConfig& config, Diagnostics& problems) {
       problems.add_invalid_value(config_path_with_index("nodes", i), quote_for_error_message(config.nodes[i]),
                                  describe_value_syntax(Url{}));
   }
+  check_dns_hook(config.acme_dns_hook, "acme_dns_hook", problems);
   if (config.etcd) check_etcd(*config.etcd, problems);
   if (config.observe) check_observe_config(*config.observe, false, problems);
 }

@@ -6,6 +6,7 @@
 #include "config/fleet_config.h"
 #include "config/recent_fleet_configs.h"
 #include "config/warnings.h"
+#include "config/zone_names.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "lib/base/logger.h"
 
@@ -25,6 +26,14 @@ void add_settings_for_problems(const config::FleetConfig& fleet, FleetSettings& 
     for (const config::OriginConfig& origin : site.origins) urls.push_back(origin.url);
   }
   to.origins = std::make_shared<const OriginsBySite>(std::move(origins));
+}
+
+std::vector<std::string> served_zone_names(const config::SteeringConfig& steering) {
+  std::vector<std::string> names = {config::zone_name(steering).to_string()};
+  for (const auto& zone : steering.zones) {
+    if (const auto name = dns::DomainName::parse(zone.name)) names.push_back(name->to_string());
+  }
+  return names;
 }
 
 Result<FleetSettings> parse_fleet_settings(const std::string& document) {
@@ -52,8 +61,9 @@ Result<FleetSettings> parse_fleet_settings(const std::string& document) {
     std::vector<std::string> regions;
     regions.reserve(fleet->regions.size());
     for (const config::FleetRegionConfig& region : fleet->regions) regions.push_back(region.name);
-    settings.acme = std::make_shared<const acme::AcmeSettings>(
-        config::to_acme_settings(*fleet->acme, fleet->sites, regions));
+    acme::AcmeSettings acme = config::to_acme_settings(*fleet->acme, fleet->sites, regions);
+    if (fleet->steering && settings.has_zone) acme.dns.zones = served_zone_names(*fleet->steering);
+    settings.acme = std::make_shared<const acme::AcmeSettings>(std::move(acme));
   }
   return settings;
 }

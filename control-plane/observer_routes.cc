@@ -36,9 +36,15 @@ void ObserverRoutes::handle(RouteId route, const ApiRequest& request) {
 void ObserverRoutes::record_heartbeat(const ApiRequest& request, const std::string& peer_ip) {
   Result<wire::NameServerReport> report = wire::parse_name_server_report(request.call->body());
   if (!report) return request.respond(problem_response(400, "invalid-request", report.error().context));
+  std::string server = peer_ip + " " + report->host;
+  if (!report->listen.empty()) server.append(" ").append(report->listen.front());
+  dns_challenges_.record_heartbeat(
+      server, parse_numeric_query_param(request.query, "challenges").value.value_or(0), loop_.now_ms());
   roster_->record_heartbeat(peer_ip, *std::move(report), loop_.now_ms(), loop_.wall_ms());
   ApiResponse answer;
-  answer.status = 204;
+  if (log_ != nullptr)
+    answer.body = DnsChallengeDistributor::serialize_challenges(log_->state()->certificates());
+  answer.status = answer.body.empty() ? 204 : 200;
   request.respond(answer);
 }
 

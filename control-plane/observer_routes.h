@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "control-plane/api/api_request.h"
+#include "control-plane/leader/dns_challenge_distributor.h"
 #include "control-plane/observer/observer_registry.h"
 #include "control-plane/problems/name_server_roster.h"
 #include "lib/base/aead.h"
@@ -28,6 +29,9 @@ class ObserverRoutes final : public RouteHandler {
   void set_roster(NameServerRoster& roster) { roster_ = &roster; }
   // Sets a callback for every registration of a name server.
   void set_registration_callback(std::function<void()> callback) { on_registration_ = std::move(callback); }
+  // Makes the responses to heartbeats carry the DNS-01 challenges in `log`, which must outlive the listener.
+  void serve_dns_challenges_from(const ClusterLog& log) { log_ = &log; }
+  const DnsChallengeDistributor& dns_challenges() const { return dns_challenges_; }
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
@@ -36,6 +40,8 @@ class ObserverRoutes final : public RouteHandler {
   EventLoop& loop_;
   ObserverRegistry registry_;
   NameServerRoster* roster_ = nullptr;
+  const ClusterLog* log_ = nullptr;
+  DnsChallengeDistributor dns_challenges_;
   std::function<void()> on_registration_;
 };
 

@@ -56,7 +56,7 @@ def killed_leaders(setting: Setting) -> Figures:
         fleet = AcmeFleet(stage.folder, pebble, start, kill, until, free_ports(3), [f"127.0.44.{number}" for number in (1, 2, 3)], store)
         fleet.join()
         steps = list(itertools.islice(itertools.cycle(STEPS), kills))
-        fleet.kill_leaders(front, steps, lambda: fleet.apply(hosts, {"authorities": [front.config], "retry": "1s"}))
+        fleet.kill_leaders(front, steps, lambda: fleet.apply(hosts, {"authorities": [front.config], "retry": "1s", "names": 1}))
         until(lambda: sum(each["state"] == "valid" for each in fleet.certificates().values()) == len(hosts))
         shown = [fleet.serials(host) for host in hosts]
     return {"killed leaders: kills": kills, "killed leaders: hosts": len(hosts), "killed leaders: ACME accounts": len(front.registrations),

@@ -18,7 +18,7 @@ ApiResponse accepted_hosts_response(const std::vector<std::string>& hosts, const
   for (const std::string& host : hosts) {
     if (kept.records_by_name().contains(host)) writer.string(host);
   }
-  writer.end_array().end_object();
+  writer.end_array().key("private_names").boolean(true).end_object();
   answer.body += "\n";
   return answer;
 }
@@ -60,6 +60,7 @@ void CertificateRoutes::handle(RouteId route, const ApiRequest& request) {
   if (secrets_ == nullptr)
     return request.respond(
         problem_response(503, "unavailable", "This node has no cluster key; set cluster_key."));
+  if (route == RouteId::kRenewHostCertificate) return request_renewal(request);
   if (route == RouteId::kWantCertificates) return handle_certificate_request(request);
   start_certificate_stream(request);
 }
@@ -97,6 +98,29 @@ void CertificateRoutes::list_certificates(const ApiRequest& request) {
   answer.body += "\n";
   if (each != nullptr) add_next_page_link("/v1/certificates", request.query, last, answer);
   request.respond(answer);
+}
+
+// Passes the request to the leader as a marked copy of the host's record, which older nodes can also apply.
+void CertificateRoutes::request_renewal(const ApiRequest& request) {
+  const std::string host = acme::host_from_path_segment(request.id);
+  const auto* const kept = log_.state()->certificates().records_by_name().find(host);
+  if (kept == nullptr || settings_ == nullptr || !acme::needs_certificate(kept->second->record, *settings_))
+    return request.respond(problem_response(
+        404, "no-such-certificate",
+        "This host gets no certificate by ACME. `meridian certificates` lists those that do."));
+  ApiResponse accepted;
+  accepted.status = 202;
+  wire::JsonWriter(accepted.body).begin_object().key("host").string(host).end_object();
+  accepted.body += "\n";
+  acme::Record record = acme::apply_renewal_request(kept->second->record, loop_.wall_ms());
+  record.retry_ms = acme::kRenewalRequestMark;
+  log_.append(make_log_command_for_caller(request, std::string(CertificateState::kRecordKind),
+                                          wire::to_json_object(record)),
+              [this, request, accepted](const Result<AppendReceipt>& receipt) {
+                if (receipt) return request.respond(accepted);
+                respond_to_failed_command(log_, request, receipt.error(),
+                                          [](const ClusterState&) { return std::optional<ApiResponse>(); });
+              });
 }
 
 void CertificateRoutes::handle_certificate_request(const ApiRequest& request) {
@@ -147,7 +171,8 @@ void CertificateRoutes::start_certificate_stream(const ApiRequest& request) {
   if (!log_.is_up_to_date())
     return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
   ApiCall* const call = request.call.get();
-  subscribers_[call] = {request.call, *request.edge, era.value.value_or(0), after.value.value_or(0)};
+  subscribers_[call] = {request.call, *request.edge, era.value.value_or(0), after.value.value_or(0),
+                        parse_numeric_query_param(request.query, "private_names").value.has_value()};
   call->set_stream_callbacks([this] { pump_soon_.schedule(); }, [this, call] { subscribers_.erase(call); });
   call->begin_ndjson_stream();
   pump_soon_.schedule();
@@ -190,6 +215,7 @@ bool CertificateRoutes::send_pending_events(Subscriber& subscriber) {
         state.certificates().first_record_after_revision(subscriber.revision);
     if (next == nullptr) break;
     subscriber.revision = next->revision;
+    if (!subscriber.reads_private_names && !wire::is_publicly_certifiable(next->record.name)) continue;
     wire::ManagedCertificate sealed = next->record;
     sealed.order.key.clear();
     const Result<wire::ManagedCertificate> record = secrets_->decrypt_private_keys(std::move(sealed));

@@ -13,9 +13,9 @@
 
 namespace meridian::control {
 
-// API routes for the certificates of the fleet's hosts. Operators list the certificates. Edges request them
-// and subscribe to a stream of updates. Private keys leave a node only on that stream, which requires an edge
-// certificate. Runs on the log's event loop.
+// API routes for the certificates of the fleet's hosts. Operators list and renew the certificates. Edges
+// request them and subscribe to a stream of updates. Private keys leave a node only on that stream, which
+// requires an edge certificate. Runs on the log's event loop.
 //
 // The stream has two kinds of JSON line. This one is sent first, on every change, and as a heartbeat:
 //
@@ -47,12 +47,14 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
     EdgePrincipal edge;
     std::uint64_t era = 0;
     std::uint64_t revision = 0;
+    bool reads_private_names = false;  // false for an older edge, which would end the stream at such a record
     std::string last_fleet_event = {};  // the last "fleet" event line sent
   };
   void on_entries_applied(const std::shared_ptr<const ClusterState>&,
                           std::span<const LogEntry> entries) override;
   void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override;
   void list_certificates(const ApiRequest& request);
+  void request_renewal(const ApiRequest& request);
   void handle_certificate_request(const ApiRequest& request);
   void start_certificate_stream(const ApiRequest& request);
   // Sends pending events to a subscriber. Returns false if its stream must end.

@@ -33,6 +33,10 @@ wire::JsonLimits answer_limits() {
 Failure refused(int status, std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body, answer_limits());
   const wire::Json* const detail = json ? json->find("detail") : nullptr;
+  // The admin listener of an edge sends only a title.
+  if (const wire::Json* const title =
+          json && detail == nullptr && status < 500 ? json->find("title") : nullptr)
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, title->text());
   std::string sentence = detail != nullptr ? detail->text() : "the server answered " + std::to_string(status);
   if (status == 401) sentence += " Log in again with `meridian login`.";
   // A request that failed with a server error may still have taken effect.

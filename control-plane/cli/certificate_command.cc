@@ -4,6 +4,7 @@
 #include "control-plane/cli/fleet_map.h"
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/table.h"
+#include "lib/base/bounded_file.h"
 #include "lib/http/url_parts.h"
 #include "lib/wire/join.h"
 
@@ -18,11 +19,18 @@ Result<Certificates> certificates_of_fleet(const CliOptions& options) {
   return (*session)->fetch_all_pages("/v1/certificates", "certificates");
 }
 
-Result<Certificates> certificates_of_edge(const CliOptions& options) {
+Result<std::unique_ptr<ApiSession>> open_edge_admin_session(const CliOptions& options) {
+  const Result<std::string> token =
+      options.token_file.empty() ? Result<std::string>(std::string()) : read_first_line(options.token_file);
+  if (!token) return Failure(token.error());
   // With a CA file, verify the certificate against wire::kAnyEdge, a fixed name in every edge's cluster
   // certificate. The admin listener uses that certificate, which lacks the machine's host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
-  const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
+  return ApiSession::open({{options.edge}, *token, options.ca_file}, name);
+}
+
+Result<Certificates> certificates_of_edge(const CliOptions& options) {
+  const auto session = open_edge_admin_session(options);
   if (!session) return Failure(session.error());
   wire::JsonLimits limits;
   limits.bytes = std::size_t{64} * 1024 * 1024;
@@ -76,6 +84,22 @@ Result<void> show_certificates(const CliOptions& options) {
   }
   print(all->empty() ? "no host gets its certificate by ACME; see `acme` in the configuration\n"
                      : format_table(rows));
+  return {};
+}
+
+Result<void> renew_certificate(const CliOptions& options) {
+  if (!options.edge.empty() && options.token_file.empty())
+    return make_user_error(
+        "an edge takes commands only with its admin token; set `admin.token_file` in its "
+        "configuration, and name that file with --token-file");
+  const auto session = options.edge.empty() ? open_api_session(options) : open_edge_admin_session(options);
+  if (!session) return Failure(session.error());
+  const Result<wire::Json> answer =
+      (*session)->request_json("POST", "/v1/certificates/" + url_encode(options.name) + "/renew");
+  if (!answer) return Failure(answer.error());
+  print(options.json
+            ? answer->to_text() + "\n"
+            : "requested a certificate for " + options.name + "; `meridian certificates` shows the result\n");
   return {};
 }
 

@@ -129,6 +129,7 @@ Result<void> run_cli_command(const CliOptions& options) {
   if (options.command == CliOptions::Command::kDnsExport) return export_dns(options);
   if (options.command == CliOptions::Command::kSign) return run_sign(options);
   if (options.command == CliOptions::Command::kCertificates) return show_certificates(options);
+  if (options.command == CliOptions::Command::kCertificateRenew) return renew_certificate(options);
   const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
   switch (options.command) {

@@ -82,6 +82,7 @@ struct CliOptions {
     kStatus,
     kSign,
     kCertificates,
+    kCertificateRenew,
     kDnsExport,
   };
   Command command = Command::kNone;

@@ -202,7 +202,17 @@ void add_edge_commands(CLI::App& app, CliOptions& options) {
   certificates->add_option(
       "--ca", options.ca_file,
       "for an edge with https: PEM file with the cluster's authority, `ca.pem` of a control node");
-  certificates->callback([&] { options.command = Command::kCertificates; });
+  CLI::App* const renew =
+      certificates->add_subcommand("renew", "order the certificate of a host now, even during a backoff");
+  renew->add_option("host", options.name, "the host, as `meridian certificates` lists it")->required();
+  CLI::Option* const renewing_edge =
+      renew->add_option("edge", options.edge,
+                        "admin address of an edge without a control plane, such as http://127.0.0.1:9180");
+  renew->add_option("--token-file", options.token_file, "for an edge: the file of its `admin.token_file`")
+      ->needs(renewing_edge);
+  certificates->callback([&options, renew] {
+    options.command = renew->parsed() ? Command::kCertificateRenew : Command::kCertificates;
+  });
 }
 
 void add_region_commands(CLI::App& app, CliOptions& options) {

@@ -7,6 +7,7 @@
 
 #include "lib/base/bounded_file.h"
 #include "lib/base/version.h"
+#include "lib/wire/json.h"
 
 namespace meridian::name_server {
 namespace {
@@ -20,8 +21,9 @@ std::string host_name_for_heartbeat() {
 
 Result<std::unique_ptr<ControlHeartbeat>> ControlHeartbeat::create(
     EventLoop& loop, const config::DnsControlConfig& config,
-    std::function<wire::NameServerReport()> make_report) {
+    std::function<wire::NameServerReport()> make_report, ChallengeCallback on_challenges) {
   std::unique_ptr<ControlHeartbeat> self(new ControlHeartbeat(loop, config, std::move(make_report)));
+  self->on_challenges_ = std::move(on_challenges);
   TlsClientOptions options;
   options.ca_file = config.ca_file;
   auto tls = TlsClientContext::create(options);
@@ -60,14 +62,39 @@ void ControlHeartbeat::send_heartbeats() {
     http::ClientRequest request;
     request.method = "POST";
     request.target = "/v1/name-servers/report";
+    if (node.challenge_revision != 0)
+      request.target += "?challenges=" + std::to_string(node.challenge_revision);
     request.fields = fields_;
     request.body = serialize(report);
     request.timeout_ms = config_.timeout_ms;
-    node.request =
-        node.client->send(std::move(request), [this, &node](const Result<http::ClientResponse>& response) {
-          node.next_ms = response && response->status == 404 ? loop_.now_ms() + kRefusedPauseMs : 0;
-        });
+    node.request = node.client->send(
+        std::move(request),
+        [this, &node](const Result<http::ClientResponse>& response) { on_response(node, response); });
   }
+}
+
+void ControlHeartbeat::on_response(ControlNode& node, const Result<http::ClientResponse>& response) {
+  node.next_ms = response && response->status == 404 ? loop_.now_ms() + kRefusedPauseMs : 0;
+  if (response && response->status / 100 == 2) {
+    node.answered_ms = loop_.now_ms();
+    node.challenges.clear();
+    const Result<wire::Json> json = wire::Json::parse(response->body);
+    const wire::Json* const revision = json ? json->find("revision") : nullptr;
+    node.challenge_revision = revision == nullptr ? 0 : revision->number().value_or(0);
+    if (const wire::Json* const values = json ? json->find("values") : nullptr) {
+      for (const wire::Json& value : values->items()) {
+        if (node.challenges.size() < kMaxChallengesPerNode) node.challenges.push_back(value.text());
+      }
+    }
+  } else if (loop_.now_ms() - node.answered_ms > kChallengeLifeMs) {
+    node.challenges.clear();
+    node.challenge_revision = 0;
+  }
+  std::set<std::string> all;
+  for (const ControlNode& each : nodes_) all.insert(each.challenges.begin(), each.challenges.end());
+  if (all == challenges_) return;
+  challenges_ = std::move(all);
+  on_challenges_(challenges_);
 }
 
 }  // namespace meridian::name_server

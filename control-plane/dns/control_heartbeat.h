@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,14 +15,16 @@
 namespace meridian::name_server {
 
 // Tells every control node that this name server runs. The event stream cannot do that, because it is open to
-// only one node. Failures are not logged: the event stream reports an unreachable control plane. Runs on the
-// main loop.
+// only one node. Failures are not logged: the event stream reports an unreachable control plane. The
+// responses carry the TXT values of pending DNS-01 challenges. Runs on the main loop.
 class ControlHeartbeat {
  public:
-  // `make_report` is called for each heartbeat, and need not set `host`.
+  using ChallengeCallback = std::function<void(const std::set<std::string>& values)>;
+  // `make_report` is called for each heartbeat, and need not set `host`. `on_challenges` is called when the
+  // challenges change, and must serve them before it returns.
   [[nodiscard]] static Result<std::unique_ptr<ControlHeartbeat>> create(
       EventLoop& loop, const config::DnsControlConfig& config,
-      std::function<wire::NameServerReport()> make_report);
+      std::function<wire::NameServerReport()> make_report, ChallengeCallback on_challenges);
   ControlHeartbeat(const ControlHeartbeat&) = delete;
   ControlHeartbeat& operator=(const ControlHeartbeat&) = delete;
 
@@ -29,19 +32,28 @@ class ControlHeartbeat {
   static constexpr std::int64_t kIntervalMs = 1000;
   // Pause after a refusal, as from a node whose release lacks the route.
   static constexpr std::int64_t kRefusedPauseMs = 30'000;
+  // Time for which the challenges of an unreachable node are still served.
+  static constexpr std::int64_t kChallengeLifeMs = 300'000;
+  static constexpr std::size_t kMaxChallengesPerNode = 64;
   struct ControlNode {
     std::unique_ptr<http::HttpClient> client = nullptr;
     std::unique_ptr<AsyncOperation> request = nullptr;
     std::int64_t next_ms = 0;  // earliest time of the next heartbeat; INT64_MAX while one is in flight
+    std::vector<std::string> challenges = {};
+    std::uint64_t challenge_revision = 0;
+    std::int64_t answered_ms = 0;
   };
   ControlHeartbeat(EventLoop& loop, const config::DnsControlConfig& config,
                    std::function<wire::NameServerReport()> make_report);
   void send_heartbeats();
+  void on_response(ControlNode& node, const Result<http::ClientResponse>& response);
 
   EventLoop& loop_;
   const config::DnsControlConfig config_;
   const std::function<wire::NameServerReport()> make_report_;
   const std::unique_ptr<Resolver> resolver_;
+  ChallengeCallback on_challenges_;
+  std::set<std::string> challenges_;  // the union over all nodes, because some may lag
   std::string fields_;
   std::vector<ControlNode> nodes_;
   Timer timer_;

@@ -29,6 +29,22 @@ std::string serial_folder(const config::DnsConfig& config) {
   return config.observe ? config.observe->data_folder : "";
 }
 
+// Returns nullptr if there is no value. The owner name is encoded as a pointer to the question, so the
+// records fit any query.
+std::shared_ptr<const dns::EncodedRecordSections> encode_challenge_records(
+    const std::set<std::string>& values) {
+  constexpr std::uint32_t kChallengeTtl_s = 1;
+  if (values.empty()) return nullptr;
+  const dns::DomainName owner = dns::DomainName::parse("_acme-challenge").value();
+  dns::AnswerBuilder builder(owner);
+  for (const std::string& value : values) {
+    constexpr std::size_t kValueBytes = 43;  // SHA-256 in base64url
+    if (value.size() != kValueBytes) continue;
+    builder.add_answer({owner, dns::Type::kTxt, kChallengeTtl_s, static_cast<char>(kValueBytes) + value});
+  }
+  return std::make_shared<const dns::EncodedRecordSections>(builder.finish());
+}
+
 dns::ServerCookies own_cookies() {
   dns::SipKey secret;
   fill_random(secret.data(), secret.size());
@@ -260,18 +276,23 @@ Result<void> DnsServerProgram::load_cookie_secret() {
 
 Result<void> DnsServerProgram::start_heartbeat() {
   if (!config_.control) return {};
-  auto heartbeat = ControlHeartbeat::create(*loop_, *config_.control, [this] {
+  const auto make_report = [this] {
     wire::NameServerReport report;
     for (const SocketAddress& address : listen_addresses_) report.listen.push_back(address.ip());
     report.old_geo_files = geo_status_->old_files(loop_->wall_ms());
     return report;
-  });
+  };
+  auto heartbeat = ControlHeartbeat::create(*loop_, *config_.control, make_report,
+                                            [this](const std::set<std::string>& values) {
+                                              challenges_ = encode_challenge_records(values);
+                                              publish_zone();
+                                            });
   if (!heartbeat) return Failure(heartbeat.error());
   heartbeat_ = *std::move(heartbeat);
   return {};
 }
 
-void DnsServerProgram::publish_zone() { published_.publish({zone_, cookies_}); }
+void DnsServerProgram::publish_zone() { published_.publish({zone_, cookies_, challenges_}); }
 
 std::string DnsServerProgram::not_ready_reason() {
   return zone_ == nullptr ? "there is no zone yet" : geo_status_->not_ready_reason(zones_->is_idle());

@@ -74,6 +74,7 @@ class DnsServerProgram {
   std::unique_ptr<EventLoop> loop_;
   std::shared_ptr<const dns::ServerCookies> cookies_;
   std::shared_ptr<const Zone> zone_;
+  std::shared_ptr<const dns::EncodedRecordSections> challenges_;
   std::uint64_t zones_accepted_ = 0;
   std::uint64_t zones_refused_ = 0;
   PublishedZone published_;

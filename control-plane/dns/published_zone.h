@@ -14,6 +14,8 @@ namespace meridian::name_server {
 struct ZoneSnapshot {
   std::shared_ptr<const Zone> zone;  // nullptr until the first zone is built
   std::shared_ptr<const dns::ServerCookies> cookies;
+  // The TXT records of pending DNS-01 challenges; nullptr if there is none.
+  std::shared_ptr<const dns::EncodedRecordSections> challenges = nullptr;
 };
 
 // Publishes the current zone and cookie secret to the query threads. Checking for a newer version costs a

@@ -24,6 +24,13 @@ const EncodedRecordSections* static_answer(const Zone::Entry& entry, std::uint16
   return nullptr;
 }
 
+// Returns true if the query is for an `_acme-challenge` name at which the zone has no TXT or CNAME record.
+bool asks_for_challenge(const DnsQuery& query, Zone::ClosestMatch match) {
+  return query.name().starts_with("\17_acme-challenge") &&
+         (match.name_bytes != query.name_bytes ||
+          static_answer(*match.entry, static_cast<std::uint16_t>(Type::kTxt)) == nullptr);
+}
+
 bool is_transfer(std::uint16_t type) {
   return type == static_cast<std::uint16_t>(Type::kAxfr) || type == static_cast<std::uint16_t>(Type::kIxfr);
 }
@@ -86,6 +93,12 @@ DnsReply DnsResponder::build_reply(const DnsQuery& query, const dns::IpBytes& cl
   if (const Zone::SubtreeAnswer* const referral = match.entry->referral) {
     count_query_result(DnsResult::kAnswered);
     return {.answer = &referral->answer, .pointer_shift = query.name_bytes - referral->name_bytes};
+  }
+  if (served_->challenges != nullptr && asks_for_challenge(query, match)) {
+    if (query.type != static_cast<std::uint16_t>(Type::kTxt))
+      return negative_reply(*match.entry, query, Rcode::kNoError);
+    count_query_result(DnsResult::kAnswered);
+    return {.is_authoritative = true, .answer = served_->challenges.get()};
   }
   return reply_from_zone(*zone, match, query, client);
 }

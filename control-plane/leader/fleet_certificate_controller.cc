@@ -29,6 +29,11 @@ FleetCertificateController::~FleetCertificateController() { deps_.log.remove_obs
 
 void FleetCertificateController::set_settings(std::shared_ptr<const acme::AcmeSettings> settings) {
   settings_ = std::move(settings);
+  if (settings_ != nullptr && !deps_.dns_hook.empty()) {
+    auto with_hook = std::make_shared<acme::AcmeSettings>(*settings_);
+    with_hook->dns.hook = deps_.dns_hook;
+    settings_ = std::move(with_hook);
+  }
   if (settings_ == nullptr || (acme_controller_ != nullptr && !acme_controller_->update_settings(settings_)))
     acme_controller_.reset();
   revision_ = 0;
@@ -87,7 +92,8 @@ Result<void> FleetCertificateController::create_acme_account() {
 }
 
 Result<void> FleetCertificateController::sync_records_from_log() {
-  const CertificateState& kept = deps_.log.state()->certificates();
+  const std::shared_ptr<const ClusterState> state = deps_.log.state();
+  const CertificateState& kept = state->certificates();
   if (acme_controller_ == nullptr) {
     const Result<std::string> pem = deps_.secrets.decrypt_account_key(kept);
     const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
@@ -97,13 +103,23 @@ Result<void> FleetCertificateController::sync_records_from_log() {
         settings_, *key);
     revision_ = 0;
   }
+  std::uint64_t before_first_request = UINT64_MAX;
   while (const CertificateState::VersionedRecord* const next = kept.first_record_after_revision(revision_)) {
     revision_ = next->revision;
-    if (acme_controller_->has_host(next->record.name)) continue;
+    if (acme_controller_->has_host(next->record.name)) {
+      if (next->record.retry_ms != acme::kRenewalRequestMark) continue;
+      acme_controller_->renew_now(next->record.name);
+      before_first_request = std::min(before_first_request, revision_ - 1);
+      continue;
+    }
     Result<acme::Record> record = deps_.secrets.decrypt_private_keys(next->record);
     if (!record) return Failure(record.error());
+    if (record->retry_ms == acme::kRenewalRequestMark) record->retry_ms = 0;
     acme_controller_->add_record(*std::move(record));
   }
+  // Read a renewal request again until the leader has replaced it. renew_now() ignores a host whose order is
+  // just ending, and the request's copy of the record may lack that order's certificate.
+  revision_ = std::min(revision_, before_first_request);
   return {};
 }
 
@@ -126,8 +142,11 @@ bool FleetCertificateController::has_propagated(const acme::Record& record) cons
   const ClusterState& state = *deps_.log.state();
   const auto* const kept =
       record.order.challenge.empty() ? nullptr : state.certificates().records_by_name().find(record.name);
-  return deps_.edges.are_all_edges_synced(state, kept == nullptr ? 0 : kept->second->revision,
-                                          deps_.loop.now_ms());
+  const std::uint64_t revision = kept == nullptr ? 0 : kept->second->revision;
+  if (!acme::has_dns_challenge(record))
+    return deps_.edges.are_all_edges_synced(state, revision, deps_.loop.now_ms());
+  if (!has_name_servers()) return !deps_.dns_hook.empty();
+  return deps_.name_servers.do_all_serve(revision, deps_.loop.now_ms());
 }
 
 void FleetCertificateController::append_entry(std::string_view kind, std::string payload, Done done) {

@@ -6,6 +6,7 @@
 #include "control-plane/cluster/certificate_secrets.h"
 #include "control-plane/cluster/certificate_sync_tracker.h"
 #include "control-plane/cluster/cluster_log.h"
+#include "control-plane/leader/dns_challenge_distributor.h"
 #include "control-plane/leader/leader_election.h"
 #include "lib/acme/renewal_controller.h"
 #include "lib/base/logger.h"
@@ -25,6 +26,8 @@ class FleetCertificateController final : private LogObserver, private acme::Cert
     LeaderElection& leadership;
     const CertificateSecrets& secrets;
     const CertificateSyncTracker& edges;
+    const DnsChallengeDistributor& name_servers;
+    std::string dns_hook;  // this node's `acme_dns_hook`
     Logger logger;
   };
   explicit FleetCertificateController(Dependencies deps);
@@ -49,6 +52,7 @@ class FleetCertificateController final : private LogObserver, private acme::Cert
   void save(const acme::Record& record, Done done) override;
   void remove(const std::string& name) override;
   bool has_propagated(const acme::Record& record) const override;
+  bool has_name_servers() const override { return deps_.name_servers.has_name_servers(deps_.loop.now_ms()); }
   void reconcile();
   [[nodiscard]] Result<void> create_acme_account();
   [[nodiscard]] Result<void> sync_records_from_log();

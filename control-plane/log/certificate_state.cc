@@ -12,8 +12,7 @@ Result<CertificateState::CertificateRequest> CertificateState::parse_certificate
   request.prefers_tls = fields.read_bool("prefers_tls");
   if (const wire::Json* const hosts = fields.read_array("hosts", kMaxRequestedHosts)) {
     for (const wire::Json& host : hosts->items()) {
-      if (!wire::is_publicly_certifiable(host.text()) ||
-          (request.is_on_demand && host.text().starts_with('*')))
+      if (!wire::is_certifiable(host.text()) || (request.is_on_demand && host.text().starts_with('*')))
         fields.report_invalid("hosts", "has a name that cannot have a certificate");
       request.hosts.push_back(host.text());
     }

@@ -30,6 +30,27 @@ std::string config_version_json(const config::EdgeConfig& config) {
   return text;
 }
 
+// Returns HOST of the path /v1/certificates/HOST/renew, or "" for any other path.
+std::string host_of_renewal_path(std::string_view path) {
+  constexpr std::string_view kPrefix = "/v1/certificates/", kSuffix = "/renew";
+  if (!path.starts_with(kPrefix)) return "";
+  path.remove_prefix(kPrefix.size());
+  if (!path.ends_with(kSuffix)) return "";
+  path.remove_suffix(kSuffix.size());
+  return acme::host_from_path_segment(path);
+}
+
+http::BufferedResponse renew_host_certificate(CertificateThread& certificates, const std::string& host) {
+  const CertificateThread::RenewalResult result = certificates.request_renewal(host);
+  if (result == CertificateThread::RenewalResult::kOrderedByFleet)
+    return problem(409, "the control plane orders this edge's certificates; send the command there");
+  if (result == CertificateThread::RenewalResult::kUnknownHost)
+    return problem(404, "this host gets no certificate by ACME; `meridian certificates` lists those that do");
+  std::string text;
+  wire::JsonWriter(text).begin_object().key("host").string(host).end_object();
+  return {202, "application/json", text + "\n"};
+}
+
 }  // namespace
 
 AdminApi::AdminApi(EventLoop& loop, Server& server, ListenSocket socket)
@@ -122,6 +143,10 @@ http::BufferedResponse AdminApi::handle_command(const http::RequestHead& head, s
     wire::JsonWriter json(text);
     json.begin_object().key("status").string(*reloaded).end_object();
     return body(text);
+  }
+  if (const std::string host = host_of_renewal_path(path); !host.empty()) {
+    if (!wants(http::Method::kPost)) return wrong_method("POST");
+    return renew_host_certificate(server_.certificate_thread(), host);
   }
   return problem(404, "no such command");
 }

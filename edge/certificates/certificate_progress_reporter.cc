@@ -29,6 +29,11 @@ bool CertificateProgressReporter::nodes_support_acme() const {
          std::all_of(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.supports_acme; });
 }
 
+bool CertificateProgressReporter::nodes_support_private_names() const {
+  return std::all_of(nodes_.begin(), nodes_.end(),
+                     [](const Node& node) { return node.supports_private_names; });
+}
+
 std::string CertificateProgressReporter::acme_unsupported_reason() const {
   if (nodes_support_acme()) return {};
   const auto found =
@@ -72,6 +77,8 @@ void CertificateProgressReporter::on_response(std::size_t index,
   const std::string name = "the control node " + deps_.servers.url(index);
   if (response && response->status == 200) {
     node.supports_acme = true;
+    const Result<wire::Json> json = wire::Json::parse(response->body);
+    node.supports_private_names = json && json->find("private_names") != nullptr;
     node.obstacle.clear();
   } else if (response && response->status == 404) {
     node.supports_acme = false;

@@ -43,12 +43,15 @@ class CertificateProgressReporter {
   // Returns true if the control plane can safely write certificate entries to its log. That is the case if
   // the log already has such entries, or if every control node has confirmed that it supports ACME.
   bool nodes_support_acme() const;
+  // Returns true if all nodes have confirmed that they can read the records of private names.
+  bool nodes_support_private_names() const;
 
  private:
   struct Node {
     std::unique_ptr<AsyncOperation> running;
     bool wants_more = false;
     bool supports_acme = false;
+    bool supports_private_names = false;
     std::string obstacle;  // why this control node has not confirmed that it supports ACME; empty if it has
   };
   void send_report(std::size_t index);

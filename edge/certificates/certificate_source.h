@@ -33,6 +33,8 @@ class CertificateSource {
   // Orders a certificate on demand for a host that the application has approved. Calls `refused`, possibly
   // synchronously, if no certificate will be issued.
   virtual void order_on_demand(const std::string& host, std::function<void()> refused) = 0;
+  // Orders the host's certificate now. Only an edge without a control plane does so.
+  virtual void renew_now(const std::string&) {}
   // Releases the certificate directory to another process.
   virtual void release_directory_lock() = 0;
 };

@@ -28,6 +28,9 @@ std::shared_ptr<const acme::AcmeSettings> make_acme_settings(const config::EdgeC
   acme::AcmeSettings settings = config::to_acme_settings(*config.acme, config.sites, regions);
   std::erase_if(settings.names,
                 [&store](const std::string& name) { return store.has_file_certificate_for(name); });
+  std::erase_if(settings.unserved_private_names,
+                [&store](const std::string& name) { return store.has_file_certificate_for(name); });
+  if (config.resolver.nameserver.is_valid()) settings.dns.nameserver = config.resolver.nameserver.to_string();
   return std::make_shared<const acme::AcmeSettings>(std::move(settings));
 }
 
@@ -100,6 +103,11 @@ void CertificateThread::apply_config(const config::EdgeConfig& config) {
   const std::shared_ptr<const acme::AcmeSettings> settings =
       has_acme_ ? make_acme_settings(config, certificates_.certificate_store()) : nullptr;
   certificates_.set_settings(settings);
+  applied_settings_ = settings;
+  if (settings != nullptr && !settings->unserved_private_names.empty())
+    logger_.warning("public CAs issue no certificates for private names such as " +
+                    *settings->unserved_private_names.begin() +
+                    "; add a private CA to `acme.authorities`, or add the names to `acme.except`");
   ThreadState* const running = running_.get();
   running->loop->post([running, settings, prefers_tls = !has_listener(config, false)] {
     running->source->apply_settings(settings, prefers_tls);
@@ -116,6 +124,16 @@ void CertificateThread::apply_config(const config::EdgeConfig& config) {
 void CertificateThread::release_directory_lock() {
   if (running_ != nullptr)
     running_->loop->post([&source = *running_->source] { source.release_directory_lock(); });
+}
+
+CertificateThread::RenewalResult CertificateThread::request_renewal(const std::string& host) {
+  if (running_ != nullptr && own_folder_.empty()) return RenewalResult::kOrderedByFleet;
+  const std::shared_ptr<const acme::Record> record = certificates_.find(host);
+  if (applied_settings_ == nullptr || record == nullptr ||
+      !acme::needs_certificate(*record, *applied_settings_))
+    return RenewalResult::kUnknownHost;
+  running_->loop->post([&source = *running_->source, host] { source.renew_now(host); });
+  return RenewalResult::kAccepted;
 }
 
 bool CertificateThread::has_directory_changed(const config::EdgeConfig& config) const {

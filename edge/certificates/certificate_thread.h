@@ -32,6 +32,10 @@ class CertificateThread {
   // Releases the certificate directory to the process that takes over.
   void release_directory_lock();
 
+  enum class RenewalResult : std::uint8_t { kAccepted, kUnknownHost, kOrderedByFleet };
+  // Orders the host's certificate now, regardless of its renewal time and backoff.
+  RenewalResult request_renewal(const std::string& host);
+
   ManagedCertificates& certificates() { return certificates_; }
   // Returns true if the configuration names a different directory than the directory in use.
   bool has_directory_changed(const config::EdgeConfig& config) const;
@@ -55,6 +59,7 @@ class CertificateThread {
   acme::OrderCounts counts_;
   std::string own_folder_;  // certificate directory of an edge without a control plane
   bool has_acme_ = false;
+  std::shared_ptr<const acme::AcmeSettings> applied_settings_;
   std::unique_ptr<ThreadState> running_;
   std::thread thread_;
 };

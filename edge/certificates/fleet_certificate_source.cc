@@ -62,7 +62,8 @@ void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::AcmeSett
 void FleetCertificateSource::open_certificate_stream() {
   http::ClientRequest request;
   request.target = std::string(CertificateProgressReporter::kRoute) +
-                   "?era=" + std::to_string(position_.era) + "&after=" + std::to_string(position_.revision);
+                   "?private_names=1&era=" + std::to_string(position_.era) +
+                   "&after=" + std::to_string(position_.revision);
   request.fields = servers_->request_headers();
   request.timeout_ms = link_.timeout_ms;
   request.idle_timeout_ms = link_.silence_ms;
@@ -215,8 +216,11 @@ void FleetCertificateSource::request_pending_certificates() {
   if (!can_request_certificates() || pending_hosts_request_ != nullptr || pending_hosts_.empty()) return;
   std::vector<std::string> hosts;
   for (auto each = pending_hosts_.begin(); each != pending_hosts_.end() && hosts.size() < kMaxHostsPerRequest;
-       ++each)
-    hosts.push_back(*each);
+       ++each) {
+    if (wire::is_publicly_certifiable(*each) || progress_reporter_->nodes_support_private_names())
+      hosts.push_back(*each);
+  }
+  if (hosts.empty()) return request_timer_.arm(link_.report_interval_ms);
   pending_hosts_request_ = request_certificates(hosts, false, [this](const acme::HostNameSet& taken) {
     std::size_t done = 0;
     for (const std::string& host : taken) done += pending_hosts_.erase(host);

@@ -90,6 +90,12 @@ void LocalCertificateSource::order_on_demand(const std::string& host, std::funct
   add_host(host, true);
 }
 
+void LocalCertificateSource::renew_now(const std::string& host) {
+  if (controller_ != nullptr) return controller_->renew_now(host);
+  deps_.logger.warning("cannot renew the certificate of " + host +
+                       ": another process holds the lock of `acme.data`, and places the orders");
+}
+
 void LocalCertificateSource::release_directory_lock() {
   controller_.reset();
   watch_.cancel();

@@ -21,6 +21,7 @@ class LocalCertificateSource final : public CertificateSource, private acme::Cer
 
   void apply_settings(std::shared_ptr<const acme::AcmeSettings> settings, bool prefers_tls) override;
   void order_on_demand(const std::string& host, std::function<void()> refused) override;
+  void renew_now(const std::string& host) override;
   void release_directory_lock() override;
 
  private:

@@ -111,6 +111,7 @@ class Server {
   const DnsFailureTracker& dns_failures() const { return sites_.dns_failures(); }
   const ProblemList& problems() const { return problems_; }
   ManagedCertificates& managed_certificates() { return certificates_.certificates(); }
+  CertificateThread& certificate_thread() { return certificates_; }
 
  private:
   Server(EventLoop& main_loop, Load load, Logger logger);

@@ -27,9 +27,9 @@ AcmeAccount::AcmeAccount(EventLoop& loop, Resolver& resolver, const AcmeSettings
       http_client_(loop, resolver, ca_settings_.ca_file, settings.timeout_ms),
       soon_(loop, [this] { send_next_request(); }) {}
 
-AcmeAccount::RequestHandle AcmeAccount::place_order(std::string name, std::string replaces,
+AcmeAccount::RequestHandle AcmeAccount::place_order(std::vector<std::string> names, std::string replaces,
                                                     std::int64_t due_ms, Done done) {
-  return enqueue({QueuedRequest::Kind::kOrder, std::move(name), std::move(replaces), due_ms},
+  return enqueue({QueuedRequest::Kind::kOrder, "", std::move(replaces), due_ms, std::move(names)},
                  std::move(done));
 }
 
@@ -177,8 +177,10 @@ void AcmeAccount::complete_request(const HttpResponseOrError& answer) {
 std::string AcmeAccount::order_payload(const QueuedRequest& call) const {
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("identifiers").begin_array().begin_object();
-  writer.key("type").string("dns").key("value").string(call.subject).end_object().end_array();
+  writer.begin_object().key("identifiers").begin_array();
+  for (const std::string& name : call.names)
+    writer.begin_object().key("type").string("dns").key("value").string(name).end_object();
+  writer.end_array();
   if (!call.payload.empty() && directory_.find("renewalInfo") != nullptr)
     writer.key("replaces").string(call.payload);
   if (!ca_settings_.profile.empty()) writer.key("profile").string(ca_settings_.profile);

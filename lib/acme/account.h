@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "lib/acme/settings.h"
 #include "lib/acme/url_client.h"
@@ -25,13 +26,13 @@ class AcmeAccount {
   // Handle of a pending request. Destroying the handle cancels the request.
   using RequestHandle = std::shared_ptr<Done>;
 
-  // Places a certificate order for the host `name`. `replaces` is the certificate_renewal_id() of the current
-  // certificate, or empty. `due_ms` is the renewal time.
+  // Places a certificate order for the hosts `names`. `replaces` is the certificate_renewal_id() of the
+  // current certificate, or empty. `due_ms` is the renewal time.
   //
   // Fails without ordering if the local clock is at least a day ahead of the CA's clock and, by the CA's
   // clock, the renewal is not yet due.
-  [[nodiscard]] RequestHandle place_order(std::string name, std::string replaces, std::int64_t due_ms,
-                                          Done done);
+  [[nodiscard]] RequestHandle place_order(std::vector<std::string> names, std::string replaces,
+                                          std::int64_t due_ms, Done done);
   // Sends a signed POST. An empty payload makes it a POST-as-GET.
   [[nodiscard]] RequestHandle post(std::string url, std::string payload, Done done);
   // Fetches the suggested renewal window (RFC 9773). Status 404 means that the CA has no suggestion.
@@ -45,9 +46,10 @@ class AcmeAccount {
  private:
   struct QueuedRequest {
     enum class Kind : std::uint8_t { kOrder, kPost, kRenewalInfo } kind = Kind::kPost;
-    std::string subject;  // host name, URL or renewal id, depending on `kind`
+    std::string subject;  // URL or renewal id, depending on `kind`
     std::string payload;  // request body; for an order, the id of the certificate it replaces
     std::int64_t due_ms = 0;
+    std::vector<std::string> names = {};  // the hosts of an order
     std::weak_ptr<Done> done = {};
     unsigned repeats = 0;
     bool was_cut = false;

@@ -44,6 +44,22 @@ int number_at(std::string_view text, std::size_t at, std::size_t digits) {
   return number;
 }
 
+// Returns true if the text contains the host, other than as part of a longer name.
+bool mentions_host(std::string_view text, std::string_view host) {
+  const auto is_label_byte = [text](std::size_t at) {
+    return at < text.size() &&
+           std::string_view("abcdefghijklmnopqrstuvwxyz0123456789-").find(text[at]) != std::string_view::npos;
+  };
+  for (std::size_t at = text.find(host); at != std::string_view::npos; at = text.find(host, at + 1)) {
+    const std::size_t end = at + host.size();
+    const bool has_prefix = at > 0 && (is_label_byte(at - 1) || text[at - 1] == '.' || text[at - 1] == '/');
+    const bool has_suffix =
+        is_label_byte(end) || (text.substr(end).starts_with('.') && is_label_byte(end + 1));
+    if (!has_prefix && !has_suffix) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::string to_base64url(std::string_view bytes) {
@@ -70,6 +86,10 @@ bool is_challenge_token(std::string_view text) {
 }
 
 std::string jwk_thumbprint(const AccountKey& key) { return to_base64url(sha256(public_jwk(key))); }
+
+std::string dns_challenge_value(std::string_view key_authorization) {
+  return to_base64url(sha256(key_authorization));
+}
 
 std::string make_signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
                                 std::string_view url, std::string_view payload) {
@@ -112,6 +132,25 @@ std::string format_problem_document(const wire::Json& problem) {
   if (parts != nullptr && !parts->items().empty())
     text += ": " + get_json_string_member(parts->items().front(), "detail");
   return sanitize_text(text);
+}
+
+std::map<std::string, std::string> attribute_problem_to_hosts(const wire::Json& problem,
+                                                              const std::vector<std::string>& hosts) {
+  std::map<std::string, std::string> errors;
+  if (const wire::Json* const parts = problem.find("subproblems")) {
+    for (const wire::Json& part : parts->items()) {
+      const wire::Json* const identifier = part.find("identifier");
+      const std::string host = identifier == nullptr ? "" : get_json_string_member(*identifier, "value");
+      if (std::find(hosts.begin(), hosts.end(), host) != hosts.end())
+        errors[host] = format_problem_document(part.find("type") != nullptr ? part : problem);
+    }
+  }
+  if (!errors.empty()) return errors;
+  const std::string detail = get_json_string_member(problem, "detail");
+  for (const std::string& host : hosts) {
+    if (mentions_host(detail, host)) errors[host] = format_problem_document(problem);
+  }
+  return errors;
 }
 
 std::string sanitize_text(std::string_view text) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "lib/net/acme_keys.h"
 #include "lib/wire/json.h"
@@ -21,6 +23,8 @@ bool is_challenge_token(std::string_view text);
 
 // Returns the JWK thumbprint of the key (RFC 7638).
 std::string jwk_thumbprint(const AccountKey& key);
+// Returns the content of the TXT record for DNS-01 (RFC 8555 section 8.4).
+std::string dns_challenge_value(std::string_view key_authorization);
 // Returns the JWS body of a POST (RFC 8555 section 6.2). `account` is the account URL; if it is empty, the
 // request carries the public key.
 std::string make_signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
@@ -36,6 +40,10 @@ std::string get_json_string_member(const wire::Json& object, std::string_view na
 // Formats a problem document (RFC 8555 section 6.7) as one line, such as "rateLimited: too many
 // certificates".
 std::string format_problem_document(const wire::Json& problem);
+// Returns an error text for each of the `hosts` that the problem document names, in a subproblem or else in
+// its detail.
+std::map<std::string, std::string> attribute_problem_to_hosts(const wire::Json& problem,
+                                                              const std::vector<std::string>& hosts);
 // Sanitizes untrusted text for storage and display: truncates it and keeps only printable ASCII.
 std::string sanitize_text(std::string_view text);
 

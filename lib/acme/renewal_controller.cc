@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/net/certificates.h"
+
 namespace meridian::acme {
 namespace {
 
@@ -11,6 +13,10 @@ constexpr std::int64_t kHostSweepMs = 60'000;
 // Polling intervals for renewal information (RFC 9773 section 4.3).
 constexpr std::int64_t kDefaultRenewalPollMs = 6 * kHourMs;
 constexpr std::int64_t kMaxRenewalPollMs = 24 * kHourMs;
+// Limits on the attempts that wait for one slow order: by default, five days at the only CA, and three hours
+// if another CA can be tried.
+constexpr std::uint64_t kMaxSlowAttemptsAtOnlyCa = 1000;
+constexpr std::uint64_t kMaxSlowAttempts = 25;
 
 }  // namespace
 
@@ -19,6 +25,8 @@ RenewalController::RenewalController(Environment parts, std::shared_ptr<const Ac
     : parts_(std::move(parts)),
       settings_(std::move(settings)),
       permission_client_(parts_.loop, parts_.resolver, "", settings_->timeout_ms),
+      dns_({parts_.loop, parts_.resolver, [this] { return parts_.record_store.has_name_servers(); },
+            parts_.logger}),
       timer_(parts_.loop, [this] { start_due_orders_and_polls(); }) {
   for (const CaSettings& ca : settings_->cas) {
     accounts_[ca.directory] =
@@ -50,6 +58,24 @@ void RenewalController::retry_missing_certificates(std::uint64_t limit) {
     if (jobs_.contains(name)) continue;
     skip_backoff(host);
     enqueue_host(name);
+  }
+  timer_.arm(0);
+}
+
+void RenewalController::renew_now(std::string_view name) {
+  const auto requested = hosts_.find(name);
+  if (requested == hosts_.end() || jobs_.contains(name)) return;
+  const bool may_share = can_share_order(requested->second.record);
+  for (auto& [other, host] : hosts_) {
+    Record& record = host.record;
+    const bool failed_too = may_share && record.failures > 0 && record.paused_cas.empty() &&
+                            can_share_order(record) && registered_domain(other) == registered_domain(name) &&
+                            !jobs_.contains(other);
+    if (other != name && !failed_too) continue;
+    record = apply_renewal_request(std::move(record), parts_.loop.wall_ms());
+    host.max_names = SIZE_MAX;
+    parts_.record_store.save(record, [](const Result<void>&) {});
+    enqueue_host(other);
   }
   timer_.arm(0);
 }
@@ -117,13 +143,13 @@ void RenewalController::start_due_orders_and_polls() {
   if (steady_ms >= sweep_ms_) rescan_hosts();
   while (!waiting_.empty() && waiting_.begin()->first <= parts_.loop.wall_ms())
     enqueue_host(waiting_.begin()->second);
-  while (!due_.empty() && jobs_.size() < kMaxOrders) {
+  while (!due_.empty() && job_count_ < kMaxOrders) {
     const std::string_view name = due_.begin()->second;
-    const Record& record = hosts_.find(name)->second.record;
-    const OrderAttempt attempt = plan_next_order_attempt(record, *settings_, parts_.loop.wall_ms());
+    const Host& host = hosts_.find(name)->second;
+    const OrderAttempt attempt = plan_next_order_attempt(host.record, *settings_, parts_.loop.wall_ms());
     // Check that the order is still due, because the wall clock may have been set back since the host was
     // queued.
-    if (attempt.at_ms <= parts_.loop.wall_ms()) start_renewal_job(record, attempt);
+    if (attempt.at_ms <= parts_.loop.wall_ms()) start_renewal_job(host, attempt);
     enqueue_host(name);
   }
   if (running_poll_ == nullptr && !renewal_polls_.empty() && renewal_polls_.begin()->first <= steady_ms)
@@ -135,93 +161,225 @@ void RenewalController::start_due_orders_and_polls() {
   timer_.arm(std::max<std::int64_t>(sleep_ms, 0));
 }
 
-void RenewalController::end_renewal_job(const std::string& name) {
+// Customers' domains never share a certificate. Nor does a wildcard: its validation is slow, and Let's
+// Encrypt rejects an order with both a wildcard and a name that it covers.
+bool RenewalController::can_share_order(const Record& record) const {
+  return settings_->names.contains(record.name) && !record.name.starts_with('*');
+}
+
+// Returns the other hosts that serve the record's certificate and have no running job.
+std::vector<std::string> RenewalController::hosts_with_same_certificate(const Record& record) const {
+  Result<CertificateInfo> info = read_certificate(record.chain);
+  if (!info) return {};
+  std::erase_if(info->names, [&](const std::string& name) {
+    const auto host = hosts_.find(name);
+    return name == record.name || host == hosts_.end() || host->second.record.chain != record.chain ||
+           jobs_.contains(name);
+  });
+  return std::move(info->names);
+}
+
+std::vector<std::string> RenewalController::select_hosts_for_order(const Host& first,
+                                                                   const OrderAttempt& attempt) const {
+  const Record& record = first.record;
+  std::vector<std::string> names = {record.name};
+  if (record.order.ca_url == attempt.ca->directory) {
+    for (const auto& [name, host] : hosts_) {
+      if (host.record.order.url == record.order.url && host.record.order.key == record.order.key &&
+          name != record.name && !jobs_.contains(name))
+        names.push_back(name);
+    }
+    return names;
+  }
+  if (!can_share_order(record)) return names;
+  const std::int64_t now_ms = parts_.loop.wall_ms();
+  const std::size_t limit = std::min(settings_->max_names, first.max_names);
+  const std::string_view domain = registered_domain(record.name);
+  // Only hosts with the same history share an order, so that failing hosts stay apart from the others.
+  const auto add_if_compatible = [&](std::string_view name) {
+    const Host& host = hosts_.find(name)->second;
+    if (names.size() == limit || host.record.failures != record.failures ||
+        host.max_names != first.max_names || !can_share_order(host.record) ||
+        find_ca_settings(*settings_, host.record.order.ca_url) != nullptr ||
+        std::find(names.begin(), names.end(), name) != names.end())
+      return;
+    Record early = host.record;
+    early.renew_ms = early.obtained_ms = 0;
+    const OrderAttempt own = plan_next_order_attempt(early, *settings_, now_ms);
+    if (own.at_ms <= now_ms && own.ca == attempt.ca && own.challenges == attempt.challenges)
+      names.emplace_back(name);
+  };
+  // The hosts of a certificate are renewed together, because CAs exempt such a renewal from their limits.
+  for (const std::string& name : hosts_with_same_certificate(record)) add_if_compatible(name);
+  for (auto each = due_.begin(); each != due_.end() && names.size() < limit; ++each) {
+    if (each->second.ends_with(domain) && registered_domain(each->second) == domain)
+      add_if_compatible(each->second);
+  }
+  return names;
+}
+
+// Starts a certificate order. Before renewing or retrying an on-demand certificate, asks the operator's
+// `permission_url` whether the host is still allowed. A first attempt skips this, because the edge has
+// already asked. Only an explicit denial stops the order, so that customers keep their certificates while
+// that URL is down.
+void RenewalController::start_renewal_job(const Host& first, const OrderAttempt& attempt) {
+  const Record& record = first.record;
+  const auto job = std::make_shared<RenewalJob>();
+  job->names = select_hosts_for_order(first, attempt);
+  job->authority = attempt.ca->directory;
+  job->challenges = attempt.challenges;
+  ++job_count_;
+  for (const std::string& name : job->names) {
+    jobs_[name] = job;
+    dequeue_host(name);
+  }
+  const std::optional<OnDemandSettings>& demand = settings_->on_demand;
+  if (!demand || settings_->names.contains(record.name) || job->names.size() > 1 ||
+      (record.chain.empty() && record.failures == 0))
+    return start_order(*job);
+  job->permission_request = permission_client_.send(
+      "GET", demand->permission_url + "?domain=" + record.name, "",
+      [this, &running = *job](const HttpResponseOrError& answer) {
+        if (answer.status / 100 != 4 || answer.is_transient()) return start_order(running);
+        on_order_failed(running, {"the app no longer allows this host: " + answer.error});
+      });
+}
+
+void RenewalController::remove_from_job(const std::string& name) {
   jobs_.erase(name);
   skip_backoff(hosts_.at(name));
   enqueue_host(name);
   timer_.arm(0);
 }
 
-// Starts a certificate order. Before renewing an on-demand certificate, asks the operator's `permission_url`
-// whether the host is still allowed. A first order skips this, because the edge has already asked. Only an
-// explicit denial stops the renewal, so that customers keep their certificates while that URL is down.
-void RenewalController::start_renewal_job(const Record& record, const OrderAttempt& attempt) {
-  RenewalJob& job = *(jobs_[record.name] = std::make_shared<RenewalJob>());
-  job.authority = attempt.ca->directory;
-  job.challenges = attempt.challenges;
-  const std::optional<OnDemandSettings>& demand = settings_->on_demand;
-  if (!demand || settings_->names.contains(record.name) || record.chain.empty())
-    return start_order(record.name);
-  job.permission_request = permission_client_.send(
-      "GET", demand->permission_url + "?domain=" + record.name, "",
-      [this, name = record.name](const HttpResponseOrError& answer) {
-        if (answer.status / 100 != 4 || answer.is_transient()) return start_order(name);
-        on_order_failed(name, {"the app no longer allows this host: " + answer.error});
-      });
+// Destroys the job.
+void RenewalController::end_renewal_job(RenewalJob& job) {
+  --job_count_;
+  const std::vector<std::string> names = std::move(job.names);
+  for (const std::string& name : names) remove_from_job(name);
 }
 
-void RenewalController::start_order(const std::string& name) {
-  RenewalJob& job = *jobs_.at(name);
+void RenewalController::start_order(RenewalJob& job) {
   AcmeOrder::Dependencies parts{
       .loop = parts_.loop,
       .account = *accounts_.at(job.authority),
+      .dns = dns_,
+      .dns_settings = settings_->dns,
       .challenges = job.challenges,
       .has_propagated = [this](const Record& record) { return parts_.record_store.has_propagated(record); },
-      .save = [this](const Record& record,
-                     std::function<void()> then) { save_order_progress(record, std::move(then)); },
-      .issued = [this](const Record& record) { on_issued(record); },
-      .failed = [this, name](const OrderFailure& failure) { on_order_failed(name, failure); }};
-  job.order = std::make_unique<AcmeOrder>(std::move(parts), hosts_.at(name).record);
+      .save = [this, &job](
+                  const AcmeOrder::Records& records,
+                  std::function<void()> then) { save_order_progress(job, records, std::move(then)); },
+      .omitted =
+          [this, &job](const std::string& name) {
+            std::erase(job.names, name);
+            Record& record = hosts_.at(name).record;
+            if (!std::exchange(record.order, {}).url.empty())
+              parts_.record_store.save(record, [](const Result<void>&) {});
+            remove_from_job(name);
+          },
+      .issued = [this, &job](const AcmeOrder::Records& records) { on_issued(job, records); },
+      .failed = [this, &job](const OrderFailure& failure) { on_order_failed(job, failure); }};
+  AcmeOrder::Records records;
+  records.reserve(job.names.size());
+  for (const std::string& name : job.names) records.push_back(hosts_.at(name).record);
+  job.order = std::make_unique<AcmeOrder>(std::move(parts), std::move(records));
 }
 
-// Stores the record, then runs `then` in a later event loop iteration, so that the AcmeOrder is not destroyed
-// inside its own call.
-void RenewalController::save_order_progress(const Record& record, std::function<void()> then) {
-  hosts_.at(record.name).record = record;
-  parts_.record_store.save(record, [this, &loop = parts_.loop, job = std::weak_ptr(jobs_.at(record.name)),
-                                    name = record.name, then = std::move(then)](const Result<void>& saved) {
-    loop.post([this, job, name, then, saved] {
-      if (job.expired()) return;
-      if (saved) return then();
-      // Abandon the order if saving it failed. The saved order holds the private key, so without it a restart
-      // could lose the issued certificate.
-      on_order_failed(name, {"cannot store the order: " + saved.error().context});
+// Stores the records, and calls `done` with the first error unless the job has ended. The call comes in a
+// later event loop iteration, so that the AcmeOrder is not destroyed inside its own call.
+void RenewalController::save_records(const RenewalJob& job, const AcmeOrder::Records& records,
+                                     CertificateRecordStore::Done done) {
+  struct Progress {
+    std::size_t left;
+    std::weak_ptr<RenewalJob> job;
+    CertificateRecordStore::Done done;
+    Result<void> result = {};
+  };
+  const auto progress =
+      std::make_shared<Progress>(Progress{records.size(), jobs_.at(job.names.front()), std::move(done)});
+  for (const Record& record : records) {
+    parts_.record_store.save(record, [&loop = parts_.loop, progress](const Result<void>& saved) {
+      if (progress->result) progress->result = saved;
+      if (--progress->left > 0) return;
+      loop.post([progress] {
+        if (!progress->job.expired()) progress->done(progress->result);
+      });
     });
+  }
+}
+
+void RenewalController::save_order_progress(RenewalJob& job, const AcmeOrder::Records& records,
+                                            std::function<void()> then) {
+  for (const Record& record : records) hosts_.at(record.name).record = record;
+  save_records(job, records, [this, &job, then = std::move(then)](const Result<void>& saved) {
+    if (job.order == nullptr) return;
+    if (saved) return then();
+    // Abandon the order if saving it failed. The saved order holds the private key, so without it a restart
+    // could lose the issued certificate.
+    on_order_failed(job, {"cannot store the order: " + saved.error().context});
   });
 }
 
-void RenewalController::on_issued(const Record& record) {
-  const std::shared_ptr<RenewalJob>& running = jobs_.at(record.name);
-  running->order.reset();
-  parts_.record_store.save(record, [this, job = std::weak_ptr(running), record](const Result<void>& saved) {
-    if (job.expired()) return;
-    if (saved) {
-      ++parts_.counts.issued;
-      parts_.logger.info("obtained a certificate for " + record.name + " from " + record.ca_url);
-      hosts_.at(record.name) = Host{record};
-    } else {
-      // The certificate could not be saved. Keep the pending order, because resuming it downloads the same
-      // certificate again.
-      ++parts_.counts.failed;
-      parts_.logger.error("cannot store the certificate of " + record.name + ": " + saved.error().context);
-      hosts_.at(record.name).record.retry_ms = parts_.loop.wall_ms() + settings_->retry_ms;
+void RenewalController::on_issued(RenewalJob& job, const AcmeOrder::Records& records) {
+  job.order.reset();
+  save_records(job, records, [this, &job, records](const Result<void>& saved) {
+    ++(saved ? parts_.counts.issued : parts_.counts.failed);
+    for (const Record& record : records) {
+      dequeue_host(record.name);
+      Host& host = hosts_.at(record.name);
+      if (saved) {
+        parts_.logger.info("obtained a certificate for " + record.name + " from " + record.ca_url);
+        dns_.clean_up(settings_->dns, host.record);
+        host = Host{record};
+      } else {
+        // Keep the pending order, because resuming it downloads the same certificate again.
+        parts_.logger.error("cannot store the certificate of " + record.name + ": " + saved.error().context);
+        host.record.retry_ms = parts_.loop.wall_ms() + settings_->retry_ms;
+      }
     }
-    end_renewal_job(record.name);
+    end_renewal_job(job);
   });
 }
 
-void RenewalController::on_order_failed(const std::string& name, const OrderFailure& failure) {
-  Record& record = hosts_.at(name).record;
-  record = apply_order_failure(record, *settings_, jobs_.at(name)->authority, failure, parts_.loop.wall_ms(),
-                               parts_.loop.random().next_u64());
+void RenewalController::on_order_failed(RenewalJob& job, const OrderFailure& failure) {
+  job.order.reset();
   ++parts_.counts.failed;
-  parts_.logger.error("cannot obtain a certificate for " + record.name + ": " + record.error);
-  // Keep this host counted against kMaxOrders until its failure is stored. This slows down failing orders, so
+  // With the same jitter, hosts that have failed together can share the next order.
+  const std::uint64_t random_value = parts_.loop.random().next_u64();
+  AcmeOrder::Records records;
+  for (const std::string& name : job.names) {
+    Host& host = hosts_.at(name);
+    const Record before = host.record;
+    apply_failure_to_host(host, job, failure, random_value);
+    if (host.record.order.url.empty()) dns_.clean_up(settings_->dns, before);
+    records.push_back(host.record);
+  }
+  // Keep the job counted against kMaxOrders until its failure is stored. This slows down failing orders, so
   // that they cannot flood the log.
-  const std::weak_ptr<RenewalJob> job = jobs_.at(record.name) = std::make_shared<RenewalJob>();
-  parts_.record_store.save(record, [this, job, host = record.name](const Result<void>&) {
-    if (!job.expired()) end_renewal_job(host);
-  });
+  save_records(job, records, [this, &job](const Result<void>&) { end_renewal_job(job); });
+}
+
+void RenewalController::apply_failure_to_host(Host& host, const RenewalJob& job, OrderFailure failure,
+                                              std::uint64_t random_value) {
+  Record& record = host.record;
+  const auto own_error = failure.host_errors.find(record.name);
+  const bool should_bisect =
+      failure.host_errors.empty() && failure.may_concern_one_host && job.names.size() > 1;
+  if (should_bisect) host.max_names = (job.names.size() + 1) / 2;
+  if (should_bisect || !failure.host_errors.empty()) {
+    record.order = {};
+    if (own_error == failure.host_errors.end()) return;
+    failure.text = own_error->second;
+  }
+  host.slow_attempts = failure.is_slow ? host.slow_attempts + 1 : 0;
+  if (host.slow_attempts > (settings_->cas.size() == 1 ? kMaxSlowAttemptsAtOnlyCa : kMaxSlowAttempts)) {
+    host.slow_attempts = 0;
+    record.order = {};
+  }
+  record =
+      apply_order_failure(record, *settings_, job.authority, failure, parts_.loop.wall_ms(), random_value);
+  parts_.logger.error("cannot obtain a certificate for " + record.name + ": " + record.error);
 }
 
 void RenewalController::poll_renewal_info(const Record& record) {
@@ -256,19 +414,31 @@ void RenewalController::on_renewal_info(const std::string& name, const HttpRespo
     }
   }
   if (jobs_.contains(name)) return;
-  Record record = host.record;
-  if (const std::optional<RenewalWindow> window =
-          answer.error.empty() ? parse_renewal_window(answer.json) : std::nullopt)
-    record.renew_ms = pick_renewal_time(record, *window, parts_.loop.random().next_u64());
-  // Clear the failure state if the renewal is no longer due: the clock was ahead, or the CA moved its window.
-  if (record.order.url.empty() && record.renew_ms > parts_.loop.wall_ms()) {
-    record.error.clear();
-    record.failures = 0;
-    record.retry_ms = 0;
+  const std::optional<RenewalWindow> window =
+      answer.error.empty() ? parse_renewal_window(answer.json) : std::nullopt;
+  const std::int64_t renew_ms = window
+                                    ? pick_renewal_time(host.record, *window, parts_.loop.random().next_u64())
+                                    : host.record.renew_ms;
+  std::vector<std::string> names = hosts_with_same_certificate(host.record);
+  names.push_back(name);
+  for (const std::string& each : names) {
+    dequeue_host(each);
+    Host& holder = hosts_.at(each);
+    holder.next_poll_ms = host.next_poll_ms;
+    Record record = holder.record;
+    // A renewal that an operator has requested stays due; apply_renewal_request() has cleared `obtained_ms`.
+    if (window && record.obtained_ms != 0) record.renew_ms = renew_ms;
+    // Clear the failure state if the renewal is no longer due: the clock was ahead, or the CA moved its
+    // window.
+    if (record.order.url.empty() && record.renew_ms > parts_.loop.wall_ms()) {
+      record.error.clear();
+      record.failures = 0;
+      record.retry_ms = 0;
+    }
+    if (std::exchange(holder.record, record) != record)
+      parts_.record_store.save(record, [](const Result<void>&) {});
+    enqueue_host(each);
   }
-  if (std::exchange(host.record, record) != record)
-    parts_.record_store.save(record, [](const Result<void>&) {});
-  enqueue_host(name);
 }
 
 }  // namespace meridian::acme

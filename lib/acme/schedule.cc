@@ -1,14 +1,25 @@
 #include "lib/acme/schedule.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
+
+#include "lib/http/url_parts.h"
 
 namespace meridian::acme {
 namespace {
 
-constexpr std::uint64_t kMaxDoublings = 6;
-// An order is abandoned after this many transient errors, so that another CA is tried.
+constexpr std::int64_t kLongestBackoffMs = 24 * kHourMs;
+constexpr std::uint64_t kMaxDoublings =
+    30;  // enough to reach kLongestBackoffMs from any AcmeSettings::retry_ms
+// An order is abandoned after this many transient errors in a row if another CA can be tried, or if the CA
+// does not find the order.
 constexpr std::uint64_t kMaxInterruptions = 3;
+// The same limit without another CA, which takes about a day by default.
+constexpr std::uint64_t kMaxInterruptionsAtOnlyCa = 30;
+constexpr std::uint64_t kMaxInterruptionDoublings = 5;
+// Time for which an on-demand host without a certificate keeps its backoff, and is retried.
+constexpr std::int64_t kFailingHostLifeMs = 90 * kLongestBackoffMs;
 // Minimum time between two renewals of a certificate, as a multiple of AcmeSettings::retry_ms. Prevents a
 // tight loop of orders if the CA keeps reporting that a renewal is due.
 constexpr std::int64_t kMinRenewalPause = 30;
@@ -31,15 +42,99 @@ std::int64_t paused_until(const Record& record, const CaSettings& ca, std::int64
   return found == record.paused_cas.end() ? 0 : zero_if_later_than(found->second, now_ms + kLongestPauseMs);
 }
 
+bool can_issue_for(const CaSettings& ca, const Record& record) {
+  return wire::is_publicly_certifiable(record.name) || !is_public_ca(ca);
+}
+
 std::vector<std::string_view> challenges_for(const Record& record, const AcmeSettings& settings) {
-  if (record.name.starts_with("*.")) return {kDnsChallenge};
-  if (settings.should_forward_challenge(record.name)) return {kTlsChallenge};
   const bool is_second_round = record.failures / settings.cas.size() % 2 == 1;
+  if (record.name.starts_with("*.")) {
+    if (!settings.dns.can_publish()) return {kPersistentDnsChallenge};
+    if (is_second_round) return {kPersistentDnsChallenge, kDnsChallenge};
+    return {kDnsChallenge, kPersistentDnsChallenge};
+  }
+  if (settings.should_forward_challenge(record.name)) return {kTlsChallenge};
   if (record.prefers_tls != is_second_round) return {kTlsChallenge, kHttpChallenge};
   return {kHttpChallenge, kTlsChallenge};
 }
 
+// Returns true if the configuration no longer has the cause of the last failure, so that its backoff is void.
+// An error of a CA begins with the CA's directory URL.
+bool is_failure_outdated(const Record& record, const AcmeSettings& settings) {
+  if (record.error.ends_with(kNoDnsProviderError) && settings.dns.can_publish()) return true;
+  return record.error.starts_with("https://") &&
+         std::none_of(settings.cas.begin(), settings.cas.end(), [&record](const CaSettings& ca) {
+           return record.error.starts_with(sanitize_text(ca.directory));
+         });
+}
+
+std::int64_t backoff_end_ms(const Record& record, const AcmeSettings& settings, std::int64_t now_ms) {
+  if (is_failure_outdated(record, settings)) return 0;
+  return zero_if_later_than(record.retry_ms, now_ms + kHourMs + kLongestBackoffMs);
+}
+
+// Returns true if the order should be resumed later, and counts the interruption.
+bool keep_interrupted_order(Record::Order& order, const AcmeSettings& settings, const OrderFailure& failure) {
+  if (failure.is_slow) {
+    order.interruptions = 0;
+    return true;
+  }
+  if (failure.is_not_found) return ++order.interruptions <= kMaxInterruptions;
+  if (!failure.is_transient) return false;
+  if (settings.cas.size() == 1) return ++order.interruptions <= kMaxInterruptionsAtOnlyCa;
+  return failure.retry_after_ms <= kHourMs && ++order.interruptions <= kMaxInterruptions;
+}
+
+std::int64_t backoff_ms(const Record& record, const AcmeSettings& settings, std::int64_t now_ms,
+                        std::uint64_t random_value) {
+  constexpr std::int64_t kPauseFactorNearExpiry = 64;
+  const std::uint64_t rounds = record.failures / settings.cas.size();
+  std::int64_t pause_ms = settings.retry_ms << std::min(rounds - 1, kMaxDoublings);
+  // A certificate that still serves gets several more attempts before it expires.
+  if (record.not_after_ms > now_ms)
+    pause_ms = std::min(
+        pause_ms, std::max((record.not_after_ms - now_ms) / 4, settings.retry_ms * kPauseFactorNearExpiry));
+  if (pause_ms >= kLongestBackoffMs) return kLongestBackoffMs;
+  // Add jitter, so that orders that failed together do not retry together.
+  return pause_ms - static_cast<std::int64_t>(random_value % static_cast<std::uint64_t>(pause_ms / 4 + 1));
+}
+
 }  // namespace
+
+bool is_subdomain(std::string_view name, std::string_view domain) {
+  return name.size() > domain.size() && name.ends_with(domain) &&
+         name[name.size() - domain.size() - 1] == '.';
+}
+
+std::string_view registered_domain(std::string_view host) {
+  constexpr std::array<std::string_view, 19> kSecondLevels = {"ac",  "asn", "biz", "co",  "com", "edu", "go",
+                                                              "gob", "gov", "gv",  "id",  "ltd", "me",  "mil",
+                                                              "ne",  "net", "or",  "org", "sch"};
+  const auto label_before = [host](std::size_t begin) {
+    return begin < 2 ? 0 : host.rfind('.', begin - 2) + 1;
+  };
+  const std::size_t top = host.rfind('.') + 1;
+  const std::size_t second = label_before(top);
+  const bool is_suffix =
+      host.size() - top == 2 && std::find(kSecondLevels.begin(), kSecondLevels.end(),
+                                          host.substr(second, top - second - 1)) != kSecondLevels.end();
+  return host.substr(is_suffix ? label_before(second) : second);
+}
+
+bool is_public_ca(const CaSettings& ca) {
+  constexpr std::array<std::string_view, 6> kDomains = {"letsencrypt.org", "zerossl.com", "pki.goog",
+                                                        "buypass.com",     "ssl.com",     "actalis.com"};
+  const std::string_view authority = http::split_url(ca.directory).authority;
+  const std::string_view host = authority.substr(0, authority.find(':'));
+  return std::any_of(kDomains.begin(), kDomains.end(),
+                     [host](std::string_view domain) { return is_subdomain(host, domain); });
+}
+
+std::string host_from_path_segment(std::string_view segment) {
+  std::string host(segment);
+  for (char& c : host) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return host.starts_with("%2a") ? std::string("*").append(host, 3) : host;
+}
 
 Record new_certificate_record(std::string name, bool is_on_demand, bool prefers_tls, std::int64_t now_ms) {
   Record record;
@@ -53,14 +148,22 @@ Record new_certificate_record(std::string name, bool is_on_demand, bool prefers_
 bool needs_certificate(const Record& record, const AcmeSettings& settings) {
   if (settings.names.contains(record.name)) return true;
   return settings.on_demand && !settings.excepted.contains(record.name) &&
+         wire::is_publicly_certifiable(record.name) &&
          (record.is_on_demand || (!record.chain.empty() && !record.name.starts_with('*')));
 }
 
 bool is_record_obsolete(const Record& record, const AcmeSettings& settings, std::int64_t now_ms) {
   if (settings.names.contains(record.name)) return false;
-  // A record that has no certificate becomes obsolete one hour after its creation. Until then, OnDemandQuota
-  // needs it to enforce the limit on new hosts per hour.
-  return record.chain.empty() ? !is_recent(record, now_ms) : now_ms > record.not_after_ms;
+  if (std::any_of(settings.cas.begin(), settings.cas.end(),
+                  [&](const CaSettings& ca) { return paused_until(record, ca, now_ms) > now_ms; }))
+    return false;
+  if (!record.chain.empty()) return now_ms > record.not_after_ms;
+  // The next handshake would start a forgotten host's backoff anew, and use up the account's orders.
+  const bool has_tried = record.failures > 0 || !record.order.url.empty() || !record.error.empty();
+  if (has_tried && needs_certificate(record, settings) && now_ms < record.since_ms + kFailingHostLifeMs)
+    return false;
+  // OnDemandQuota needs a record for an hour, to enforce the limit on new hosts.
+  return !is_recent(record, now_ms);
 }
 
 bool ExpiryGracePeriod::can_remove_record(const Record& record, const AcmeSettings& settings,
@@ -88,9 +191,8 @@ const CaSettings* find_ca_settings(const AcmeSettings& settings, std::string_vie
 
 OrderAttempt plan_next_order_attempt(const Record& record, const AcmeSettings& settings,
                                      std::int64_t now_ms) {
-  OrderAttempt attempt{
-      zero_if_later_than(record.retry_ms, now_ms + kHourMs + (settings.retry_ms << kMaxDoublings)),
-      find_ca_settings(settings, record.order.ca_url), challenges_for(record, settings)};
+  OrderAttempt attempt{backoff_end_ms(record, settings, now_ms),
+                       find_ca_settings(settings, record.order.ca_url), challenges_for(record, settings)};
   if (attempt.ca != nullptr) {
     attempt.at_ms = std::max(attempt.at_ms, paused_until(record, *attempt.ca, now_ms));
     return attempt;
@@ -103,7 +205,7 @@ OrderAttempt plan_next_order_attempt(const Record& record, const AcmeSettings& s
   }
   const std::int64_t due_ms = std::max(attempt.at_ms, now_ms);
   const auto free_ms = [&](const CaSettings& each) {
-    return std::max(due_ms, paused_until(record, each, now_ms));
+    return can_issue_for(each, record) ? std::max(due_ms, paused_until(record, each, now_ms)) : INT64_MAX;
   };
   const std::size_t count = settings.cas.size();
   attempt.ca = &settings.cas[record.failures % count];
@@ -122,19 +224,25 @@ Record apply_order_failure(Record record, const AcmeSettings& settings, const st
     return each.second <= now_ms || find_ca_settings(settings, each.first) == nullptr;
   });
   if (failure.retry_after_ms > 0) record.paused_cas[ca] = now_ms + failure.retry_after_ms;
-  if (failure.is_transient && failure.retry_after_ms <= kHourMs && record.order.ca_url == ca &&
-      ++record.order.interruptions <= kMaxInterruptions) {
-    record.retry_ms = now_ms + settings.retry_ms;
+  if (record.order.ca_url == ca && keep_interrupted_order(record.order, settings, failure)) {
+    const std::uint64_t excess = std::max(record.order.interruptions, kMaxInterruptions) - kMaxInterruptions;
+    record.retry_ms = now_ms + std::min(settings.retry_ms << std::min(excess, kMaxInterruptionDoublings),
+                                        kLongestBackoffMs);
     return record;
   }
   record.order = {};
   record.retry_ms = 0;
-  const std::size_t count = settings.cas.size();
-  if (++record.failures % count != 0) return record;
-  const std::int64_t pause_ms = settings.retry_ms << std::min(record.failures / count - 1, kMaxDoublings);
-  // Add jitter, so that hosts that failed together do not retry together.
-  record.retry_ms = now_ms + pause_ms -
-                    static_cast<std::int64_t>(random_value % static_cast<std::uint64_t>(pause_ms / 4 + 1));
+  if (++record.failures % settings.cas.size() == 0)
+    record.retry_ms = now_ms + backoff_ms(record, settings, now_ms, random_value);
+  return record;
+}
+
+Record apply_renewal_request(Record record, std::int64_t now_ms) {
+  record.failures = 0;
+  record.retry_ms = 0;
+  record.paused_cas.clear();
+  record.renew_ms = std::min(record.renew_ms, now_ms);
+  record.obtained_ms = 0;  // lifts kMinRenewalPause
   return record;
 }
 

@@ -29,14 +29,26 @@ struct OnDemandSettings {
   std::int64_t remember_ms = 0;
 };
 
+// The ways to publish the TXT records of DNS-01.
+struct DnsSettings {
+  std::string hook;                // path of the operator's program; may be empty
+  std::vector<std::string> zones;  // zones of the fleet's name servers; `steering.zone` is first
+  std::string nameserver;          // "ip:port" of the recursive resolver; empty for the system's
+  std::int64_t timeout_ms = 0;
+  bool can_publish() const { return !hook.empty() || !zones.empty(); }
+};
+
 struct AcmeSettings {
   std::string contact;
   std::vector<CaSettings> cas;  // CAs to order certificates from; never empty
   std::int64_t retry_ms = 0;
   std::int64_t timeout_ms = 0;
+  std::size_t max_names = 1;  // limit on the hosts that share a certificate
+  DnsSettings dns;
   std::optional<OnDemandSettings> on_demand;
-  HostNameSet names;     // host names of the sites that get certificates
-  HostNameSet excepted;  // hosts that never get a certificate, even on demand
+  HostNameSet names;                   // host names of the sites that get certificates
+  HostNameSet excepted;                // hosts that never get a certificate, even on demand
+  HostNameSet unserved_private_names;  // hosts that get no certificate because all CAs are public
 
   // Hosts whose HTTP-01 challenges are forwarded to the origin; may hold "*" and "*.example.test".
   HostNameSet forwarded_hosts;

@@ -38,14 +38,17 @@ std::string coordinate(EVP_PKEY* key, const char* name) {
   return padded(BigNumberPtr(number).get());
 }
 
-// Builds a subjectAltName extension for one DNS name. Avoids OpenSSL's text syntax, in which a crafted name
+// Builds a subjectAltName extension for DNS names. Avoids OpenSSL's text syntax, in which a crafted name
 // could inject extra entries.
-ExtensionPtr name_extension(const std::string& name, bool is_critical) {
+ExtensionPtr name_extension(const std::vector<std::string>& names, bool is_critical) {
   const GeneralNamesPtr list(GENERAL_NAMES_new());
-  GENERAL_NAME* const general = a2i_GENERAL_NAME(nullptr, nullptr, nullptr, GEN_DNS, name.c_str(), 0);
-  if (list == nullptr || general == nullptr || sk_GENERAL_NAME_push(list.get(), general) == 0) {
-    GENERAL_NAME_free(general);
-    return nullptr;
+  if (list == nullptr) return nullptr;
+  for (const std::string& name : names) {
+    GENERAL_NAME* const general = a2i_GENERAL_NAME(nullptr, nullptr, nullptr, GEN_DNS, name.c_str(), 0);
+    if (general == nullptr || sk_GENERAL_NAME_push(list.get(), general) == 0) {
+      GENERAL_NAME_free(general);
+      return nullptr;
+    }
   }
   return ExtensionPtr(X509V3_EXT_i2d(NID_subject_alt_name, is_critical ? 1 : 0, list.get()));
 }
@@ -91,14 +94,14 @@ std::string sign_hs256(std::string_view secret, std::string_view bytes) {
   return mac;
 }
 
-Result<std::string> make_host_csr(std::string_view key, const std::string& name) {
+Result<std::string> make_host_csr(std::string_view key, const std::vector<std::string>& hosts) {
   ERR_clear_error();
   const KeyPtr own = read_key_pem(key);
   if (own == nullptr) return make_certificate_error("the key cannot be read");
   const X509RequestPtr request(X509_REQ_new());
-  // Put the host name only in subjectAltName (RFC 5280 section 4.2.1.6) and leave the subject empty, because
+  // Put the host names only in subjectAltName (RFC 5280 section 4.2.1.6) and leave the subject empty, because
   // a common name is limited to 64 bytes.
-  const ExtensionPtr names = name_extension(name, true);
+  const ExtensionPtr names = name_extension(hosts, true);
   STACK_OF(X509_EXTENSION)* const extensions = sk_X509_EXTENSION_new_null();
   const BioPtr bio = make_memory_bio();
   const bool is_made = request != nullptr && names != nullptr && extensions != nullptr && bio != nullptr &&
@@ -118,7 +121,7 @@ Result<std::string> make_challenge_certificate(std::string_view key, const std::
   const KeyPtr own = read_key_pem(key);
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
-  const ExtensionPtr names = name_extension(host, false);
+  const ExtensionPtr names = name_extension({host}, false);
   // The id-pe-acmeIdentifier extension holds an OCTET STRING of 32 bytes.
   const std::string value = "critical,DER:0420" + sha256_hex(key_authorization);
   const ExtensionPtr proof(X509V3_EXT_nconf(nullptr, nullptr, "1.3.6.1.5.5.7.1.31", value.c_str()));

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "lib/base/result.h"
 
@@ -29,8 +30,8 @@ class AccountKey {
 // Returns the raw 32-byte HS256 MAC (RFC 7518 section 3.2).
 std::string sign_hs256(std::string_view secret, std::string_view bytes);
 
-// Creates a DER-encoded PKCS #10 certificate signing request for one host name.
-[[nodiscard]] Result<std::string> make_host_csr(std::string_view key, const std::string& name);
+// Creates a DER-encoded PKCS #10 certificate signing request for host names.
+[[nodiscard]] Result<std::string> make_host_csr(std::string_view key, const std::vector<std::string>& hosts);
 
 // Creates the self-signed certificate that answers a TLS-ALPN-01 challenge (RFC 8737 section 3).
 [[nodiscard]] Result<std::string> make_challenge_certificate(std::string_view key, const std::string& host,

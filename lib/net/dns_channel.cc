@@ -5,6 +5,7 @@
 #define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <arpa/nameser.h>
+#include <netdb.h>
 
 #include <algorithm>
 #include <array>
@@ -98,8 +99,47 @@ int parse_srv_records(const unsigned char* packet, int size, DnsAnswer& answer) 
   return ARES_SUCCESS;
 }
 
+int parse_txt_records(const unsigned char* packet, int size, DnsAnswer& answer) {
+  ares_txt_reply* records = nullptr;
+  const int status = ares_parse_txt_reply(packet, size, &records);
+  if (status != ARES_SUCCESS) return status;
+  const std::unique_ptr<void, void (*)(void*)> owned(records, ares_free_data);
+  for (const ares_txt_reply* record = records; record != nullptr; record = record->next)
+    answer.texts.emplace_back(reinterpret_cast<const char*>(record->txt), record->length);
+  if (answer.texts.empty()) return ARES_ENODATA;
+  answer.kind = DnsAnswer::Kind::kFound;
+  return ARES_SUCCESS;
+}
+
+// c-ares returns the target of a CNAME as the name of a host, and the targets of NS records as its aliases.
+int parse_name_records(DnsType type, const unsigned char* packet, int size, DnsAnswer& answer) {
+  hostent* host = nullptr;
+  const int status = type == DnsType::kNs ? ares_parse_ns_reply(packet, size, &host)
+                                          : ares_parse_a_reply(packet, size, &host, nullptr, nullptr);
+  const std::unique_ptr<hostent, void (*)(hostent*)> owned(host, ares_free_hostent);
+  if (status != ARES_SUCCESS) return status;
+  if (host == nullptr) return ARES_ENODATA;
+  if (type == DnsType::kCname && host->h_name != nullptr) answer.texts.emplace_back(host->h_name);
+  for (char** name = host->h_aliases; type == DnsType::kNs && name != nullptr && *name != nullptr; ++name)
+    answer.texts.emplace_back(*name);
+  if (answer.texts.empty()) return ARES_ENODATA;
+  answer.kind = DnsAnswer::Kind::kFound;
+  return ARES_SUCCESS;
+}
+
+int parse_records_of_type(DnsType type, const unsigned char* packet, int size, DnsAnswer& answer) {
+  if (type == DnsType::kA)
+    return parse_address_records<ares_addrttl>(ares_parse_a_reply, packet, size, answer);
+  if (type == DnsType::kAaaa)
+    return parse_address_records<ares_addr6ttl>(ares_parse_aaaa_reply, packet, size, answer);
+  if (type == DnsType::kSrv) return parse_srv_records(packet, size, answer);
+  if (type == DnsType::kTxt) return parse_txt_records(packet, size, answer);
+  return parse_name_records(type, packet, size, answer);
+}
+
 int dns_type_code(DnsType type) {
-  return type == DnsType::kA ? ns_t_a : type == DnsType::kAaaa ? ns_t_aaaa : ns_t_srv;
+  constexpr std::array<int, 6> kCodes = {ns_t_a, ns_t_aaaa, ns_t_srv, ns_t_cname, ns_t_ns, ns_t_txt};
+  return kCodes[static_cast<std::size_t>(type)];
 }
 
 }  // namespace
@@ -248,12 +288,7 @@ void DnsChannel::on_answer(void* argument, int status, int timeouts, unsigned ch
 DnsAnswer DnsChannel::parse_answer(const PendingQuery& question, int status, const unsigned char* packet,
                                    int size) const {
   DnsAnswer answer;
-  if (status == ARES_SUCCESS) {
-    status = question.type == DnsType::kSrv ? parse_srv_records(packet, size, answer)
-             : question.type == DnsType::kA
-                 ? parse_address_records<ares_addrttl>(ares_parse_a_reply, packet, size, answer)
-                 : parse_address_records<ares_addr6ttl>(ares_parse_aaaa_reply, packet, size, answer);
-  }
+  if (status == ARES_SUCCESS) status = parse_records_of_type(question.type, packet, size, answer);
   switch (status) {
     case ARES_SUCCESS:
       break;

@@ -18,7 +18,7 @@ struct ares_channeldata;
 namespace meridian {
 
 // The DNS record types that can be queried.
-enum class DnsType : std::uint8_t { kA, kAaaa, kSrv };
+enum class DnsType : std::uint8_t { kA, kAaaa, kSrv, kCname, kNs, kTxt };
 
 struct DnsAnswer {
   enum class Kind : std::uint8_t {
@@ -29,6 +29,7 @@ struct DnsAnswer {
   Kind kind = Kind::kFailed;
   std::vector<SocketAddress> addresses;  // resolved addresses, all with port 0
   std::vector<ServiceRecord> services;   // results of an SRV query
+  std::vector<std::string> texts;        // the names of a CNAME or NS query, or the strings of a TXT query
   std::int64_t ttl_ms = 0;
   std::string error_text;    // error description, set for kNone and kFailed
   bool was_refused = false;  // true if a kFailed query got an error response rather than a timeout

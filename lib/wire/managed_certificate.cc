@@ -1,7 +1,6 @@
 #include "lib/wire/managed_certificate.h"
 
 #include <algorithm>
-#include <array>
 
 #include "lib/wire/json_object_reader.h"
 
@@ -29,10 +28,7 @@ void read_certificate_part(JsonObjectReader& fields, std::string_view name, bool
     fields.report_invalid(name, finished.error().context);
 }
 
-}  // namespace
-
-bool is_publicly_certifiable(std::string_view name) {
-  constexpr std::array<std::string_view, 5> kPrivate = {"localhost", "local", "internal", "arpa", "invalid"};
+bool has_certifiable_syntax(std::string_view name) {
   if (name.size() > kMaxHostNameBytes) return false;
   if (name.starts_with("*.")) name.remove_prefix(2);
   std::size_t dot = name.find('.');
@@ -41,8 +37,23 @@ bool is_publicly_certifiable(std::string_view name) {
     if (!is_certified_label(name.substr(0, dot))) return false;
     name.remove_prefix(dot + 1);
   }
-  return is_certified_label(name) && name.front() >= 'a' &&
-         std::find(kPrivate.begin(), kPrivate.end(), name) == kPrivate.end();
+  return is_certified_label(name) && name.front() >= 'a';
+}
+
+bool has_private_suffix(std::string_view name) {
+  return name.ends_with(".internal") || name.ends_with(".local") || name.ends_with(".home.arpa");
+}
+
+}  // namespace
+
+bool is_publicly_certifiable(std::string_view name) {
+  return is_certifiable(name) && !has_private_suffix(name);
+}
+
+bool is_certifiable(std::string_view name) {
+  const bool is_reserved =
+      name.ends_with(".localhost") || name.ends_with(".invalid") || name.ends_with(".arpa");
+  return has_certifiable_syntax(name) && (!is_reserved || has_private_suffix(name));
 }
 
 void write_members(const ManagedCertificate& certificate, JsonWriter& to) {
@@ -68,8 +79,7 @@ Result<ManagedCertificate> parse_managed_certificate(const Json& json, bool allo
   if (allows_unknown) fields.allow_unknown();
   ManagedCertificate read;
   read.name = fields.read_string("name", 1, kMaxHostNameBytes);
-  if (fields.ok() && !is_publicly_certifiable(read.name))
-    fields.report_invalid("name", "cannot have a certificate");
+  if (fields.ok() && !is_certifiable(read.name)) fields.report_invalid("name", "cannot have a certificate");
   read.is_on_demand = fields.read_bool("on_demand");
   read.prefers_tls = fields.read_bool("prefers_tls");
   read.since_ms = fields.read_time_ms("since_ms");

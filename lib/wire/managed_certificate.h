@@ -11,7 +11,8 @@
 namespace meridian::wire {
 
 // The state of one host's ACME-managed certificate, as stored in an edge's file or the control plane's log,
-// and as sent to edges. Times are milliseconds since the Unix epoch.
+// and as sent to edges. Hosts that share a certificate have one record each, with the same chain and key.
+// Times are milliseconds since the Unix epoch.
 struct ManagedCertificate {
   std::string name;  // a host name, or a wildcard such as "*.example.test"
   bool is_on_demand = false;
@@ -32,7 +33,7 @@ struct ManagedCertificate {
     std::string url;  // URL of the ACME order; empty if no order is in progress
     std::string ca_url;
     std::string key;        // private key for the certificate being ordered
-    std::string challenge;  // key authorization that edges present for TLS-ALPN-01; may be empty
+    std::string challenge;  // key authorization for TLS-ALPN-01, or for a wildcard's DNS-01; may be empty
     std::uint64_t interruptions = 0;
     bool operator==(const Order&) const = default;
   } order;
@@ -54,6 +55,9 @@ inline constexpr std::size_t kMaxAcmeTextBytes = 2048;  // limit for a URL, an e
 // Returns true if a public CA can issue a certificate for `name`: it is lower-case, has several labels, and
 // is neither an IP address nor a private name. Such a name is also a safe file name.
 bool is_publicly_certifiable(std::string_view name);
+// Returns true if a public or a private CA can issue a certificate for `name`. Private CAs add the names
+// under .internal, .local and .home.arpa, whose records the releases before 0.2.0 cannot read.
+bool is_certifiable(std::string_view name);
 
 // Writes the certificate into an open JSON object. The private keys go into the member "keys".
 void write_members(const ManagedCertificate& certificate, JsonWriter& to);

@@ -58,6 +58,35 @@ TEST(AcmeMessages, AWindowMustNotEndBeforeItStarts) {
   EXPECT_FALSE(window("soon", "1970-01-01T00:00:02Z"));
 }
 
+TEST(AcmeMessages, SubproblemsDecideWhichHostsAreAtFault) {
+  const auto problem =
+      wire::Json::parse(R"({"type":"compound","detail":"a.test and 1 more","subproblems":[)"
+                        R"({"type":"caa","detail":"forbidden","identifier":{"value":"b.test"}},)"
+                        R"({"identifier":{"value":"c.test"}}]})");
+  EXPECT_EQ(attribute_problem_to_hosts(*problem, {"a.test", "b.test"}),
+            (std::map<std::string, std::string>{{"b.test", "caa: forbidden"}}));
+}
+
+TEST(AcmeMessages, DetailBlamesOnlyTheWholeNameThatItMentions) {
+  const std::vector<std::string> hosts = {"a.test", "www.a.test", "aa.test", "a.test.net", "a.tester"};
+  const std::vector<std::string> borders = {" ", "'", ": ", ". ", ", "};
+  std::mt19937_64 random(31);
+  for (int i = 0; i < 100; ++i) {
+    const std::string& host = hosts[random() % hosts.size()];
+    std::string text = R"({"type":"rejectedIdentifier","detail":"cannot issue for)";
+    text.append(borders[random() % borders.size()]).append(host).append(borders[random() % borders.size()]);
+    const auto errors = attribute_problem_to_hosts(*wire::Json::parse(text.append(R"("})")), hosts);
+    EXPECT_TRUE(errors.size() == 1 && errors.contains(host)) << text;
+  }
+}
+
+TEST(AcmeMessages, PrivateNamesAreCertifiableButNotPublicly) {
+  for (const char* name : {"a.internal", "*.a.local", "nas.home.arpa"})
+    EXPECT_TRUE(wire::is_certifiable(name) && !wire::is_publicly_certifiable(name)) << name;
+  for (const char* name : {"a.localhost", "1.in-addr.arpa", "a.invalid", "../a.internal"})
+    EXPECT_FALSE(wire::is_certifiable(name)) << name;
+}
+
 TEST(AcmeMessages, ACertificateFitsItsKeyAlone) {
   const std::string key = make_private_key().value();
   const std::string certificate = make_challenge_certificate(key, "a.test", "token.thumbprint").value();

@@ -32,7 +32,7 @@ class AcmeSchedule : public testing::Test {
 
 TEST_F(AcmeSchedule, FailuresGoRoundTheAuthoritiesAndChallengesWithGrowingPauses) {
   bool is_http = true;
-  for (const std::int64_t minutes : {1, 2, 4, 8, 16, 32, 64, 64}) {
+  for (const std::int64_t minutes : {1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1440, 1440}) {
     EXPECT_EQ(next().ca->directory, "first");
     EXPECT_EQ(next().challenges.front(), is_http ? kHttpChallenge : kTlsChallenge);
     fail_with({"no"});
@@ -63,6 +63,86 @@ TEST_F(AcmeSchedule, AnInterruptedOrderIsContinuedThreeTimes) {
   fail_with({"away", true});
   EXPECT_EQ(record_.order, Record::Order());
   EXPECT_EQ(next().ca->directory, "second");
+}
+
+TEST_F(AcmeSchedule, BackoffIsShortWhileACertificateNearsExpiry) {
+  record_.not_after_ms = kBeginMs + 8 * kHourMs;
+  record_.failures = 99;
+  fail_with({"no"});
+  EXPECT_EQ(next().at_ms, kBeginMs + 2 * kHourMs);
+}
+
+TEST_F(AcmeSchedule, SlowCaKeepsTheOrder) {
+  place();
+  for (int i = 0; i < 100; ++i) fail_with({.text = "processing", .is_transient = true, .is_slow = true});
+  EXPECT_EQ(record_.order.key, "key");
+  EXPECT_EQ(next().at_ms, kBeginMs + settings_.retry_ms);
+}
+
+TEST_F(AcmeSchedule, OutageOfTheOnlyCaKeepsTheOrder) {
+  settings_.cas.pop_back();
+  place();
+  for (int i = 0; i < 30; ++i) fail_with({"away", true});
+  EXPECT_EQ(record_.order.key, "key");
+  fail_with({"away", true});
+  EXPECT_EQ(record_.order, Record::Order());
+}
+
+TEST_F(AcmeSchedule, OrderThatStaysNotFoundIsAbandoned) {
+  place();
+  for (int i = 0; i < 4; ++i) {
+    EXPECT_EQ(record_.order.key, "key");
+    fail_with({.text = "404", .is_not_found = true});
+  }
+  EXPECT_EQ(record_.order, Record::Order());
+}
+
+TEST_F(AcmeSchedule, FailingOnDemandHostIsKeptFor90Days) {
+  settings_.on_demand.emplace();
+  record_ = new_certificate_record("customer.test", true, false, kBeginMs);
+  EXPECT_TRUE(is_record_obsolete(record_, settings_, kBeginMs + 2 * kHourMs));
+  fail_with({"no"});
+  EXPECT_FALSE(is_record_obsolete(record_, settings_, kBeginMs + 89 * kDayMs));
+  EXPECT_TRUE(is_record_obsolete(record_, settings_, kBeginMs + 91 * kDayMs));
+}
+
+TEST_F(AcmeSchedule, RemovedHostIsKeptUntilItsRetryAfterEnds) {
+  fail_with({"limit", true, 3 * kDayMs});
+  settings_.names.clear();
+  EXPECT_FALSE(is_record_obsolete(record_, settings_, kBeginMs + 2 * kDayMs));
+  EXPECT_TRUE(is_record_obsolete(record_, settings_, kBeginMs + 4 * kDayMs));
+}
+
+TEST_F(AcmeSchedule, RenewalRequestIsDueAtOnce) {
+  issue();
+  for (int i = 0; i < 2; ++i) fail_with({"limit", true, kDayMs});
+  record_ = apply_renewal_request(record_, kBeginMs);
+  EXPECT_LE(next().at_ms, kBeginMs);
+  EXPECT_EQ(record_.chain, "chain");
+}
+
+TEST_F(AcmeSchedule, WildcardPrefersDns01IfItCanBePublished) {
+  record_.name = "*.a.test";
+  EXPECT_EQ(next().challenges, std::vector{kPersistentDnsChallenge});
+  settings_.dns.zones = {"cdn.test"};
+  EXPECT_EQ(next().challenges.front(), kDnsChallenge);
+}
+
+TEST_F(AcmeSchedule, PublicCaGetsNoOrderForAPrivateName) {
+  settings_.cas.front().directory = "https://acme-v02.api.letsencrypt.org/directory";
+  record_.name = "wiki.corp.internal";
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_EQ(next().ca->directory, "second");
+    fail_with({"no"});
+  }
+}
+
+TEST(AcmeRegisteredDomain, HasThreeLabelsUnderASecondLevelSuffix) {
+  EXPECT_EQ(registered_domain("a.test"), "a.test");
+  EXPECT_EQ(registered_domain("eu.shop.example.com"), "example.com");
+  EXPECT_EQ(registered_domain("www.example.co.uk"), "example.co.uk");
+  EXPECT_EQ(registered_domain("www.example.de"), "example.de");
+  EXPECT_EQ(registered_domain("co.uk"), "co.uk");
 }
 
 TEST_F(AcmeSchedule, RenewsAfterTwoThirdsAndWarnsAtASixth) {

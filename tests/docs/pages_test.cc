@@ -70,6 +70,8 @@ class ExamplesTest : public testing::Test {
     }
     for (const char* name : {"shop.pem", "shop.key", "ticket.secret", "clients-ca.pem", "clients-crl.pem"})
       std::ofstream(folder_ + "/" + name) << "x\n";
+    std::ofstream(folder_ + "/dns-hook") << "#!/bin/sh\n";
+    std::filesystem::permissions(folder_ + "/dns-hook", std::filesystem::perms::owner_all);
     std::filesystem::create_directory(folder_ + "/certificates");
     for (const char* name : {"error-pages", "edge-1", "sites"})
       std::filesystem::create_directory(folder_ + "/" + name);

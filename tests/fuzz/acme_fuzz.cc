@@ -13,6 +13,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return 0;
   CHECK(acme::format_problem_document(*json).size() <= wire::kMaxAcmeTextBytes);
+  for (const auto& [host, error] : acme::attribute_problem_to_hosts(*json, {"a.test", "www.a.test"}))
+    CHECK(host.ends_with("a.test") && error.size() <= wire::kMaxAcmeTextBytes);
   if (const auto window = acme::parse_renewal_window(*json)) CHECK(window->start_ms < window->end_ms);
   if (const auto record = wire::parse_managed_certificate(*json, true)) {
     const auto again =

@@ -38,10 +38,11 @@ def problem(status, kind, detail, fields=()):
 
 
 class Pebble:
-    """Validates at `http_port` and `tls_port` of 127.0.0.1, or of the address that point() gave a host. Refuses every fifth nonce."""
+    """Validates at `http_port` and `tls_port` of 127.0.0.1, or of the address that point() gave a host. Refuses every fifth nonce.
+    `resolver` is the "ip:port" of a DNS server to ask instead of Pebble's own at `dns_port`."""
 
-    def __init__(self, folder, free_ports, until):
-        self.port, management, self.dns_port, self._dns_management, self.http_port, self.tls_port = free_ports(6)
+    def __init__(self, folder, free_ports, until, resolver=None):
+        self.port, management, self.dns_port, self.dns_management, self.http_port, self.tls_port = free_ports(6)
         authority = Authority(folder, "acme-ca")
         self.ca, self.identity = authority.pem, authority.issue("acme")
         self.trust = ssl.create_default_context(cafile=str(self.ca))
@@ -50,14 +51,14 @@ class Pebble:
             "certificate": str(self.identity[0]), "privateKey": str(self.identity[1]), "httpPort": self.http_port, "tlsPort": self.tls_port,
             "certificateValidityPeriod": 90 * 86400, "externalAccountMACKeys": dict([BINDING])}}))
         commands = [
-            ["pebble-challtestsrv", "-dns01", f"127.0.0.1:{self.dns_port}", "-management", f"127.0.0.1:{self._dns_management}",
+            ["pebble-challtestsrv", "-dns01", f"127.0.0.1:{self.dns_port}", "-management", f"127.0.0.1:{self.dns_management}",
              "-http01", "", "-https01", "", "-tlsalpn01", "", "-defaultIPv6", ""],
-            ["pebble", "-config", folder / "pebble.json", "-dnsserver", f"127.0.0.1:{self.dns_port}"]]
+            ["pebble", "-config", folder / "pebble.json", "-dnsserver", resolver or f"127.0.0.1:{self.dns_port}"]]
         settings = {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "20", "PEBBLE_AUTHZREUSE": "0"}
         with open(folder / "pebble.log", "wb") as log:
             self._children = [subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdout=log, stderr=log, env={**os.environ, **settings})
                               for command in commands]
-        until(lambda: all(map(self._listens, (self._dns_management, self.dns_port, self.port, management))))
+        until(lambda: all(map(self._listens, (self.dns_management, self.dns_port, self.port, management))))
         with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", management, context=self.trust, timeout=WAIT_S)) as connection:
             connection.request("GET", "/roots/0")
             self.root = connection.getresponse().read().decode()
@@ -73,13 +74,16 @@ class Pebble:
         return ssl.create_default_context(cadata=self.root)
 
     def _tell_dns(self, path, **body):
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self._dns_management, timeout=WAIT_S)) as connection:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.dns_management, timeout=WAIT_S)) as connection:
             connection.request("POST", path, json.dumps(body))
             assert connection.getresponse().status == 200
 
     def point(self, host, address):
         self._tell_dns("/clear-a", host=host)
         self._tell_dns("/add-a", host=host, addresses=[address])
+
+    def alias(self, name, target):
+        self._tell_dns("/set-cname", host=name, target=target)
 
     def publish(self, name, text):
         self._tell_dns("/set-txt", host=name, value=text)
@@ -119,6 +123,7 @@ class Front:
         self.looks = []  # the certificate ids that were asked for
         self.trouble = lambda path, payload: None  # may return an answer in Pebble's place
         self.trap = None
+        self.offers_persistent_dns = False  # dns-persist-01 replaces dns-01
         self.behind_s = 0  # how far its clock is behind
         self._thumbprints, self._offered = {}, {}
         self._server = self._serve()
@@ -190,12 +195,12 @@ class Front:
         elif path == "/order-plz":
             self.orders.append(payload)
         elif path.startswith("/finalize-order/"):
-            self.issued[told["identifiers"][0]["value"]] += 1
+            self.issued.update(each["value"] for each in told["identifiers"])
         elif path.startswith("/chalZ/"):
             self.challenges.append(self._offered[path][:2])
         elif path.startswith("/authZ/"):
             for challenge in told["challenges"]:
-                if challenge["type"] == "dns-01":
+                if challenge["type"] == "dns-01" and self.offers_persistent_dns:
                     challenge.update({"type": "dns-persist-01", "issuer-domain-names": [ISSUER]})
                 self._offered[challenge["url"].removeprefix(self.url)] = (told["identifier"]["value"], challenge["type"], challenge["token"])
         return told

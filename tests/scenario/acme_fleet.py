@@ -74,13 +74,13 @@ class AcmeFleet:
             self.begin(name)
         self._until(lambda: all(edge["state"] == "up" for edge in self.ask("GET", "/v1/edges")["edges"]))
 
-    def apply(self, hosts, acme, origin="http://127.0.0.1:9"):
-        """Rolls out one site. Its hosts lead to the edges in turn."""
+    def apply(self, hosts, acme, origin="http://127.0.0.1:9", **more):
+        """Rolls out one site. Its hosts lead to the edges in turn. `more`: further keys of the fleet's configuration."""
         addresses = list(self.addresses.values())
         for number, host in enumerate(host for host in hosts if "*" not in host):
             self.pebble.point(host, addresses[number % len(addresses)])
         document = {"regions": [{"name": "eu"}], "sites": [{"name": "shop", "hosts": hosts, "origins": [{"url": origin}]}],
-                    "rollout": {"stages": [{"wait": "0s"}]}, "acme": acme}
+                    "rollout": {"stages": [{"wait": "0s"}]}, "acme": acme, **more}
         version = self.ask("GET", "/v1/state")["config"]["version"]
         status, answer = self.ask_raw("POST", "/v1/config", {"document": json.dumps(document)}, {"If-Match": f'"{version}"'})
         assert status // 100 == 2, answer
@@ -94,6 +94,14 @@ class AcmeFleet:
             response = connection.getresponse()
             assert response.status == 200
             return json.loads(response.readline())
+
+    def command(self, *words):
+        """Runs `meridian` as the administrator, and returns its standard output."""
+        login = ["login", "--server", f"https://127.0.0.1:{self.ports['node-1']}", "--ca", self.ca, "--token-file", self.token_file]
+        for each in (login, words):
+            process = self._start("meridian", "--login", self.folder / "login.json", *each)
+            assert process.wait() == 0, process.stderr
+        return process.stdout
 
     def certificates(self):
         return {each["host"]: each for each in (self.ask("GET", "/v1/certificates") or {"certificates": []})["certificates"]}

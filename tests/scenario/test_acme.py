@@ -45,11 +45,14 @@ class Lone:
         self._start, self.pebble, self.front, self.app = start, pebble, front, app
         self.file, self.data = folder / "edge.yaml", folder / "acme"
         self.https, self.http = ("127.0.0.1", pebble.tls_port), ("127.0.0.1", pebble.http_port)
+        self.token_file = folder / "admin.token"
+        self.token_file.write_text("admin-token-of-the-test\n")
 
     def write(self, hosts, plain=True, tls=None, site=None, **acme):
         listen = [{"address": "%s:%d" % self.https, "tls": tls or {}}, {"address": "%s:%d" % self.http}]
         self.file.write_text(json.dumps({
-            "listen": listen if plain else listen[:1], "admin": {"address": "127.0.0.1:0"}, "workers": 1,
+            "listen": listen if plain else listen[:1], "admin": {"address": "127.0.0.1:0", "token_file": str(self.token_file)}, "workers": 1,
+            "resolver": {"nameserver": f"127.0.0.1:{self.pebble.dns_port}"},
             "acme": {"contact": "ops@example.test", "authorities": [self.front.config], "data": str(self.data), "retry": "20ms", **acme},
             "sites": [{"hosts": hosts, "origins": [{"url": self.app.url}], **(site or {})}]}))
         return self
@@ -73,6 +76,10 @@ class Lone:
 
     def until_valid(self, *hosts):
         until(lambda: all(self.status().get(host, {}).get("state") == "valid" for host in hosts))
+
+    def renew(self, host):
+        command = [binary("meridian"), "certificates", "renew", host, "http://%s:%d" % self.edge.admin, "--token-file", self.token_file]
+        return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S)
 
     def serial(self, host):
         return self.pebble.serial_at(self.https, host)
@@ -128,6 +135,7 @@ def test_port_443_is_enough(lone, front):
 
 
 def test_a_wildcard_needs_the_record_that_the_error_names(lone, front, pebble):
+    front.offers_persistent_dns = True
     error = lone.write(["*.wild.example.test"]).begin().edge.process.wait_for_error("publish this record")
     name, _, text = error.partition("publish this record: ")[2].split(" ", 2)
     assert name == "_validation-persist.wild.example.test." and lone.serial("x.wild.example.test") is None
@@ -192,6 +200,78 @@ def test_retry_after_outlasts_a_restart(lone, front):
     assert lone.serial("a.example.test") is None and lone.edge.metric("meridian_edge_acme_certificates", state="missing") == 1
 
 
+def ordered_names(front):
+    return [sorted(each["value"] for each in order["identifiers"]) for order in front.orders]
+
+
+def test_hosts_of_one_domain_share_a_certificate_and_are_renewed_together(lone, front):
+    shops = [f"shop-{number}.example.test" for number in range(4)]
+    lone.write([*shops, "www.other.test"], names=3).begin().until_valid(*shops, "www.other.test")
+    assert sorted(ordered_names(front)) == [shops[:3], shops[3:], ["www.other.test"]]
+    before = [lone.serial(host) for host in shops]
+    assert before[0] == before[1] == before[2] != before[3] and None not in before
+
+    assert "requested a certificate" in lone.renew(shops[1].upper()).stdout
+    until(lambda: all(lone.serial(host) != before[0] for host in shops[:3]))
+    assert ordered_names(front)[3:] == [shops[:3]] and lone.serial(shops[3]) == before[3]
+    refused = lone.renew("unknown.example.test")
+    assert refused.returncode != 0 and "this host gets no certificate by ACME" in refused.stderr
+
+
+def test_a_host_that_fails_validation_does_not_delay_the_others(lone, front, pebble):
+    pebble.point("moved.example.test", "127.0.0.2")
+    lone.write(["a.example.test", "b.example.test", "moved.example.test"], retry="1h").begin().until_valid("a.example.test", "b.example.test")
+    assert ordered_names(front)[1:] == [["a.example.test", "b.example.test"]] and "http-01: " in lone.status()["moved.example.test"]["error"]
+    pebble.point("moved.example.test", "127.0.0.1")
+    assert lone.renew("moved.example.test").returncode == 0
+    lone.until_valid("moved.example.test")
+
+
+def test_an_order_that_is_rejected_without_naming_a_host_is_split(lone, front):
+    good = [f"{letter}.example.test" for letter in "abc"]
+    front.trouble = lambda path, payload: "bank" in str(payload.get("identifiers")) and problem(400, "rejectedIdentifier", "forbidden by policy")
+    lone.write([*good, "bank.example.test"], retry="1h").begin().until_valid(*good)
+    until(lambda: "forbidden by policy" in lone.status()["bank.example.test"].get("error", ""))
+    assert front.issued == dict.fromkeys(good, 1)
+
+
+def test_a_transient_404_at_each_step_costs_no_order(lone, front):
+    late = {"/my-order/", *STEPS[1:]}
+
+    def miss_once(path, payload):
+        if step := next((each for each in late if path.startswith(each)), None):
+            late.remove(step)
+            return problem(404, "malformed", "not found")
+
+    front.trouble = miss_once
+    lone.write(["a.example.test"], retry="1h").begin().until_valid("a.example.test")
+    assert not late and len(front.orders) == 1
+
+
+def test_a_customers_pause_outlasts_the_hour_of_the_budget_until_a_renewal_is_requested(lone, front, app):
+    host, refusals = "paused.customer.test", []
+    app.say(f"/may?domain={host}", Say(200))
+    front.trouble = lambda path, payload: path == "/order-plz" and not refusals.append(path) and problem(429, "rateLimited", "wait", {"Retry-After": 259_200})
+    lone.write(["*"], on_demand={"ask": f"{app.url}/may"}).begin()
+    assert lone.serial(host) is None
+    file = lone.data / f"{host}.json"
+    until(lambda: file.exists() and "rateLimited" in file.read_text())
+    lone.kill()
+    record = json.loads(file.read_text())
+    file.write_text(json.dumps({**record, "since_ms": record["since_ms"] - 2 * 86_400_000}))
+    # The first scan for obsolete records precedes the first order.
+    front.trouble = lambda path, payload: None
+    lone.write(["*", "a.example.test"], on_demand={"ask": f"{app.url}/may"}).begin().until_valid("a.example.test")
+    assert lone.serial(host) is None and len(refusals) == 1 and host not in front.issued
+    assert lone.renew(host).returncode == 0
+    lone.until_valid(host)
+
+
+def test_a_private_ca_certifies_internal_names(lone):
+    lone.write(["wiki.corp.internal"]).begin().until_valid("wiki.corp.internal")
+    assert lone.serial("wiki.corp.internal")
+
+
 def test_an_order_outlasts_kills_and_an_upgrade(lone, front):
     lone.write(["a.example.test"])
     for step in STEPS:
@@ -236,8 +316,9 @@ def test_a_damaged_folder(lone, start):
 
 
 def test_mistakes_are_named_with_their_place(lone, front):
-    lone.write(["a.example.test"], contact="nobody", authorities=[{"directory": front.url.replace("https", "http"), "eab_id": "kid-1"}])
+    lone.write(["a.example.test"], contact="nobody", authorities=[{"directory": front.url.replace("https", "http"), "eab_id": "kid-1"}],
+               dns_hook=str(lone.token_file))
     ran = subprocess.run([binary("meridian-edge"), "--config", lone.file, "--check"], capture_output=True, text=True, timeout=PATIENCE_S)
     assert ran.returncode != 0
-    for sentence in ("acme.contact: found", "acme.authorities[0].directory: found", "needs both `eab_id` and `eab_key`"):
+    for sentence in ("acme.contact: found", "acme.authorities[0].directory: found", "needs both `eab_id` and `eab_key`", "acme.dns_hook: found"):
         assert sentence in ran.stderr

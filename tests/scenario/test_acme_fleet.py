@@ -1,17 +1,16 @@
-"""A fleet gets its certificates from Pebble: one account, one order for each host, and no key where others can read it."""
+"""A fleet gets its certificates from Pebble: one account, no duplicate order, and no key where others can read it."""
 
 import base64
 import json
 import re
 import signal
 import socket
-import subprocess
 
 import pytest
 
 from acme_authority import BINDING, STEPS
 from acme_fleet import AcmeFleet
-from conftest import PATIENCE_S, WORKER, binary, until
+from conftest import PATIENCE_S, WORKER, until
 from control import free_ports
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from openapi import description
@@ -65,10 +64,7 @@ def test_a_fleet_orders_once(fleet, front, tmp_path):  # noqa: F811
     backup = fleet.ask_raw("GET", "/v1/backup")[1]
     assert hosts[1].encode() in backup and b"PRIVATE KEY" not in backup
     assert fleet.ask_raw("GET", "/v1/edges/self/certificates")[0] == 401
-    tool = [binary("meridian"), "--login", tmp_path / "login.json"]
-    for command in (["login", "--server", f"https://127.0.0.1:{fleet.ports['node-1']}", "--ca", fleet.ca, "--token-file", fleet.token_file], ["certificates"]):
-        shown = subprocess.run([*tool, *command], capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
-    assert [line.split()[:2] for line in shown.splitlines()[1:]] == [[host, "valid"] for host in hosts]
+    assert [line.split()[:2] for line in fleet.command("certificates")[1:]] == [[host, "valid"] for host in hosts]
 
     # The first entries give way to a base.
     for number in range(210):
@@ -85,6 +81,21 @@ def test_a_fleet_orders_once(fleet, front, tmp_path):  # noqa: F811
     fleet.begin("node-1")
     until_served(fleet, *hosts)
     assert front.issued == dict.fromkeys(hosts, 1)
+
+
+def test_a_shared_certificate_survives_leaders_and_is_renewed_on_request(fleet, front):  # noqa: F811
+    hosts = ["a.shared.test", "b.shared.test", "c.shared.test"]
+    fleet.join(plain=False)
+    fleet.kill_leaders(front, STEPS[2:4], lambda: fleet.apply([*hosts, "wiki.corp.internal"], {"authorities": [front.config], "retry": "100ms"}))
+    until_served(fleet, *hosts, "wiki.corp.internal")
+    first, = set().union(*map(fleet.serials, hosts))
+    for host, expected in ((hosts[1], 202), ("unknown.shared.test", 404)):
+        path = f"/v1/certificates/{host}/renew"
+        status, text = fleet.ask_raw("POST", path)
+        assert status == expected
+        description.hold("POST", path, None, status, "application/json" if status == 202 else "application/problem+json", text.decode())
+    until(lambda: all(first not in fleet.serials(host) for host in hosts))
+    assert len(set().union(*map(fleet.serials, hosts))) == 1 and front.issued == {**dict.fromkeys(hosts, 2), "wiki.corp.internal": 1}
 
 
 def test_edges_with_port_443_alone_and_a_customers_domain(fleet, front, pebble, app):  # noqa: F811

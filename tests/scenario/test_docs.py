@@ -72,6 +72,7 @@ def test_every_configuration_in_the_docs_is_taken(page, text, tmp_path, certific
         (tmp_path / name).write_text("ab" * 32 if name.endswith("cluster.key") else certificate)
         (tmp_path / name).chmod(0o600)
         text = re.sub(rf"(?<![\w./-]){re.escape(path)}\b", str(tmp_path / name), text)
+    text = text.replace("/etc/meridian/dns-hook", "/bin/true")
     if "require:" in text:
         (tmp_path / "admins").write_text("ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=\n")
     # So are its folders.

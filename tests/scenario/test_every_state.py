@@ -182,7 +182,7 @@ def test_an_unconfigured_node_answers_edges_and_commands(control, tmp_path):
     login.write_text(json.dumps({"server": "https://%s:%d" % at.node.address, "token": at.token, "ca": str(at.node.data / "ca.pem")}))
     for line in ("state", "log", "config show", "config status", "config history", "config rollback --yes", "config halt", "edge show e1", "region list",
                  "region drain eu", "region restore eu", "why eu", "map show", "certificates", "explain shop.test --client 192.0.2.7", "names site",
-                 "purge --site shop", "purge status 1", "drill region eu --kind drain"):
+                 "certificates renew shop.test", "purge --site shop", "purge status 1", "drill region eu --kind drain"):
         ran = subprocess.run([binary("meridian"), *line.split()], env={**os.environ, "MERIDIAN_LOGIN": str(login)}, capture_output=True,
                              text=True, timeout=PATIENCE_S, check=False)
         assert ran.returncode >= 0 and "Sanitizer" not in ran.stderr, (line, ran.stderr)

@@ -9,6 +9,7 @@ from catalog import DOMAIN, H1, H2, SITES, SLICE_BYTES
 NEVER = "10m"
 SHIELD = "eu"
 ZONE = f"cdn.{DOMAIN}"
+ACME_WILDCARD = f"*.customers.{ZONE}"
 LOOPBACK = ["127.0.0.0/8"]
 JWT_CLAIMS = {"issuer": "stress", "audience": "edges"}
 
@@ -21,6 +22,7 @@ def fleet_document(fleet, origin_urls, number, rng):
                     for name, (country, location) in locations.items()],
         "health": {},
         "steering": {"zone": ZONE, "name_servers": [{"name": f"ns.{ZONE}", "addresses": [fleet.dns.address]}]},
+        "acme": {"authorities": [{"directory": f"https://127.0.0.1:{fleet.pebble.port}/dir", "ca": fleet.pebble.ca}], "retry": "200ms"},
         "rollout": {"error_budget": 1, "apply_timeout": NEVER},
         "peers": {"hot_copy": rng.choice(["0", "2s", "5s"]), "ramp": rng.choice(["0", "20s"]),
                   "connect_timeout": NEVER, "first_byte_timeout": NEVER, "between_bytes_timeout": NEVER},
@@ -45,7 +47,7 @@ def _site(fleet, site, origin_url, number, rng):
                 **dict.fromkeys(["connect_timeout", "first_byte_timeout", "between_bytes_timeout", "queue_timeout"], NEVER)}
     return {
         "name": site.name,
-        "hosts": [site.host],
+        "hosts": [site.host, *([ACME_WILDCARD] if site is H1 else [])],
         "origins": [{"url": origin_url}],
         **({"shield": SHIELD} if site.shielded else {}),
         "upstream": upstream | ({"tls": {"ca": fleet.authority.pem}} if site.tls else {}),

@@ -1,4 +1,4 @@
-"""Starts and operates the fleet: three edges in two regions, two control nodes on etcd, a name server and memcached."""
+"""Starts and operates the fleet: three edges in two regions, two control nodes on etcd, a name server, memcached and an ACME CA."""
 
 import asyncio
 import contextlib
@@ -14,10 +14,12 @@ import types
 
 import configuration
 import http1
+from acme_authority import Pebble
 from catalog import DOMAIN
 from certificates import Authority
 from clock import Hang, deadline, pause, until
 from conftest import binary
+from conftest import until as block_until
 from control import TOKEN_IS_IN, Etcd, free_ports
 from memcached_server import Memcached
 from program import Program, write_private
@@ -56,7 +58,7 @@ class Fleet:
         self.control_urls = [f"https://{node.endpoint('api')}" for node in self.nodes]
         self.control_ca_file = self.nodes[0].folder / "data/ca.pem"
         self.long_link, self.relays = Link(delay_s=0.02, bytes_per_s=10e6), {}
-        self.etcd = self.memcached = None
+        self.etcd = self.memcached = self.pebble = None
         self.latest_metrics = {}  # of each process that a program has had
         self._versions = 0
         self._create_secrets()
@@ -87,6 +89,7 @@ class Fleet:
         self.memcached = Memcached("-m", "16")
         machine = types.SimpleNamespace(address=self._new_address(), inside=contextlib.nullcontext)
         self.etcd = Etcd(1, self.folder, machines=[machine], flags={"heartbeat-interval": "100", "election-timeout": "1000"})
+        self.pebble = Pebble(self.folder / "pebble", free_ports, block_until, self.dns.endpoint("dns"))
         await self._start_control_plane()
         await self.apply_configuration(rng)
         for edge in self.edges:
@@ -197,6 +200,8 @@ class Fleet:
     def stop_services(self):
         if self.etcd:
             self.etcd.stop()
+        if self.pebble:
+            self.pebble.stop()
         if self.memcached:
             self.memcached.close()
 
