@@ -68,10 +68,6 @@ bool is_acceptable_method(const std::string& method) {
          std::none_of(method.begin(), method.end(), [](char c) { return c >= 'a' && c <= 'z'; });
 }
 
-bool needs_bearer(const RequireConfig& require) {
-  return require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty();
-}
-
 // Returns true if `require`, which is configured for the path patterns `wide`, applies to all of at least one
 // pattern in `narrow`. An empty list means all paths.
 bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
@@ -90,9 +86,9 @@ bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
 // Basic authentication and the other a bearer token. Both use the Authorization header, so no request could
 // satisfy both.
 bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, const RequireConfig& own) {
-  if (!own.login && !needs_bearer(own)) return false;
+  if (!own.login && !needs_authorization_for_token(own)) return false;
   const auto competes = [&](const std::optional<RequireConfig>& other, const PathPatterns::Value& paths) {
-    return other && (own.login ? needs_bearer(*other) : other->login.has_value()) &&
+    return other && (own.login ? needs_authorization_for_token(*other) : other->login.has_value()) &&
            encloses(*other, paths, rule.paths);
   };
   return competes(site.require, {}) ||

@@ -83,6 +83,8 @@ void check_rule_conditions(const SiteConfig& site, const RuleConfig& rule, const
                            Diagnostics& problems);
 void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,
                               Diagnostics& problems);
+// Returns true if the requirement has a `jwt` whose token can only come in the Authorization header.
+bool needs_authorization_for_token(const RequireConfig& require);
 struct AccessRequirementFile {
   std::string_view key;  // configuration key, relative to `require`
   std::string file;

@@ -20,14 +20,61 @@ bool is_url_of_keys(std::string_view url) {
   return parse(Url{}, url.substr(0, query)) && std::all_of(url.begin(), url.end(), http::is_target_char);
 }
 
-void check_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
-  if (jwt.keys_file.empty() == jwt.keys_url.empty())
-    problems.add_error(path, "needs the keys of the issuer; set either `keys` or `keys_url`");
-  if (!jwt.keys_url.empty() && !is_url_of_keys(jwt.keys_url))
+// Checks the issuers whose keys are found by OpenID discovery.
+void check_discoverable_issuers(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
+  constexpr std::size_t kMaxIssuers = 64;
+  if (jwt.issuers.size() > kMaxIssuers)
+    problems.add_error(path + ".issuer",
+                       "has more than " + std::to_string(kMaxIssuers) + " issuers to discover");
+  for (const std::string& issuer : jwt.issuers) {
+    if (parse(Url{}, issuer) && issuer.starts_with("http")) continue;
+    problems.add_error(path + ".issuer",
+                       quote_for_error_message(issuer) +
+                           " is not a URL for OpenID discovery; set either `keys` or `keys_url`");
+  }
+}
+
+// Checks the keys of an AWS load balancer, which has one URL for each key.
+void check_keys_by_id(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
+  const std::size_t placeholder = jwt.keys_url.find("{kid}");
+  const bool is_by_id = placeholder != std::string::npos;
+  // The ID comes from an unverified token, which must not choose the host.
+  const std::size_t path_start = jwt.keys_url.find('/', jwt.keys_url.find("//") + 2);
+  if (is_by_id && (placeholder < path_start || placeholder != jwt.keys_url.rfind("{kid}")))
+    problems.add_error(path + ".keys_url", "may have `{kid}` only once, after the \"/\" that ends the host");
+  if (!jwt.signer.empty() && jwt.keys_file.empty() && jwt.keys_url.empty())
+    problems.add_error(path + ".signer",
+                       "needs the load balancer's keys; set `keys_url` to "
+                       "\"https://public-keys.auth.elb.REGION.amazonaws.com/{kid}\"");
+  if (is_by_id && jwt.signer.empty() && jwt.keys_url.find(".amazonaws.com") != std::string::npos)
+    problems.add_error(path + ".keys_url",
+                       "has the keys of every AWS customer; set `signer` to the ARN of your load balancer");
+}
+
+void check_jwt_keys(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
+  const bool is_discovered = jwt.keys_file.empty() && jwt.keys_url.empty();
+  if (!jwt.keys_file.empty() && !jwt.keys_url.empty())
+    problems.add_error(path, "has two sources of keys; set either `keys` or `keys_url`");
+  if (is_discovered) check_discoverable_issuers(jwt, path, problems);
+  check_keys_by_id(jwt, path, problems);
+  if (!jwt.keys_url.empty() && !is_url_of_keys(jwt.keys_url) && !problems.has_error_at(path + ".keys_url"))
     problems.add_invalid_value(path + ".keys_url", quote_for_error_message(jwt.keys_url),
                                "a URL that begins with https:// or http://");
-  if (!jwt.ca_file.empty() && !jwt.keys_url.starts_with("https://"))
-    problems.add_error(path + ".ca", "has no effect without a `keys_url` that begins with https://");
+  const auto is_https = [](const std::string& url) { return url.starts_with("https://"); };
+  if (!jwt.ca_file.empty() &&
+      !(is_discovered ? std::ranges::any_of(jwt.issuers, is_https) : is_https(jwt.keys_url)))
+    problems.add_error(path + ".ca",
+                       "has no effect unless the keys come from a URL that begins with https://");
+}
+
+void check_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
+  if (jwt.issuers.empty() && !problems.has_error_at(path + ".issuer"))
+    problems.add_error(path + ".issuer", "names no issuer");
+  check_jwt_keys(jwt, path, problems);
+  if (const http::FieldId id = http::field_id(jwt.header);
+      id != http::FieldId::kOther && id != http::FieldId::kAuthorization)
+    problems.add_invalid_value(path + ".header", quote_for_error_message(jwt.header),
+                               "Authorization or a non-standard header, such as Cf-Access-Jwt-Assertion");
   for (const HeaderValue& header : jwt.headers) {
     check_identity_header(header.name, path + ".headers", problems);
     if (header.value.empty())
@@ -36,6 +83,11 @@ void check_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnostics
 }
 
 }  // namespace
+
+bool needs_authorization_for_token(const RequireConfig& require) {
+  return require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty() &&
+         (require.jwt->header.empty() || http::equals_ignoring_case(require.jwt->header, "Authorization"));
+}
 
 std::vector<AccessRequirementFile> access_requirement_files(const RequireConfig& require) {
   std::vector<AccessRequirementFile> files;
@@ -61,9 +113,10 @@ void check_access_requirement(const RequireConfig& require, const std::string& p
   if (require.login && require.login->realm.find_first_of("\"\\") != std::string::npos)
     problems.add_invalid_value(path + ".login.realm", quote_for_error_message(require.login->realm),
                                "text without \" and \\");
-  if (require.login && require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty())
-    problems.add_error(
-        path, "`login` and `jwt` both need the header Authorization; set `jwt.cookie`, or remove one");
+  if (require.login && needs_authorization_for_token(require))
+    problems.add_error(path,
+                       "`login` and `jwt` both need the header Authorization; set `jwt.cookie` or "
+                       "`jwt.header`, or remove one");
   if (files == FileLocation::kOtherMachine) return;
   for (const AccessRequirementFile& each : access_requirement_files(require))
     check_file_readable(each.file, path + "." + std::string(each.key), problems);

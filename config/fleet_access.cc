@@ -79,7 +79,7 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
   return shared;
 }
 
-// If the rule's JWT requirement fetches its keys by URL, replaces it with a requirement that denies every
+// If the rule's JWT requirement fetches its keys, replaces it with a requirement that denies every
 // client.
 //
 // Used when a fleet requirement is copied to a site from the edge's own file. Such sites have no outbound
@@ -87,7 +87,7 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
 void deny_instead_of_key_fetch(RuleConfig& rule) {
   auto settings = std::make_shared<SiteOverrides>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;
-  if (!require || !require->jwt || require->jwt->keys_url.empty()) return;
+  if (!require || !require->jwt || !require->jwt->keys_file.empty()) return;
   require->jwt.reset();
   require->networks = {Cidr::parse("0.0.0.0/32").value()};
   rule.settings = std::move(settings);

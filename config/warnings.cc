@@ -42,6 +42,25 @@ void warn_of_condition(const RuleConditionConfig& condition, const std::string& 
   warn_of_entries(condition.query, ConditionEntryKind::kQuery, path + ".query", problems);
 }
 
+// Returns true if the `claims` condition restricts the client that a token was issued to or for.
+bool pins_client(std::string_view condition) {
+  const auto is_named = [condition](std::string_view start) { return condition.starts_with(start); };
+  const auto starts = {"aud=", "azp=", "client_id=", "cid=", "appid="};
+  return std::any_of(starts.begin(), starts.end(), is_named) && !condition.ends_with("=*");
+}
+
+void warn_of_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
+  warn_of_entries(jwt.claims, ConditionEntryKind::kClaim, path + ".claims", problems);
+  if (jwt.audiences.empty() && jwt.signer.empty() && std::ranges::none_of(jwt.claims, pins_client))
+    problems.add_error(
+        path,
+        "has no `audience`, so tokens that the issuer made for any other app are accepted; set it "
+        "to the name of your API, or to your client ID");
+  if (jwt.keys_url.find("{kid}") != std::string::npos && jwt.refresh_ms != RequireJwtConfig().refresh_ms)
+    problems.add_error(path + ".refresh",
+                       "has no effect with `{kid}`: each key is fetched when a token names it");
+}
+
 // Lints the patterns in a site's settings. Path patterns are linted earlier, while they are read, because
 // only their normalized text is kept.
 void warn_of_settings(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
@@ -60,9 +79,7 @@ void warn_of_settings(const SiteConfig& site, const std::string& path, Diagnosti
       std::ranges::any_of(site.request_headers, is_authorization))
     problems.add_error(path + ".require.login.pass_password",
                        "has no effect, because `request_headers` replaces Authorization");
-  if (site.require && site.require->jwt)
-    warn_of_entries(site.require->jwt->claims, ConditionEntryKind::kClaim, path + ".require.jwt.claims",
-                    problems);
+  if (site.require && site.require->jwt) warn_of_jwt(*site.require->jwt, path + ".require.jwt", problems);
 }
 
 void warn_of_rule(const SiteConfig& site, const RuleConfig& rule, const std::string& path,

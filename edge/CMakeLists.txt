@@ -22,7 +22,8 @@ meridian_module(meridian_edge_limits UNIT edge_hot DIR limits
   COLD rate_limit_usage_sender worker_lag_monitor
   LINK meridian_signing meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_access UNIT edge_hot DIR access
-  COLD key_reloader auth_key_source key_source_watcher stored_key_sets
+  COLD key_reloader auth_key_source key_source_watcher stored_key_sets key_document_fetcher issuer_discovery
+    key_wait key_wait_list
   LINK meridian_signing meridian_probe meridian_config meridian_http meridian_stats PkgConfig::LIBCRYPT)
 meridian_module(meridian_edge_sites UNIT edge_hot DIR sites
   COLD failing_site_detector host_request_counter site site_file_cache site_metrics cache_key_scheme_history site_table

@@ -13,7 +13,6 @@ sites:
       - path: /api/*
         require:
           jwt:
-            keys_url: https://login.example.test/.well-known/jwks.json
             issuer: https://login.example.test/
             audience: shop-api
             headers: { X-User: sub }

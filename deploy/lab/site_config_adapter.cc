@@ -82,8 +82,10 @@ void SiteConfigAdapter::adapt_access_rules(YamlTree& keys, const std::string& wh
   YamlTree* const require = keys.find("require");
   if (require == nullptr) return;
   const std::string path = where + "require.";
-  if (const YamlTree* const jwt = require->find("jwt"); jwt != nullptr && jwt->find("keys_url") != nullptr)
-    drop_setting(require, "jwt", path, "the lab cannot reach its keys_url");
+  if (const YamlTree* const jwt = require->find("jwt"); jwt != nullptr && jwt->find("keys") == nullptr)
+    drop_setting(require, "jwt", path,
+                 jwt->find("keys_url") != nullptr ? "the lab cannot reach its keys_url"
+                                                  : "the lab cannot reach its issuer");
   for (const std::string_view key : {"jwt", "signature", "login"}) {
     if (refers_to_missing_file(require->find(key), {"keys", "users", "ca"}))
       drop_setting(require, key, path, kFileIsAbsent);

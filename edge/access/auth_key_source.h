@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "edge/access/key_wait_list.h"
 #include "lib/base/mutex.h"
 #include "lib/base/result.h"
 #include "lib/net/address_rules.h"
@@ -19,19 +20,28 @@
 
 namespace meridian::edge {
 
-// A key file, user file or key set URL, with its current content. Thread-safe.
+// A key file, a user file or an issuer's published keys, with the current content. Thread-safe.
 class AuthKeySource {
  public:
-  enum class Kind : std::uint8_t { kKeyFile, kUserFile, kUrl };
+  enum class Kind : std::uint8_t {
+    kKeyFile,
+    kUserFile,
+    kUrl,        // the URL of a key set
+    kIssuer,     // an issuer whose key set is found by discovery
+    kUrlPerKey,  // a URL with kKeyIdPlaceholder, at which each key is published in PEM
+  };
+  static constexpr std::string_view kKeyIdPlaceholder = "{kid}";
   struct Location {
     Kind kind = Kind::kKeyFile;
     std::string name;  // file path or URL
 
-    // URL sources only: the CA file for HTTPS, and the interval between fetches.
+    // Fetched sources only: the CA file for HTTPS, and the interval between fetches.
     std::string ca_file = {};
     std::int64_t refresh_ms = 0;
     // The addresses that the key URL may resolve to; nullptr allows all.
     std::shared_ptr<const OutboundAddressRules> allowed_addresses = {};
+
+    bool is_file() const { return kind == Kind::kKeyFile || kind == Kind::kUserFile; }
   };
   struct Content {
     std::uint64_t version = 0;  // identifies this content; unique across all contents of all key sources
@@ -60,21 +70,32 @@ class AuthKeySource {
   void apply_fetch_result(const Result<std::string>& text, bool may_keep) EXCLUDES(mutex_);
   // Loads a key set that an earlier process fetched. Returns false if the text is not a valid key set.
   bool restore_stored_key_set(const std::string& text) EXCLUDES(mutex_);
+  // Applies the result of fetching one key of a kUrlPerKey source. Evicts the oldest key if there are too
+  // many.
+  void apply_key_fetch_result(const std::string& key_id, const Result<std::string>& text) EXCLUDES(mutex_);
+  // Removes the keys of a kUrlPerKey source, so that they are fetched again when they are needed.
+  void discard_keys() EXCLUDES(mutex_);
+  // Takes over the fetched keys of a source that a reload replaces with this one.
+  void inherit_keys(const AuthKeySource& replaced) EXCLUDES(mutex_);
   // Blocks until the first read or fetch has finished, successfully or not, or until `end`.
   void await_first_load_attempt(std::chrono::steady_clock::time_point end) const EXCLUDES(mutex_);
 
-  // Requests a refresh because a token named an unknown key.
-  void request_refresh() { refresh_requested_.store(true, std::memory_order_relaxed); }
-  bool consume_refresh_request() { return refresh_requested_.exchange(false, std::memory_order_relaxed); }
+  // The time until which fetched keys stay in use if their issuer is unreachable, on the monotonic clock.
+  std::int64_t key_expiry_ms() const { return key_expiry_ms_.load(std::memory_order_relaxed); }
+  void set_key_expiry(std::int64_t end_ms) { key_expiry_ms_.store(end_ms, std::memory_order_relaxed); }
+
+  KeyWaitList& wait_list() { return wait_list_; }
 
  private:
+  void publish_content(std::shared_ptr<const Content> content) REQUIRES(mutex_);
   [[nodiscard]] Result<std::shared_ptr<const Content>> parse_content(const std::string& text) const;
   void update_content(const Result<std::string>& text, bool may_keep, const FileStatSnapshot& stamp)
       EXCLUDES(mutex_);
 
   const Location location_;
   std::atomic<std::uint64_t> version_{0};
-  std::atomic<bool> refresh_requested_{false};
+  std::atomic<std::int64_t> key_expiry_ms_{INT64_MIN};
+  KeyWaitList wait_list_;
   // Guards the latest content. Held to copy or replace it; requests lock it only when they must verify a
   // credential.
   mutable Mutex mutex_;
@@ -85,8 +106,8 @@ class AuthKeySource {
   mutable CondVar attempted_;
 };
 
-// Deduplicates the key sources of all sites. A new configuration reuses existing sources, so that fetched
-// keys and cached verifications survive a reload. Thread-safe.
+// Deduplicates the key sources of all sites. A new configuration reuses existing sources or inherits their
+// keys, so that fetched keys and cached verifications survive a reload. Thread-safe.
 class KeySourceRegistry {
  public:
   // Returns the AuthKeySource for the file or URL `place`, creating it if needed. Fails if a file that no

@@ -16,7 +16,8 @@ std::size_t estimate_memory_bytes(std::string_view name, const VerifiedCredentia
   constexpr std::size_t kOfTable = 96;
   const std::size_t patterns = verified.grant.urls.size() * sizeof(signing::UrlPattern);
   return kOfTable + sizeof(VerifiedCredential) + name.size() + (patterns == 0 ? 0 : patterns + name.size()) +
-         (verified.claims ? estimate_memory_bytes(*verified.claims) : 0);
+         (verified.claims ? estimate_memory_bytes(*verified.claims) : 0) +
+         (verified.signer_header ? estimate_memory_bytes(*verified.signer_header) : 0);
 }
 
 }  // namespace

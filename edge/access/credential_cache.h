@@ -21,6 +21,7 @@ namespace meridian::edge {
 struct VerifiedCredential {
   signing::AccessGrant grant = {};
   std::shared_ptr<const wire::Json> claims = {};
+  std::shared_ptr<const wire::Json> signer_header = {};  // a token's header, if it has `signer`
 };
 
 // Cache of verified credentials. The key contains every input of the verification, including the key set

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "edge/access/query_and_cookies.h"
+#include "edge/access/token_validation.h"
 #include "lib/base/check.h"
 #include "lib/base/digest.h"
-#include "lib/http/bearer.h"
+#include "lib/base/hash.h"
+#include "lib/http/chars.h"
 #include "lib/http/percent_decoding.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
@@ -61,12 +63,9 @@ struct SentSignature {
   }
 };
 
-Verification verify_token(std::string_view token, AuthKeySource& source, const signing::Keys& keys) {
+Verification verify_token(std::string_view token, const signing::Keys& keys) {
   auto read = signing::verify_jwt(token, keys);
-  if (read) {
-    return VerifiedCredential{{.begins_s = read->begins_s, .expires_s = read->expires_s},
-                              std::make_shared<const wire::Json>(std::move(read->claims))};
-  }
+  if (read) return to_token_credential(*std::move(read));
   switch (read.error()) {
     case signing::JwtError::kMalformed:
       return Denial(AccessDenialReason::kTokenMalformed);
@@ -77,39 +76,61 @@ Verification verify_token(std::string_view token, AuthKeySource& source, const s
     case signing::JwtError::kUnknownKey:
       break;
   }
-  source.request_refresh();
   return Denial(AccessDenialReason::kTokenUnknownKey);
 }
 
-CredentialChecker::Refusal validate_claims(const config::RequireJwtConfig& jwt,
-                                           const VerifiedCredential& token, std::int64_t now_s) {
-  const wire::Json& claims = *token.claims;
-  if (now_s >= token.grant.expires_s + jwt.leeway_s) return AccessDenialReason::kTokenExpired;
-  if (now_s < token.grant.begins_s - jwt.leeway_s) return AccessDenialReason::kTokenEarly;
-  const wire::Json* const issuer = claims.find("iss");
-  if (issuer == nullptr || std::ranges::count(jwt.issuers, issuer->text()) == 0)
-    return AccessDenialReason::kTokenIssuer;
-  const auto is_named = [&](const std::string& audience) {
-    return signing::claim_contains(claims.find("aud"), audience);
-  };
-  if (std::ranges::none_of(jwt.audiences, is_named)) return AccessDenialReason::kTokenAudience;
-  const auto holds = [&](const std::string& condition) { return signing::claims_satisfy(claims, condition); };
-  if (!std::all_of(jwt.claims.begin(), jwt.claims.end(), holds)) return AccessDenialReason::kTokenClaim;
-  return std::nullopt;
+// Removes the quotes and percent-escapes that a padded token gets in a cookie or a query.
+std::string unescaped_token(std::string_view token) {
+  if (token.size() >= 2 && token.front() == '"' && token.back() == '"')
+    token = token.substr(1, token.size() - 2);
+  return http::percent_decode(token);
 }
 
-// Detects a second, different token, which the origin application could mistake for the verified token.
-bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHead& head,
-                     std::string_view token) {
-  bool has_other = false;
-  const auto compare_named = [&](std::string_view wanted) {
-    return [&has_other, token, wanted](std::string_view name, std::string_view value, std::string_view) {
-      has_other = has_other || (value != token && http::percent_decode(name) == wanted);
-    };
-  };
-  if (!jwt.query.empty()) for_each_query_parameter(head.path, compare_named(jwt.query));
-  if (!jwt.cookie.empty()) for_each_cookie(head.fields, compare_named(jwt.cookie));
-  return has_other;
+bool has_keys_per_issuer(const AccessRequirement& requirement) {
+  return requirement.token_keys.front()->location().kind == AuthKeySource::Kind::kIssuer;
+}
+
+// Returns the index of the key source for a token. Discovered keys verify only tokens that name their issuer.
+Expected<std::size_t, AccessDenialReason> choose_token_keys(const AccessRequirement& requirement,
+                                                            std::string_view token) {
+  if (!has_keys_per_issuer(requirement)) return std::size_t{0};
+  const std::optional<signing::DecodedJwt> decoded = signing::decode_unverified_jwt(token);
+  if (!decoded) return Denial(AccessDenialReason::kTokenMalformed);
+  const wire::Json* const issuer = decoded->claims.find("iss");
+  for (std::size_t i = 0; issuer != nullptr && i < requirement.token_keys.size(); ++i) {
+    if (requirement.token_keys[i]->location().name == issuer->text()) return i;
+  }
+  return Denial(AccessDenialReason::kTokenIssuer);
+}
+
+// Returns true if a key ID from an unverified token may become a part of a URL.
+bool is_safe_key_id(std::string_view id) {
+  constexpr std::size_t kMaxBytes = 128;
+  return !id.empty() && id.size() <= kMaxBytes && std::ranges::all_of(id, [](char c) {
+    return http::is_letter(c) || http::is_digit(c) || c == '-' || c == '_';
+  });
+}
+
+// Returns the key to fetch for a token that the source's keys have refused. Returns nullopt if no key could
+// make the token valid, so that expired tokens and those of other issuers neither wait nor cause fetches.
+std::optional<MissingKey> find_missing_key(const config::RequireJwtConfig& jwt,
+                                           const std::shared_ptr<AuthKeySource>& source,
+                                           std::string_view token, AccessDenialReason refusal,
+                                           std::int64_t now_s) {
+  if (source->location().is_file() || refusal == AccessDenialReason::kTokenMalformed) return std::nullopt;
+  std::optional<signing::DecodedJwt> decoded = signing::decode_unverified_jwt(token);
+  if (!decoded) return std::nullopt;
+  const wire::Json* const id = decoded->header.find("kid");
+  std::string key_id = id == nullptr ? std::string() : id->text();
+  const CredentialChecker::Refusal invalid =
+      validate_claims(jwt, to_token_credential(*std::move(decoded)), now_s);
+  if (invalid && *invalid != AccessDenialReason::kTokenClaim) return std::nullopt;
+  if (refusal == AccessDenialReason::kTokenAlgorithm && !key_id.empty()) return std::nullopt;
+  const std::uint64_t key_id_hash = hash_bytes(key_id);
+  // A wrong signature counts for a key set, because some issuers give a new key the old ID, or none.
+  if (source->location().kind != AuthKeySource::Kind::kUrlPerKey) return MissingKey{source, {}, key_id_hash};
+  if (refusal == AccessDenialReason::kTokenWrong || !is_safe_key_id(key_id)) return std::nullopt;
+  return MissingKey{source, std::move(key_id), key_id_hash};
 }
 
 }  // namespace
@@ -117,6 +138,7 @@ bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHea
 void AuthenticationResult::clear() {
   parameters.clear();
   cookies.clear();
+  token_headers.clear();
   has_cloudfront_cookies = has_authorization = is_personal = false;
   claims.reset();
   headers.clear();
@@ -197,13 +219,16 @@ CredentialChecker::Refusal CredentialChecker::check_url_signature(const AccessRe
   return std::nullopt;
 }
 
-// Returns the JWT from the Authorization header, the query or a cookie. Unless `jwt.passes_token` is set,
+// Returns the JWT from its header, the query or a cookie. Unless `jwt.passes_token` is set,
 // marks that header, and the configured parameter and cookie even if unused, for removal from the origin
 // request.
 std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig& jwt,
                                                   const http::RequestHead& head) {
-  std::string_view token = http::bearer_token(head.fields.value(http::FieldId::kAuthorization));
-  if (!token.empty() && !jwt.passes_token) admitted_request_.has_authorization = true;
+  std::string_view token = token_in_header(jwt, head.fields);
+  if (!jwt.passes_token && !reads_authorization(jwt))
+    admitted_request_.token_headers.emplace_back(jwt.header);
+  else if (!jwt.passes_token && !token.empty())
+    admitted_request_.has_authorization = true;
   const auto first_named = [&token](std::string_view wanted) {
     return [&token, wanted](std::string_view name, std::string_view value, std::string_view) {
       if (token.empty() && name == wanted) token = value;
@@ -216,8 +241,54 @@ std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig
   return token;
 }
 
+// `version` is the sum of the versions of the requirement's key sources. These are random, so the sum changes
+// with any of them.
+void CredentialChecker::set_token_cache_key(const AccessRequirement& requirement, std::uint64_t version,
+                                            std::string_view token) {
+  cache_key_.assign(reinterpret_cast<const char*>(&version), sizeof(version)) +=
+      has_keys_per_issuer(requirement) ? 'i' : 't';
+  cache_key_.append(token);
+}
+
+Expected<const VerifiedCredential*, AccessDenialReason> CredentialChecker::find_or_verify_token(
+    const AccessRequirement& requirement, std::string_view token, const AccessCheckInput& input,
+    std::optional<MissingKey>& missing_key) {
+  std::uint64_t version = 0;
+  for (const std::shared_ptr<AuthKeySource>& each : requirement.token_keys) version += each->version();
+  set_token_cache_key(requirement, version, token);
+  if (const VerifiedCredential* const known = cache_.find(cache_key_, input.max_cache_bytes)) {
+    counters_.add(stats::kAccessChecks, stats::Credential::kJwt, stats::CredentialCheck::kRemembered);
+    return known;
+  }
+  const std::string text = unescaped_token(token);
+  const Expected<std::size_t, AccessDenialReason> index = choose_token_keys(requirement, text);
+  if (!index) return Denial(index.error());
+  const std::shared_ptr<AuthKeySource>& source = requirement.token_keys[*index];
+  const std::shared_ptr<const AuthKeySource::Content> content = source->current_keys_and_users();
+  AccessDenialReason refusal = AccessDenialReason::kKeysUnavailable;
+  if (content) {
+    counters_.add(stats::kAccessChecks, stats::Credential::kJwt, stats::CredentialCheck::kComputed);
+    Verification verified = verify_token(text, content->keys);
+    if (verified) {
+      // The keys may have changed since the lookup. Cache the token under the version that has verified it.
+      version = 0;
+      for (const std::shared_ptr<AuthKeySource>& each : requirement.token_keys)
+        version += each == source ? content->version : each->version();
+      set_token_cache_key(requirement, version, token);
+      return &cache_verified_credential(*std::move(verified), input);
+    }
+    refusal = verified.error();
+  }
+  missing_key = find_missing_key(*requirement.config.jwt, source, text, refusal, input.now_s);
+  // A source that fetches keys one by one starts without any, and that is no outage.
+  if (!content && !missing_key && source->location().kind == AuthKeySource::Kind::kUrlPerKey)
+    refusal = AccessDenialReason::kTokenUnknownKey;
+  return Denial(refusal);
+}
+
 CredentialChecker::Refusal CredentialChecker::check_jwt(const AccessRequirement& requirement,
-                                                        const AccessCheckInput& input) {
+                                                        const AccessCheckInput& input,
+                                                        std::optional<MissingKey>& missing_key) {
   const config::RequireJwtConfig& jwt = *requirement.config.jwt;
   // Reject duplicate Authorization headers, because the origin might use a different header than the edge
   // verified.
@@ -225,12 +296,7 @@ CredentialChecker::Refusal CredentialChecker::check_jwt(const AccessRequirement&
   const std::string_view token = extract_token(jwt, input.head);
   if (token.empty()) return AccessDenialReason::kTokenMissing;
   if (jwt.passes_token && has_other_token(jwt, input.head, token)) return AccessDenialReason::kTokenMalformed;
-  AuthKeySource& source = *requirement.token_keys;
-  begin_credential_cache_key(source, 't');
-  cache_key_.append(token);
-  const auto verified =
-      find_or_verify_credential(source, stats::Credential::kJwt, input,
-                                [&](const signing::Keys& keys) { return verify_token(token, source, keys); });
+  const auto verified = find_or_verify_token(requirement, token, input, missing_key);
   if (!verified) return verified.error();
   if (const Refusal refusal = validate_claims(jwt, **verified, input.now_s)) return refusal;
   const std::shared_ptr<const wire::Json>& claims = (*verified)->claims;

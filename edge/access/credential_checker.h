@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "edge/access/credential_cache.h"
+#include "edge/access/key_wait.h"
 #include "edge/access/password_checker.h"
 #include "edge/access/refusal.h"
 #include "edge/access/requirement.h"
@@ -30,10 +31,11 @@ struct AccessCheckInput {
 // The result of checking a request's credentials, used by later request stages. The names point into the
 // configuration.
 struct AuthenticationResult {
-  // The query parameters and cookies that carried credentials. They are removed from the cache key and from
-  // the origin request.
+  // The query parameters, cookies and non-standard headers that carried credentials. They are removed from
+  // the cache key and from the origin request.
   std::vector<std::string_view> parameters;
   std::vector<std::string_view> cookies;
+  std::vector<std::string_view> token_headers;
   bool has_cloudfront_cookies = false;
   bool has_authorization = false;
 
@@ -58,7 +60,10 @@ class CredentialChecker {
   // Verifies a signed URL or cookie. Sets `network` if the signature is restricted to a client network.
   Refusal check_url_signature(const AccessRequirement& requirement, const AccessCheckInput& input,
                               std::optional<Cidr>& network);
-  Refusal check_jwt(const AccessRequirement& requirement, const AccessCheckInput& input);
+  // Verifies a JWT. A refusal sets `missing_key` if the token may be valid under a key that a fetch can
+  // bring.
+  Refusal check_jwt(const AccessRequirement& requirement, const AccessCheckInput& input,
+                    std::optional<MissingKey>& missing_key);
   // Checks Basic credentials. Sets `pending_check` if the password is not cached; call on_password_verified()
   // once it has been verified.
   Refusal check_basic_auth(const AccessRequirement& requirement, const AccessCheckInput& input,
@@ -79,6 +84,11 @@ class CredentialChecker {
       const Verify& verify);
   const VerifiedCredential& cache_verified_credential(VerifiedCredential verified,
                                                       const AccessCheckInput& input);
+  void set_token_cache_key(const AccessRequirement& requirement, std::uint64_t version,
+                           std::string_view token);
+  Expected<const VerifiedCredential*, AccessDenialReason> find_or_verify_token(
+      const AccessRequirement& requirement, std::string_view token, const AccessCheckInput& input,
+      std::optional<MissingKey>& missing_key);
   std::string_view extract_token(const config::RequireJwtConfig& jwt, const http::RequestHead& head);
   void admit_user(const AccessRequirement& requirement, const VerifiedCredential& verified);
   void add_claim_header(std::string_view name, const wire::Json* claim);

@@ -13,7 +13,7 @@
 
 namespace meridian::edge {
 
-// Reloads the key sets and user files of all sites on a background thread, so that no request waits for a
+// Reloads the key sets and user files of all sites on a background thread, so that no worker blocks on a
 // disk or a token issuer. The thread starts with the first source. Created, used and destroyed on the main
 // thread.
 class KeyReloader {

@@ -3,50 +3,70 @@
 #include <algorithm>
 #include <utility>
 
-#include "lib/base/version.h"
-#include "lib/http/url_parts.h"
-
 namespace meridian::edge {
 namespace {
 
 // Interval at which an unchanged key set is rewritten to refresh its timestamp.
 constexpr std::int64_t kStoreKeySetAgainMs = 3'600'000;
 
-Result<std::string> key_set_from_response(Result<http::ClientResponse> response) {
-  if (!response) return Failure(response.error());
-  if (response->status == 200) return std::move(response->body);
-  return fail(ErrorCode::kInvalid, ErrorSource::kOrigin,
-              "the answer has the status " + std::to_string(response->status));
+// Returns true if `after` has a key ID that `before` lacks. Either may be nullptr.
+bool has_new_key_id(const AuthKeySource::Content* before, const AuthKeySource::Content* after) {
+  if (before == nullptr || after == nullptr || before == after) return before != after && after != nullptr;
+  return std::ranges::any_of(after->keys, [before](const signing::NamedKey& key) {
+    return std::ranges::find(before->keys, key.id, &signing::NamedKey::id) == before->keys.end();
+  });
+}
+
+std::string_view consequence_of_key_error(const AuthKeySource& source) {
+  if (source.version() == 0) return "; requests that need it get 503";
+  if (source.location().kind == AuthKeySource::Kind::kUrlPerKey) return "; tokens of that key get 401";
+  return "; the keys fetched before stay in use";
 }
 
 }  // namespace
 
-bool KeyFetchSchedule::should_fetch(std::int64_t now_ms, bool is_wanted) {
-  is_wanted_ = is_wanted_ || is_wanted;
-  if (now_ms < next_ms_ && (!is_wanted_ || now_ms < next_wanted_ms_)) return false;
-  if (std::exchange(is_wanted_, false)) next_wanted_ms_ = now_ms + kMinRefetchIntervalMs;
+bool KeyFetchSchedule::try_fetch_on_demand(std::int64_t now_ms) {
+  if (now_ms + (kDemandBurst - 1) * kDemandIntervalMs < bucket_full_ms_) return false;
+  bucket_full_ms_ = std::max(bucket_full_ms_, now_ms) + kDemandIntervalMs;
   return true;
 }
 
 void KeyFetchSchedule::record_result(std::int64_t now_ms, bool has_succeeded) {
   next_ms_ = now_ms + (has_succeeded ? refresh_ms_ : std::min(backoff_ms_, refresh_ms_));
-  backoff_ms_ = has_succeeded ? kInitialBackoffMs : std::min(2 * backoff_ms_, kMinRefetchIntervalMs);
-  if (has_succeeded) keep_until_ms_ = now_ms + kMaxKeyAgeMs;
+  backoff_ms_ = has_succeeded ? kInitialBackoffMs : std::min(2 * backoff_ms_, kMaxBackoffMs);
+}
+
+KeySourceWatcher::KeySourceWatcher(EventLoop& loop, Resolver& resolver, const StoredKeySets& stored,
+                                   const std::shared_ptr<AuthKeySource>& source)
+    : loop_(loop),
+      stored_(stored),
+      source_(source),
+      schedule_(source->location().refresh_ms),
+      fetcher_(loop, resolver, source->location()),
+      discovery_(fetcher_, source->location().name) {
+  if (source->location().is_file()) return;
+  if (source->version() == 0) restore_keys_from_disk(*source);
+  source->wait_list().set_demand_listener([this, &loop, token = cancellation_.token()] {
+    loop.post([this, token] {
+      if (!token.is_cancelled()) fetch_if_due();
+    });
+  });
+}
+
+KeySourceWatcher::~KeySourceWatcher() {
+  if (const std::shared_ptr<AuthKeySource> source = source_.lock())
+    source->wait_list().set_demand_listener({});
 }
 
 void KeySourceWatcher::refresh_if_due(const Logger& logger) {
   const std::shared_ptr<AuthKeySource> source = source_.lock();
   if (!source) return;
-  if (source->location().kind != AuthKeySource::Kind::kUrl) {
+  if (source->location().is_file())
     reload_file_if_changed(*source);
-  } else if (!fetch_ && schedule_.should_fetch(loop_.now_ms(), source->consume_refresh_request())) {
-    if (const Result<void> begun = start_key_fetch(source->location()); !begun)
-      on_fetch_done(Failure(begun.error()));
-  }
+  else
+    fetch_if_due();
   std::string problem = source->last_error();
-  if (!problem.empty())
-    problem +=
-        source->version() == 0 ? "; requests that need it get 503" : "; the keys fetched before stay in use";
+  if (!problem.empty()) problem += consequence_of_key_error(*source);
   if (problem == logged_error_) {
     if (!store_error_.empty()) logger.error(std::exchange(store_error_, {}));
     return;
@@ -64,46 +84,69 @@ void KeySourceWatcher::reload_file_if_changed(AuthKeySource& source) {
     source.read_file();
 }
 
-Result<void> KeySourceWatcher::start_key_fetch(const AuthKeySource::Location& place) {
-  const std::string& url = place.name;
-  const std::size_t path = http::split_url(url, http::AuthorityEnd::kSlashOrQuery).origin.size();
-  std::shared_ptr<TlsClientContext> tls;
-  if (url.starts_with("https")) {
-    TlsClientOptions options;
-    options.ca_file = place.ca_file;
-    auto made = TlsClientContext::create(options);
-    if (!made) return Failure(made.error());
-    tls = *std::move(made);
-  }
-  Result<http::ServerEndpoint> server = http::parse_server_url(url.substr(0, path), std::move(tls));
-  if (!server) return Failure(server.error());
-  http::HttpClient::Limits limits;
-  limits.body_bytes = StoredKeySets::kMaxBytes;
-  client_ = std::make_unique<http::HttpClient>(loop_, place.allowed_addresses ? allowed_ : resolver_,
-                                               *std::move(server), limits);
-  http::ClientRequest request;
-  request.target = (url.compare(path, 1, "/") == 0 ? "" : "/") + url.substr(path);
-  http::append_field(request.fields, "Accept", "application/jwk-set+json, application/json");
-  http::append_field(request.fields, "User-Agent", make_user_agent("meridian-edge"));
-  fetch_ = client_->send(std::move(request), [this](Result<http::ClientResponse> response) {
-    on_fetch_done(key_set_from_response(std::move(response)));
-    fetch_.reset();
-  });
-  return {};
+void KeySourceWatcher::fetch_if_due() {
+  const std::shared_ptr<AuthKeySource> source = source_.lock();
+  if (!source || fetcher_.is_busy()) return;
+  if (source->location().kind == AuthKeySource::Kind::kUrlPerKey) return fetch_wanted_key(*source);
+  fetch_key_set_if_due(*source);
 }
 
-void KeySourceWatcher::on_fetch_done(const Result<std::string>& text) {
+void KeySourceWatcher::fetch_key_set_if_due(AuthKeySource& source) {
+  const bool is_refresh = schedule_.is_refresh_due(loop_.now_ms());
+  if (!is_refresh && !(source.wait_list().is_fetch_wanted() && schedule_.try_fetch_on_demand(loop_.now_ms())))
+    return;
+  source.wait_list().begin_fetch();
+  const auto done = [this](const Result<std::string>& text) { on_key_set_fetched(text); };
+  if (source.location().kind == AuthKeySource::Kind::kUrl)
+    return fetcher_.fetch(source.location().name, {}, done);
+  // Fetches on demand postpone the refresh, so the age of the discovery document is tracked separately.
+  const bool rediscovers = is_refresh || loop_.now_ms() >= rediscover_ms_;
+  if (rediscovers) rediscover_ms_ = loop_.now_ms() + source.location().refresh_ms;
+  discovery_.fetch_key_set(rediscovers, done);
+}
+
+void KeySourceWatcher::on_key_set_fetched(const Result<std::string>& text) {
+  using Outcome = KeyWaitList::FetchOutcome;
   const std::shared_ptr<AuthKeySource> source = source_.lock();
   if (!source) return;
-  source->apply_fetch_result(text, schedule_.may_keep_old_keys(loop_.now_ms()));
-  schedule_.record_result(loop_.now_ms(), source->last_error().empty());
-  if (text && source->last_error().empty()) save_keys_to_disk(*source, *text);
+  const std::int64_t now_ms = loop_.now_ms();
+  const std::shared_ptr<const AuthKeySource::Content> before = source->current_keys_and_users();
+  source->apply_fetch_result(text, now_ms < source->key_expiry_ms());
+  const bool has_succeeded = text && source->last_error().empty();
+  schedule_.record_result(now_ms, has_succeeded);
+  if (!has_succeeded) return source->wait_list().end_fetch(Outcome::kFailed, now_ms);
+  source->set_key_expiry(now_ms + KeyFetchSchedule::kMaxKeyAgeMs);
+  const bool has_new = has_new_key_id(before.get(), source->current_keys_and_users().get());
+  source->wait_list().end_fetch(has_new ? Outcome::kNewKeys : Outcome::kNoNewKeys, now_ms);
+  save_keys_to_disk(*source, *text);
+}
+
+void KeySourceWatcher::fetch_wanted_key(AuthKeySource& source) {
+  if (source.version() != 0 && loop_.now_ms() >= source.key_expiry_ms()) source.discard_keys();
+  if (!source.wait_list().is_fetch_wanted() || !schedule_.try_fetch_on_demand(loop_.now_ms())) return;
+  const std::string key_id = source.wait_list().begin_fetch();
+  // The ID is empty if the last waiting request has just left.
+  if (key_id.empty()) return;
+  std::string url = source.location().name;
+  url.replace(url.find(AuthKeySource::kKeyIdPlaceholder), AuthKeySource::kKeyIdPlaceholder.size(), key_id);
+  fetcher_.fetch(std::move(url), {},
+                 [this, key_id](const Result<std::string>& text) { on_key_fetched(key_id, text); });
+}
+
+void KeySourceWatcher::on_key_fetched(const std::string& key_id, const Result<std::string>& text) {
+  using Outcome = KeyWaitList::FetchOutcome;
+  const std::shared_ptr<AuthKeySource> source = source_.lock();
+  if (!source) return;
+  if (source->version() == 0) source->set_key_expiry(loop_.now_ms() + KeyFetchSchedule::kMaxKeyAgeMs);
+  source->apply_key_fetch_result(key_id, text);
+  const bool has_succeeded = text && source->last_error().empty();
+  source->wait_list().end_fetch(has_succeeded ? Outcome::kNewKeys : Outcome::kFailed, loop_.now_ms());
 }
 
 void KeySourceWatcher::restore_keys_from_disk(AuthKeySource& source) {
   const std::optional<StoredKeySets::StoredKeySet> stored = stored_.read(source.location(), loop_.wall_ms());
   if (stored && source.restore_stored_key_set(stored->text))
-    schedule_.set_key_expiry(loop_.now_ms() + stored->left_ms);
+    source.set_key_expiry(loop_.now_ms() + stored->left_ms);
 }
 
 void KeySourceWatcher::save_keys_to_disk(const AuthKeySource& source, const std::string& text) {

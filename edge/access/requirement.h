@@ -18,7 +18,8 @@ struct AccessRequirement {
   // The sources of URL signature keys, JWT keys and htpasswd users. Each is set only if that credential type
   // is configured.
   std::shared_ptr<AuthKeySource> signature_keys = {};
-  std::shared_ptr<AuthKeySource> token_keys = {};
+  // With discovery, one source for each of `jwt.issuers`, in the same order. Otherwise one source for all.
+  std::vector<std::shared_ptr<AuthKeySource>> token_keys = {};
   std::shared_ptr<AuthKeySource> users = {};
   std::vector<std::string> exempt_patterns = {};
 

@@ -19,7 +19,8 @@ constexpr std::int64_t kMaxClockStepMs = 60'000;
 // Returns the file for a key set. Its name hashes the URL and the CA file, so that keys fetched under another
 // CA are not reused.
 std::string StoredKeySets::file_path_for(const AuthKeySource::Location& place) const {
-  return folder_ + "/" + sha256_hex(place.name + "\n" + place.ca_file).append(kKeySetEnding);
+  const char* const kind = place.kind == AuthKeySource::Kind::kIssuer ? "\nissuer" : "";
+  return folder_ + "/" + sha256_hex(place.name + "\n" + place.ca_file + kind).append(kKeySetEnding);
 }
 
 // Reads a stored key set. Line 1 of the file is the fetch time in Unix seconds.

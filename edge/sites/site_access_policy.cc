@@ -13,9 +13,21 @@
 namespace meridian::edge {
 namespace {
 
+// Spells a requirement as earlier releases did if they can express it, so that the edges of a fleet with
+// mixed releases compute the same digest.
+void use_released_spelling(const config::RequireConfig& require, config::FlatConfig& demands) {
+  if (require.login && !require.login->passes_password) demands.erase("login.pass_password");
+  if (!require.jwt) return;
+  if (require.jwt->issuers.size() == 1) demands["jwt.issuer"] = require.jwt->issuers.front();
+  if (require.jwt->audiences.size() == 1) demands["jwt.audience"] = require.jwt->audiences.front();
+  if (require.jwt->signer.empty()) demands.erase("jwt.signer");
+  if (require.jwt->header.empty()) demands.erase("jwt.header");
+}
+
 void append_demands(const config::RequireConfig& require, const config::RuleConfig& rule, std::string& to) {
   config::FlatConfig demands = config::flatten_config(require);
   for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"}) demands.erase(file);
+  use_released_spelling(require, demands);
   for (const config::FlatConfig& keys :
        {demands, config::flatten_config(rule.when), config::flatten_config(rule.unless)}) {
     for (const auto& [key, value] : keys) to.append(key).append("=").append(value) += '\n';
@@ -68,7 +80,7 @@ bool SiteAccessPolicy::refresh_key_sources(KeySourceRegistry& key_registry) cons
   };
   return std::all_of(entries_.begin(), entries_.end(), [&](const Entry& entry) {
     const AccessRequirement& requirement = entry.requirement;
-    return refresh(requirement.signature_keys) && refresh(requirement.token_keys) &&
+    return refresh(requirement.signature_keys) && std::ranges::all_of(requirement.token_keys, refresh) &&
            refresh(requirement.users);
   });
 }

@@ -26,8 +26,8 @@ int hex_byte(std::string_view text) {
 }  // namespace
 
 std::optional<std::string> from_base64url(std::string_view text) {
-  if (text.find_first_of("+/=") != std::string_view::npos) return std::nullopt;
-  return from_base64(translated(std::string(text), "-_", "+/").append((4 - text.size() % 4) % 4, '='));
+  const std::size_t missing = text.ends_with('=') ? 0 : (4 - text.size() % 4) % 4;
+  return from_base64(translated(std::string(text), "-_", "+/").append(missing, '='));
 }
 
 std::string to_cloudfront_base64(std::string_view bytes) {

@@ -8,7 +8,8 @@
 // Encodings of bytes and numbers in signatures and tokens. The decoders return nullopt for invalid input.
 namespace meridian::signing {
 
-// Decodes base64url without padding (RFC 4648 section 5).
+// Decodes base64url (RFC 4648 section 5). Also accepts padding and the standard alphabet, which JOSE forbids
+// but some issuers use.
 std::optional<std::string> from_base64url(std::string_view text);
 
 // Encodes CloudFront's base64 variant, which has "-", "_" and "~" in place of "+", "=" and "/".

@@ -22,7 +22,6 @@ struct Algorithm {
   int bits;  // required key size; 0 means any
   SignatureScheme scheme;
 };
-// Supported JWT algorithms. The first entry that matches a key is that key's default.
 constexpr std::array<Algorithm, 14> kAlgorithms = {{
     {"RS256", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha256}},
     {"RS384", SignatureKey::Kind::kRsa, 0, {DigestAlgorithm::kSha384}},
@@ -40,13 +39,12 @@ constexpr std::array<Algorithm, 14> kAlgorithms = {{
     {"HS512", SignatureKey::Kind::kSecret, 0, {DigestAlgorithm::kSha512}},
 }};
 
-const Algorithm* find_key_algorithm(const NamedKey& named) {
-  for (const Algorithm& each : kAlgorithms) {
-    if (each.kind == named.key.kind() && (each.bits == 0 || each.bits == named.key.key_size_bits()) &&
-        (named.algorithm.empty() || named.algorithm == each.name))
-      return &each;
-  }
-  return nullptr;
+// Returns true if the key may be used with the algorithm. The key's type always decides the family, so that a
+// public key never serves as an HMAC secret (RFC 8725 section 2.1).
+bool key_allows(const NamedKey& named, const Algorithm& algorithm) {
+  return algorithm.kind == named.key.kind() &&
+         (algorithm.bits == 0 || algorithm.bits == named.key.key_size_bits()) &&
+         (named.algorithm.empty() || named.algorithm == algorithm.name);
 }
 
 std::optional<wire::Json> read_object(std::string_view encoded) {
@@ -73,15 +71,52 @@ std::optional<JwtError> check_signature(const wire::Json& header, std::string_vi
   const wire::Json* const id = header.find("kid");
   // Reject any "crit" header, because no extensions are supported.
   if (named == nullptr || header.find("crit") != nullptr) return JwtError::kMalformed;
+  const auto algorithm = std::ranges::find(kAlgorithms, std::string_view(named->text()), &Algorithm::name);
+  const auto verifies = [&](const SignatureKey& key) {
+    return key.verify_signature(algorithm->scheme, message, signature);
+  };
   JwtError fault = JwtError::kUnknownKey;
+  std::size_t tried = 0;
   for (const NamedKey& each : keys) {
     if (id != nullptr && !each.id.empty() && each.id != id->text()) continue;
-    const Algorithm* const algorithm = find_key_algorithm(each);
-    const bool fits = algorithm != nullptr && algorithm->name == named->text();
-    if (fits && each.key.verify_signature(algorithm->scheme, message, signature)) return std::nullopt;
+    const bool fits = algorithm != kAlgorithms.end() && key_allows(each, *algorithm);
+    if (fits && (verifies(each.key) || (each.undecoded_secret && verifies(*each.undecoded_secret))))
+      return std::nullopt;
     fault = std::max(fault, fits ? JwtError::kBadSignature : JwtError::kAlgorithm);
+    if (fits && ++tried == kMaxCandidateKeys) break;
   }
   return fault;
+}
+
+struct TokenParts {
+  wire::Json header;
+  std::string_view encoded_claims;
+  std::string_view signed_text;
+  std::string signature;
+};
+
+std::optional<TokenParts> split_token(std::string_view token) {
+  if (std::count(token.begin(), token.end(), '.') != 2) return std::nullopt;
+  const std::size_t first = token.find('.');
+  const std::size_t last = token.rfind('.');
+  std::optional<wire::Json> header = read_object(token.substr(0, first));
+  std::optional<std::string> signature = from_base64url(token.substr(last + 1));
+  if (!header || !signature) return std::nullopt;
+  return TokenParts{*std::move(header), token.substr(first + 1, last - first - 1), token.substr(0, last),
+                    *std::move(signature)};
+}
+
+std::optional<DecodedJwt> decode_claims(TokenParts parts) {
+  std::optional<wire::Json> claims = read_object(parts.encoded_claims);
+  if (!claims) return std::nullopt;
+  std::optional<std::int64_t> expires_s = read_time(claims->find("exp"));
+  // An AWS load balancer writes the expiry into the header, beside `signer`.
+  if (const std::optional<std::int64_t> in_header = read_time(parts.header.find("exp"));
+      in_header && parts.header.find("signer") != nullptr)
+    expires_s = std::min(*in_header, expires_s.value_or(*in_header));
+  const std::optional<std::int64_t> begins_s = read_time(claims->find("nbf"));
+  if (!expires_s || (!begins_s && claims->find("nbf") != nullptr)) return std::nullopt;
+  return DecodedJwt{std::move(parts.header), *std::move(claims), begins_s.value_or(0), *expires_s};
 }
 
 bool value_matches(const wire::Json& value, std::string_view pattern) {
@@ -109,34 +144,31 @@ bool fits_header(const wire::Json& value) {
 
 }  // namespace
 
-Expected<VerifiedJwt, JwtError> verify_jwt(std::string_view token, const Keys& keys) {
-  const Unexpected<JwtError> malformed(JwtError::kMalformed);
-  if (std::count(token.begin(), token.end(), '.') != 2) return malformed;
-  const std::size_t first = token.find('.');
-  const std::size_t last = token.rfind('.');
-  const std::optional<wire::Json> header = read_object(token.substr(0, first));
-  const std::optional<std::string> signature = from_base64url(token.substr(last + 1));
-  if (!header || !signature) return malformed;
-  if (const auto fault = check_signature(*header, token.substr(0, last), *signature, keys))
+Expected<DecodedJwt, JwtError> verify_jwt(std::string_view token, const Keys& keys) {
+  std::optional<TokenParts> parts = split_token(token);
+  if (!parts) return Unexpected<JwtError>(JwtError::kMalformed);
+  if (const auto fault = check_signature(parts->header, parts->signed_text, parts->signature, keys))
     return Unexpected<JwtError>(*fault);
-  std::optional<wire::Json> claims = read_object(token.substr(first + 1, last - first - 1));
-  if (!claims) return malformed;
-  const std::optional<std::int64_t> expires_s = read_time(claims->find("exp"));
-  const std::optional<std::int64_t> begins_s = read_time(claims->find("nbf"));
-  if (!expires_s || (!begins_s && claims->find("nbf") != nullptr)) return malformed;
-  return VerifiedJwt{*std::move(claims), begins_s.value_or(0), *expires_s};
+  std::optional<DecodedJwt> decoded = decode_claims(*std::move(parts));
+  if (!decoded) return Unexpected<JwtError>(JwtError::kMalformed);
+  return *std::move(decoded);
 }
 
+std::optional<DecodedJwt> decode_unverified_jwt(std::string_view token) {
+  std::optional<TokenParts> parts = split_token(token);
+  if (!parts) return std::nullopt;
+  return decode_claims(*std::move(parts));
+}
+
+// Visits each JSON value at most once, because its path determines the rest of `name`.
 const wire::Json* find_claim(const wire::Json& claims, std::string_view name) {
-  const wire::Json* within = &claims;
-  while (within != nullptr) {
-    // Try the whole name first, because claim names are often URLs that contain dots.
-    if (const wire::Json* const claim = within->find(name))
-      return claim->is_kind(JsonKind::kNull) ? nullptr : claim;
-    const std::size_t dot = name.find('.');
-    if (dot == std::string_view::npos) break;
-    within = within->find(name.substr(0, dot));
-    name.remove_prefix(dot + 1);
+  if (const wire::Json* const claim = claims.find(name))
+    return claim->is_kind(JsonKind::kNull) ? nullptr : claim;
+  for (std::size_t dot = name.rfind('.'); dot != std::string_view::npos;
+       dot = name.substr(0, dot).rfind('.')) {
+    const wire::Json* const outer = claims.find(name.substr(0, dot));
+    if (outer == nullptr) continue;
+    if (const wire::Json* const claim = find_claim(*outer, name.substr(dot + 1))) return claim;
   }
   return nullptr;
 }

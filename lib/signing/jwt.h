@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,17 +14,22 @@ namespace meridian::signing {
 
 enum class JwtError : std::uint8_t { kMalformed, kUnknownKey, kAlgorithm, kBadSignature };
 
-struct VerifiedJwt {
+struct DecodedJwt {
+  wire::Json header;
   wire::Json claims;
   std::int64_t begins_s = 0;  // start of validity in Unix seconds (the `nbf` claim)
   std::int64_t expires_s = 0;
 };
 
-// Verifies the signature and requires an `exp` claim. Each key has one algorithm, which the token's `alg`
-// must match. Keys supplied by the token (`jwk`, `jku`, `x5c`) are ignored.
-[[nodiscard]] Expected<VerifiedJwt, JwtError> verify_jwt(std::string_view token, const Keys& keys);
+// Verifies the signature and requires an `exp` claim. The token's `alg` must belong to the key's type, and
+// equal the key's own `alg` if it has one. Keys supplied by the token (`jwk`, `jku`, `x5c`) are ignored.
+[[nodiscard]] Expected<DecodedJwt, JwtError> verify_jwt(std::string_view token, const Keys& keys);
+// Decodes a token WITHOUT verifying it, in order to choose or fetch its key. Returns nullopt if it is
+// malformed.
+std::optional<DecodedJwt> decode_unverified_jwt(std::string_view token);
 
-// Looks up a claim by name, or by a dotted path into nested claims. Returns nullptr if it is absent.
+// Looks up a claim by name, or by a dotted path into nested claims. Names may contain dots themselves; the
+// longest name that leads to a claim wins. Returns nullptr if the claim is absent.
 const wire::Json* find_claim(const wire::Json& claims, std::string_view name);
 // Returns true if the claim equals `value` or is an array that contains it.
 bool claim_contains(const wire::Json* claim, std::string_view value);

@@ -31,7 +31,13 @@ TEST(Require, MistakesAreRefusedWithTheirPlace) {
       {"{ require: { network: [] } }", "require.network: found"},
       {"{ require: { network: [10.0.0.0/8], except: /* } }", "excepts every path"},
       {"{ require: { jwt: { issuer: a, audience: b } } }", "set either `keys` or `keys_url`"},
-      {"{ require: { jwt: { keys_url: \"https://a.test/k\", issuer: a } } }", "jwt.audience: found nothing"},
+      {"{ require: { jwt: { keys_url: \"https://a.test/k\" } } }", "jwt.issuer: found nothing"},
+      {"{ require: { jwt: { keys_url: \"https://{kid}.a.test/\", issuer: a } } }", "that ends the host"},
+      {"{ require: { jwt: { keys_url: \"https://a.test{kid}\", issuer: a } } }", "that ends the host"},
+      {"{ require: { jwt: { keys_url: \"https://a.test/{kid}/{kid}\", issuer: a } } }", "only once"},
+      {"{ require: { jwt: { keys_url: \"https://a.amazonaws.com/{kid}\", issuer: a } } }", "set `signer`"},
+      {"{ require: { jwt: { issuer: \"https://a.test\", signer: a } } }", "the load balancer's keys"},
+      {"{ require: { jwt: { issuer: \"https://a.test\", header: Cookie } } }", "a non-standard header"},
       {"{ require: { jwt: { keys_url: a.test, issuer: a, audience: b } } }", "a URL that begins with"},
       {"{ require: { login: { users: /nowhere, user_header: Host } } }", "a header of your own"},
       {"{ when: { method: [GET] }, require: { network: [10.0.0.0/8] } }", "in `unless.method`"},
@@ -68,6 +74,19 @@ TEST(Require, RulesOfTheFirstReleaseThatNeverMatchAreWarnedOf) {
   ASSERT_TRUE(
       parse_fleet_config(site_with_rule("{ when: { method: [POST] }, deny: 403 }"), "f.yaml", warnings));
   EXPECT_THAT(warnings, testing::IsEmpty());
+}
+
+TEST(Require, JwtThatAcceptsEveryAudienceIsWarnedOf) {
+  const auto warnings_for = [](const std::string& more) {
+    Warnings warnings;
+    const std::string rule = "{ require: { jwt: { issuer: \"https://a.test\", " + more + " } } }";
+    EXPECT_TRUE(parse_fleet_config(site_with_rule(rule), "f.yaml", warnings)) << more;
+    return warnings;
+  };
+  for (const char* open : {"claims: [role=admin]", "claims: [client_id]", "claims: [\"azp=*\"]"})
+    EXPECT_THAT(warnings_for(open), testing::ElementsAre(testing::HasSubstr("has no `audience`"))) << open;
+  for (const char* closed : {"audience: a", "audience: [a, b]", "claims: [client_id=a]"})
+    EXPECT_THAT(warnings_for(closed), testing::IsEmpty()) << closed;
 }
 
 std::string site_of(const std::string& hosts, const std::string& more = "") {

@@ -25,7 +25,9 @@ std::string base64url(std::string_view bytes) {
 }
 
 void check_token(std::string_view text, const signing::Keys& keys) {
-  static_cast<void>(signing::verify_jwt(text, keys));
+  CHECK(!signing::verify_jwt(text, keys) || signing::decode_unverified_jwt(text));
+  if (const auto url = signing::parse_discovery_document(text, "https://a.test")) CHECK(!url->empty());
+  if (const auto key = signing::parse_published_pem(text, "id")) CHECK(!key->key.can_sign());
   const std::string message = base64url(R"({"alg":"HS256"})") + "." + base64url(text);
   const std::string signature = keys[0].key.sign(signing::DigestAlgorithm::kSha256, message).value();
   const auto token = signing::verify_jwt(message + "." + base64url(signature), keys);

@@ -11,7 +11,7 @@ import pytest
 from conftest import MACHINES_ENVIRONMENT, PATIENCE_S, ROOT
 
 KINDS = {"rsa": ["RSA"], "ec": ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"], "foreign": ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"],
-         "p521": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"], "ed": ["ED25519"]}
+         "p384": ["EC", "-pkeyopt", "ec_paramgen_curve:P-384"], "p521": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"], "ed": ["ED25519"]}
 SECRET = "00112233445566778899aabbccddeeff" * 2
 URL = "http://www.example.test"
 

@@ -2,8 +2,10 @@
 
 import base64
 import json
+import string
 import subprocess
 import time
+import urllib.parse
 
 import pytest
 
@@ -212,6 +214,19 @@ def test_tokens_of_akamai(stage, signer):  # noqa: F811
     assert verdict(stage.get("/downloads/m?__token__=" + chosen)) == (403, "signature-malformed")
 
 
+def test_akamai_token_with_escape_early_verifies_for_every_character(stage, signer):  # noqa: F811
+    for character in [*string.punctuation, " ", "é", "日"]:
+        written = f"/downloads/a{character}z"
+        sent = urllib.parse.quote(written, safe="/!$&'()*+,:;=?@~")
+        # A raw backslash is a separator for browsers, and so names another resource than its escape.
+        for url in {sent} if character == "\\" else {written, sent}:
+            made = signer("akamai", key=SECRET, endTime=LATER, url=url, escapeEarly=True, sessionId=character)
+            assert verdict(stage.get(sent, cookie({"__token__": made}))) == 200, url
+            assert verdict(stage.get(sent + "z", cookie({"__token__": made}))) == (403, "signature-wrong"), url
+    folder = signer("akamai", key=SECRET, endTime=LATER, acl="/downloads/~zoé/*", escapeEarly=True)
+    assert verdict(stage.get("/downloads/~zo%C3%A9/a?__token__=" + urllib.parse.quote(folder))) == 200
+
+
 @pytest.mark.parametrize("kind", ["rsa", "ec", "secret"])
 def test_meridian_signs(stage, keys, tmp_path, kind):  # noqa: F811
     (tmp_path / "signing.key").write_text(SECRET if kind == "secret" else keys[kind])
@@ -238,11 +253,12 @@ def test_meridian_says_why_it_cannot_sign(stage):
 
 
 def test_the_key_decides_the_algorithm_of_a_token(stage, token, keys):  # noqa: F811
-    for algorithm, key in (("RS256", "rsa"), ("ES256", "ec"), ("ES512", "p521"), ("EdDSA", "ed"), ("HS256", SECRET)):
+    for algorithm, key in (("RS256", "rsa"), ("PS384", "rsa"), ("HS512", SECRET), ("HS256", SECRET.encode().hex()), ("ES256", "ec"),
+                           ("ES512", "p521"), ("EdDSA", "ed"), ("HS256", SECRET)):
         assert verdict(stage.get("/api/a", bearer(token(algorithm, key)))) == 200, algorithm
     assert stage.count("/api/a") == 1 and "Authorization" not in stage.asked("/api/a")
     unsigned = base64.urlsafe_b64encode(b'{"alg":"none"}').decode().rstrip("=") + "." + token().split(".")[1] + "."
-    for bad, reason in ((unsigned, "algorithm"), (token("PS256", "rsa"), "algorithm"), (token("HS256", keys.public("rsa").encode().hex()), "wrong"),
+    for bad, reason in ((unsigned, "algorithm"), (token("ES384", "p384"), "algorithm"), (token("HS256", keys.public("rsa").encode().hex()), "wrong"),
                         (token(key="foreign"), "wrong"), ("a.b", "malformed"), (token(exp=None), "malformed"), (token(exp=EARLIER), "expired"),
                         (token(nbf=LATER), "early"), (token(iss="them"), "issuer"), (token(aud=["web"]), "audience"), (token(aud=None), "audience")):
         got = stage.get("/api/a", bearer(bad))

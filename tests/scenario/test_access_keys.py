@@ -66,10 +66,9 @@ def test_a_key_set_is_fetched_ahead_and_again_for_an_unknown_key(edge, app, scri
     site = f'require: {{ jwt: {{ keys_url: "{issuer.url}/keys?p=1", issuer: us, audience: api }} }}'
     served = edge(app, site, "access: { data: key-sets }")
     issuer.wait_asked("/keys?p=1")
-    until(lambda: ask("ES256", "ec") == 200)
+    assert ask("ES256", "ec") == 200
     issuer.say("/keys?p=1", key_set(("rsa", {"alg": "PS256"}), ("ed", {})))
-    assert ask("PS256", "rsa") == (401, "token-unknown-key")
-    until(lambda: ask("PS256", "rsa") == 200)
+    assert ask("PS256", "rsa") == 200
     assert (ask("EdDSA", "ed"), ask("RS256", "rsa")) == (200, (401, "token-algorithm"))
     assert ask("ES256", "ec") == ask("HS256", "oct") == (401, "token-unknown-key")
 

@@ -12,6 +12,7 @@ ZONE = f"cdn.{DOMAIN}"
 ACME_WILDCARD = f"*.customers.{ZONE}"
 LOOPBACK = ["127.0.0.0/8"]
 JWT_CLAIMS = {"issuer": "stress", "audience": "edges"}
+ISSUER_PATH = "/provider"
 
 
 def fleet_document(fleet, origin_urls, number, rng):
@@ -26,16 +27,18 @@ def fleet_document(fleet, origin_urls, number, rng):
         "rollout": {"error_budget": 1, "apply_timeout": NEVER},
         "peers": {"hot_copy": rng.choice(["0", "2s", "5s"]), "ramp": rng.choice(["0", "20s"]),
                   "connect_timeout": NEVER, "first_byte_timeout": NEVER, "between_bytes_timeout": NEVER},
-        "sites": [_site(fleet, site, origin_urls[site], number, rng) for site in SITES],
+        "sites": [_site(fleet, site, origin_urls, number, rng) for site in SITES],
     }
 
 
-def _site(fleet, site, origin_url, number, rng):
+def _site(fleet, site, origin_urls, number, rng):
     jwt = {"keys": {"secret": "jwt-keys"}, **JWT_CLAIMS}
     rules = [
         {"path": "/assets/*", "deltas": "/assets/app-*.js", "compress": True},
         {"path": "/members/*", "require": {"jwt": jwt}, "limit": {"rate": "100000/1m", "by": "claim:sub"}},
         {"path": "/me/*", "require": {"jwt": jwt | {"headers": {"X-User": "sub"}}}},
+        {"path": "/single-sign-on/*", "require": {"jwt": {"issuer": origin_urls[H1] + ISSUER_PATH, "audience": JWT_CLAIMS["audience"],
+                                                          "header": "X-Token", "refresh": f"{60 + number % 2}m"}}},
         {"path": "/limited/*", "limit": {"name": "limited", "rate": "2/10s", "across": "region"}},
         {"path": "/oversized/*", "cache": {"max_object": "512KiB"}},
         {"path": "/uncached/*", "cache": {"enabled": False}},
@@ -48,7 +51,7 @@ def _site(fleet, site, origin_url, number, rng):
     return {
         "name": site.name,
         "hosts": [site.host, *([ACME_WILDCARD] if site is H1 else [])],
-        "origins": [{"url": origin_url}],
+        "origins": [{"url": origin_urls[site]}],
         **({"shield": SHIELD} if site.shielded else {}),
         "upstream": upstream | ({"tls": {"ca": fleet.authority.pem}} if site.tls else {}),
         "health_check": {"path": "/health", "timeout": NEVER},

@@ -6,8 +6,8 @@
 
 #include "config/site_overrides.h"
 #include "edge/access/query_and_cookies.h"
+#include "edge/access/token_validation.h"
 #include "lib/base/hash.h"
-#include "lib/http/bearer.h"
 #include "lib/signing/cloudfront.h"
 
 namespace meridian::edge {
@@ -38,8 +38,9 @@ bool protects_variant(const config::RuleConfig* rule) {
 // removal lists in `admission`.
 void keep_token_in_request(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
                            AuthenticationResult& admission) {
-  if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())
-    admission.has_authorization = false;
+  if (reads_authorization(jwt) && !token_in_header(jwt, fields).empty()) admission.has_authorization = false;
+  std::erase_if(admission.token_headers,
+                [&](std::string_view name) { return http::equals_ignoring_case(name, jwt.header); });
   std::erase(admission.parameters, jwt.query);
   std::erase(admission.cookies, jwt.cookie);
 }
@@ -93,13 +94,33 @@ Step AccessCheck::check_access_requirements() {
   if (is_preflight(request_state_))
     std::erase_if(entries_,
                   [this](std::uint32_t entry) { return requirement_at(entry).config.passes_preflights; });
+  return check_signatures_and_tokens();
+}
+
+// Runs again from the start after each wait for a key.
+Step AccessCheck::check_signatures_and_tokens() {
   credentials_.authentication_result().clear();
   for (const std::uint32_t entry : entries_) {
-    if (const CredentialChecker::Refusal refusal = check_signature_and_token(requirement_at(entry)))
-      return deny_access(*refusal);
+    std::optional<MissingKey> missing_key;
+    const CredentialChecker::Refusal refusal = check_signature_and_token(requirement_at(entry), missing_key);
+    if (!refusal) continue;
+    return missing_key ? wait_for_key(*std::move(missing_key), *refusal) : deny_access(*refusal);
   }
+  key_wait_.reset();
   next_login_ = 0;
   return check_basic_auth_requirements();
+}
+
+// `refusal` applies if no fetch brings the key.
+Step AccessCheck::wait_for_key(MissingKey key, AccessDenialReason refusal) {
+  if (!key_wait_)
+    key_wait_ =
+        std::make_unique<KeyWait>(context_.loop(), [this] { runner_.resume(check_signatures_and_tokens()); });
+  const KeyWait::Status status =
+      key_wait_->wait_for(std::move(key), client_network_hash(caller_.client_socket_address()));
+  if (status == KeyWait::Status::kWaiting) return Step::kWait;
+  // The token may be valid, and a 401 would make the client discard it.
+  return deny_access(status == KeyWait::Status::kOverBudget ? AccessDenialReason::kKeysUnavailable : refusal);
 }
 
 AccessCheckInput AccessCheck::make_access_check_input() {
@@ -122,7 +143,8 @@ CredentialChecker::Refusal AccessCheck::check_network_and_country(
   return std::nullopt;
 }
 
-CredentialChecker::Refusal AccessCheck::check_signature_and_token(const AccessRequirement& requirement) {
+CredentialChecker::Refusal AccessCheck::check_signature_and_token(const AccessRequirement& requirement,
+                                                                  std::optional<MissingKey>& missing_key) {
   if (requirement.signature_keys) {
     std::optional<Cidr> network;
     if (const CredentialChecker::Refusal refusal =
@@ -131,8 +153,8 @@ CredentialChecker::Refusal AccessCheck::check_signature_and_token(const AccessRe
     if (network && !network->contains(caller_.client_socket_address()))
       return AccessDenialReason::kSignatureOtherAddress;
   }
-  return requirement.token_keys ? credentials_.check_jwt(requirement, make_access_check_input())
-                                : std::nullopt;
+  if (!requirement.config.jwt) return std::nullopt;
+  return credentials_.check_jwt(requirement, make_access_check_input(), missing_key);
 }
 
 Step AccessCheck::check_basic_auth_requirements() {
@@ -199,6 +221,8 @@ Step AccessCheck::grant_access() {
   if (!admission.cookies.empty() && request_state_.head().fields.has(http::FieldId::kCookie))
     remove_credential_cookies();
   if (admission.has_authorization) request_state_.mutable_head().fields.remove(http::FieldId::kAuthorization);
+  for (const std::string_view name : admission.token_headers)
+    request_state_.mutable_head().fields.remove(name);
   for (const auto& [name, value] : admission.headers) request_state_.mutable_head().fields.add(name, value);
   request_state_.claims = std::move(admission.claims);
   request_state_.is_identified = admission.is_personal;
@@ -229,6 +253,7 @@ void AccessCheck::record_denial(AccessDenialReason refusal) {
 }
 
 Step AccessCheck::deny_access(AccessDenialReason refusal) {
+  key_wait_.reset();
   record_denial(refusal);
   if (refusal == AccessDenialReason::kLoginMissing || refusal == AccessDenialReason::kLoginWrong) {
     const std::string& realm = requirement_at(entries_[next_login_]).config.login->realm;

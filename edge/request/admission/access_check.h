@@ -40,7 +40,10 @@ class AccessCheck {
 
   // Starts the check. Requires a site with access requirements.
   Step check_access_requirements();
-  void reset() { cancellation_.reset(); }
+  void reset() {
+    cancellation_.reset();
+    key_wait_.reset();
+  }
 
  private:
   const AccessRequirement& requirement_at(std::uint32_t entry) const {
@@ -48,7 +51,10 @@ class AccessCheck {
   }
   AccessCheckInput make_access_check_input();
   CredentialChecker::Refusal check_network_and_country(const config::RequireConfig& require) const;
-  CredentialChecker::Refusal check_signature_and_token(const AccessRequirement& requirement);
+  Step check_signatures_and_tokens();
+  CredentialChecker::Refusal check_signature_and_token(const AccessRequirement& requirement,
+                                                       std::optional<MissingKey>& missing_key);
+  Step wait_for_key(MissingKey key, AccessDenialReason refusal);
   Step check_basic_auth_requirements();
   Step on_password_checked(bool is_right);
   Step grant_access();
@@ -68,6 +74,7 @@ class AccessCheck {
   std::vector<std::uint32_t> entries_;  // indexes of the site's requirements that apply to the request
   std::size_t next_login_ = 0;          // index in `entries_` of the next password requirement to check
   std::optional<CancellationSource> cancellation_;  // set while a password is being hashed
+  std::unique_ptr<KeyWait> key_wait_;               // set while the request is held for a key
   std::string target_;  // `target_` and `cookies_` are backing storage for the edited request head
   std::string cookies_;
 };

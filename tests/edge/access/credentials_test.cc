@@ -6,6 +6,7 @@
 
 #include "edge/access/credential_checker.h"
 #include "lib/base/aead.h"
+#include "lib/base/digest.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/jwt.h"
 #include "lib/stats/registry.h"
@@ -85,6 +86,53 @@ TEST(JwtClaims, ConditionIsMetOnlyByAWholeMatchingValue) {
     EXPECT_TRUE(signing::claims_satisfy(claims, met)) << met;
   for (const char* unmet : {"roles=admin", "roles=", "groups=*", "verified=true", "level=1", "org=*"})
     EXPECT_FALSE(signing::claims_satisfy(claims, unmet)) << unmet;
+}
+
+TEST(JwtClaims, NamesMayContainDotsAtEveryLevel) {
+  constexpr std::string_view kClaims = R"({
+      "https://a.test/claims": {"role": "admin", "x.y": {"z": 1}}, "kubernetes.io": {"pod": {"name": "p"}},
+      "a.b": {"c": "long"}, "a": {"b": {"c": "short", "d": "only"}}})";
+  const wire::Json claims = wire::Json::parse(kClaims).value();
+  for (const char* met : {"https://a.test/claims.role=admin", "https://a.test/claims.x.y.z=1",
+                          "kubernetes.io.pod.name=p", "a.b.c=long", "a.b.d=only"})
+    EXPECT_TRUE(signing::claims_satisfy(claims, met)) << met;
+  for (const char* unmet : {"a.b.c=short", "kubernetes.pod", "https://a.test/claims.", ".", "a..b"})
+    EXPECT_FALSE(signing::claims_satisfy(claims, unmet)) << unmet;
+}
+
+// Returns true if the token that a generator makes for `signed_url` is valid for `target`.
+bool akamai_token_covers(const std::string& signed_url, std::string_view target) {
+  const signing::Keys keys = signing::parse_key_file(std::string(64, 'a')).value();
+  const std::string hmac =
+      to_hex(keys[0].key.sign(signing::DigestAlgorithm::kSha256, "exp=9~url=" + signed_url).value());
+  return signing::verify_akamai_token("exp=9~hmac=" + hmac, target, keys).has_value();
+}
+
+TEST(AkamaiEscapeEarly, SpellingsOfOtherGeneratorsVerify) {
+  for (const char* spelling : {"%2fa%20b%7e%2a(", "%2fa+b~%2a%28", "%2fa+b%7e*%28", "%2Fa%20b~%2A%28"})
+    EXPECT_TRUE(akamai_token_covers(spelling, "/a%20b~*(")) << spelling;
+}
+
+TEST(AkamaiEscapeEarly, TokenDoesNotCoverAnotherResource) {
+  EXPECT_FALSE(akamai_token_covers("%2fa%2fb", "/a%2Fb"));
+  EXPECT_FALSE(akamai_token_covers("%2fa+b", "/a+b"));
+  EXPECT_FALSE(akamai_token_covers("/a%20b", "/a%2520b"));
+  EXPECT_FALSE(akamai_token_covers("/a%20b", "/a%25%32%30b"));
+  EXPECT_FALSE(akamai_token_covers("/a?b=c&d", "/a?b=c%26d"));
+}
+
+TEST(DiscoveryDocument, NoChangeOfTheIssuerIsAccepted) {
+  constexpr std::uint32_t kSeed = 31;
+  constexpr std::string_view kBytes = "/.:\"{}aA ";
+  const std::string issuer = "https://a.test/tenant";
+  std::mt19937 random(kSeed);
+  for (int round = 0; round < 2000; ++round) {
+    std::string changed = issuer;
+    changed.replace(random() % changed.size(), random() % 3, random() % 2, kBytes[random() % kBytes.size()]);
+    const std::string text = std::string(R"({"jwks_uri":"k","issuer":")").append(changed).append("\"}");
+    ASSERT_EQ(signing::parse_discovery_document(text, issuer).value_or(""), changed == issuer ? "k" : "")
+        << changed << ", seed " << kSeed;
+  }
 }
 
 }  // namespace

@@ -30,30 +30,25 @@ TEST(VerifiedMemory, KeepsWhatIsUsedAndStaysWithinItsBytes) {
   for (int i = 0; i < 1000 - 64; ++i) EXPECT_EQ(memory.find(name(i), kBytes), nullptr);
 }
 
-TEST(FetchSchedule, UnknownKeysCauseOneFetchAMinute) {
+TEST(FetchSchedule, FetchesOnDemandAreLimitedAfterABurst) {
   KeyFetchSchedule schedule(3'600'000);
   std::vector<std::int64_t> fetches;
-  for (std::int64_t now_ms = 0; now_ms < 150'000; now_ms += 250) {
-    if (!schedule.should_fetch(now_ms, now_ms >= 1000)) continue;
-    fetches.push_back(now_ms);
-    schedule.record_result(now_ms, true);
+  for (std::int64_t now_ms = 0; now_ms < 16'000; now_ms += 250) {
+    if (schedule.try_fetch_on_demand(now_ms)) fetches.push_back(now_ms);
   }
-  EXPECT_EQ(fetches, (std::vector<std::int64_t>{0, 1000, 61'000, 121'000}));
+  EXPECT_EQ(fetches, (std::vector<std::int64_t>{0, 250, 500, 750, 5000, 10'000, 15'000}));
 }
 
-TEST(FetchSchedule, FailuresBackOffAndOldKeysLastADay) {
+TEST(FetchSchedule, FailuresBackOff) {
   KeyFetchSchedule schedule(300'000);
-  EXPECT_FALSE(schedule.may_keep_old_keys(0));
   schedule.record_result(0, true);
   std::vector<std::int64_t> fetches;
   for (std::int64_t now_s = 0; now_s < 500; ++now_s) {
-    if (!schedule.should_fetch(now_s * 1000, false)) continue;
+    if (!schedule.is_refresh_due(now_s * 1000)) continue;
     fetches.push_back(now_s);
     schedule.record_result(now_s * 1000, false);
   }
   EXPECT_EQ(fetches, (std::vector<std::int64_t>{300, 301, 303, 307, 315, 331, 363, 423, 483}));
-  EXPECT_TRUE(schedule.may_keep_old_keys(KeyFetchSchedule::kMaxKeyAgeMs - 1));
-  EXPECT_FALSE(schedule.may_keep_old_keys(KeyFetchSchedule::kMaxKeyAgeMs));
 }
 
 TEST(StoredKeySets, CountForTheirPlaceAndTimeAndAreRemovedThen) {
