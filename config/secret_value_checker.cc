@@ -10,6 +10,7 @@
 #include "lib/net/client_ca_store.h"
 #include "lib/net/revocation_lists.h"
 #include "lib/net/tls.h"
+#include "lib/net/tls_files.h"
 #include "lib/signing/key_file.h"
 #include "lib/signing/password_file.h"
 #include "lib/wire/secret.h"
@@ -102,6 +103,7 @@ Result<void> check_key_pair_files(const std::string& certificate_file, const std
 
 Result<void> check_crl_file(const std::string& file, const std::string& ca_file,
                             std::optional<std::int64_t> wall_ms) {
+  if (const auto lists = read_crl_file(file); !lists) return Failure(lists.error());
   if (!ca_file.empty()) {
     if (const auto store = ClientCaStore::load(ca_file, file); !store) return Failure(store.error());
   }
@@ -111,12 +113,10 @@ Result<void> check_crl_file(const std::string& file, const std::string& ca_file,
   return {};
 }
 
-// Without its certificate, a key is only recognized: by its PEM label, or as a sequence in DER.
+// Without its certificate, a key is only recognized by its format.
 Result<void> check_lone_private_key(std::string_view value) {
-  const bool is_der = value.starts_with('\x30') && value.find("\x02\x01") <= 4;
-  if (!is_der && value.find("PRIVATE KEY-----") == std::string_view::npos)
-    return unfit_value("found no private key");
-  if (value.find("ENCRYPTED") != std::string_view::npos) return unfit_value("the key needs a passphrase");
+  const TlsFileContent content = parse_tls_file(value);
+  if (content.key_pem.empty()) return unfit_value(describe_tls_file(content, "FILE"));
   return {};
 }
 

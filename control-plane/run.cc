@@ -29,6 +29,7 @@ CertificateFileWatcher::Paths node_certificate_paths(const config::ControlConfig
   if (config.tls && !config.tls->own) paths.files = {config.tls->certificate_file, config.tls->key_file};
   if (config.etcd && !config.etcd->certificate_file.empty())
     paths.files.insert(paths.files.end(), {config.etcd->certificate_file, config.etcd->key_file});
+  if (config.etcd && !config.etcd->ca_file.empty()) paths.files.push_back(config.etcd->ca_file);
   return paths;
 }
 

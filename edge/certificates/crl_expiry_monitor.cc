@@ -25,8 +25,7 @@ std::vector<std::string> CrlExpiryMonitor::warnings(std::int64_t now_ms) const {
     if (trouble.empty()) continue;
     std::string& warning = found.emplace_back("a revocation list in ");
     warning.append(file).append(" ").append(trouble);
-    warning.append(
-        "; without a valid list the edge refuses that authority's clients, so renew it and reload");
+    warning.append("; without a valid list the edge refuses that authority's clients, so renew it");
   }
   return found;
 }

@@ -1,12 +1,18 @@
 #include "edge/listen/listener_tls.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
+#include "config/certificate_coverage.h"
 #include "config/certificate_expiry.h"
+#include "config/check.h"
+#include "config/site_overrides.h"
 #include "edge/certificates/crl_expiry_monitor.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/text_encoding.h"
+#include "lib/net/missing_chain_check.h"
 
 namespace meridian::edge {
 namespace {
@@ -23,6 +29,26 @@ bool had_files_in(const std::string& folder, const CertificateIndex& files) {
   const std::string inside = folder.ends_with('/') ? folder : folder + '/';
   return std::any_of(files.all_certificates().begin(), files.all_certificates().end(),
                      [&](const auto& each) { return each->source_name().starts_with(inside); });
+}
+
+constexpr std::size_t kMaxNamedCertificates = 20;
+
+void add_uncovered_host_warning(const config::EdgeConfig& config, const std::set<std::string>& names,
+                                std::vector<std::string>& to) {
+  std::vector<std::string> hosts = config::hosts_without_certificate(config, names);
+  // Clients send no SNI for an IP address, so they get the default certificate.
+  std::erase_if(hosts, [](const std::string& host) { return SocketAddress::from_ip(host, 0).has_value(); });
+  if (hosts.empty()) return;
+  std::string warning = "no certificate of a listener is for ";
+  for (std::size_t i = 0; i < std::min(hosts.size(), kMaxNamedCertificates); ++i)
+    warning.append(i == 0 ? "" : ", ").append(hosts[i]);
+  if (hosts.size() > kMaxNamedCertificates)
+    warning.append(" and ")
+        .append(std::to_string(hosts.size() - kMaxNamedCertificates))
+        .append(" more hosts");
+  to.push_back(warning +
+               ", so https fails there; add a certificate, or set `outside_check: { certificate: false }` "
+               "on a site that is meant for plain HTTP");
 }
 
 }  // namespace
@@ -118,6 +144,29 @@ CertificateFileWatcher::Paths listener_certificate_paths(const config::EdgeConfi
   return paths;
 }
 
+CertificateFileWatcher::Paths site_and_peer_tls_paths(const config::EdgeConfig& config) {
+  std::set<std::string> files;
+  const auto add = [&files](const auto& tls) {
+    files.insert({tls.ca_file, tls.certificate_file, tls.key_file});
+  };
+  if (config.peers && config.peers->tls) add(*config.peers->tls);
+  for (const config::SiteConfig& site : config.sites) {
+    files.insert({site.client_certificate.ca_file, site.client_certificate.crl_file});
+    add(site.upstream.tls);
+    for (const config::RuleConfig& rule : site.rules) add(rule.settings->values.upstream.tls);
+  }
+  files.erase("");
+  return {.files = {files.begin(), files.end()}};
+}
+
+std::string empty_listener_warning(const config::EdgeConfig& config, const config::ListenConfig& listen,
+                                   const CertificateIndex& files) {
+  if (!listen.tls || !files.all_certificates().empty() || config.acme || config::has_control_plane(config))
+    return {};
+  return "the folder " + listen.tls->folder + " has no certificate, so every handshake at " +
+         listen.address.to_string() + " fails; docs/serve/https.md lists the file names that the edge reads";
+}
+
 Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
   constexpr std::size_t kMinBytes = 32, kMaxBytes = 4096;
   if (config.ticket_secret_file.empty()) return std::string();
@@ -131,12 +180,13 @@ Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
                   " has fewer than 32 bytes; fill it by `openssl rand -base64 48`");
 }
 
-const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files) {
+const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files, std::int64_t now_ms) {
   const ServerCertificate* first = nullptr;
   for (const auto& each : files.all_certificates()) {
     if (each->state() == ServerCertificate::State::kBroken) continue;
-    if (first == nullptr || each->summary().validity.not_after_ms < first->summary().validity.not_after_ms)
-      first = each.get();
+    if (first != nullptr && each->summary().validity.not_after_ms >= first->summary().validity.not_after_ms)
+      continue;
+    if (!files.is_superseded(*each, now_ms)) first = each.get();
   }
   return first;
 }
@@ -151,20 +201,42 @@ std::string certificate_warning(const SocketAddress& listener, const std::string
 
 std::vector<std::string> certificate_warnings(const SocketAddress& listener, const CertificateIndex& files,
                                               std::int64_t now_ms) {
-  constexpr std::size_t kMaxNamed = 20;
   std::vector<std::string> warnings = files.reload_warnings();
   for (const auto& each : files.all_certificates()) {
+    const bool is_broken = each->state() == ServerCertificate::State::kBroken;
+    if (!is_broken && files.is_superseded(*each, now_ms)) continue;
     std::string warning =
-        each->state() == ServerCertificate::State::kBroken
-            ? each->error_message()
-            : certificate_warning(listener, each->source_name(), each->summary().validity, now_ms);
+        is_broken ? each->error_message()
+                  : certificate_warning(listener, each->source_name(), each->summary().validity, now_ms);
     if (!warning.empty()) warnings.push_back(std::move(warning));
   }
-  if (warnings.size() <= kMaxNamed) return warnings;
-  const std::size_t more = warnings.size() - kMaxNamed;
-  warnings.resize(kMaxNamed);
+  if (warnings.size() <= kMaxNamedCertificates) return warnings;
+  const std::size_t more = warnings.size() - kMaxNamedCertificates;
+  warnings.resize(kMaxNamedCertificates);
   warnings.push_back(std::to_string(more) + " more certificates of listener " + listener.to_string() +
                      " need attention; `meridian doctor` names all");
+  return warnings;
+}
+
+std::vector<std::string> missing_chain_warnings(const config::ListenTlsConfig& tls,
+                                                const CertificateIndex& files, std::int64_t now_ms) {
+  std::vector<std::string> warnings;
+  std::map<std::string, std::string> keys = {{tls.certificate, tls.key}};
+  for (const config::CertificateFilesConfig& each : tls.certificates)
+    keys.emplace(each.certificate, each.key);
+  MissingChainCheck chains;
+  for (const auto& each : files.all_certificates()) {
+    if (each->state() == ServerCertificate::State::kBroken || files.is_superseded(*each, now_ms)) continue;
+    const std::string& file = each->source_name();
+    const MissingChainCheck::Finding found = chains.check(file, keys.emplace(file, file).first->second);
+    if (found.problem.empty()) continue;
+    if (warnings.size() == kMaxNamedCertificates) {
+      warnings.emplace_back("more chains are incomplete; `meridian doctor` names all");
+      break;
+    }
+    warnings.push_back(found.problem + "; clients that do not trust this issuer itself will fail, so " +
+                       found.remedy);
+  }
   return warnings;
 }
 
@@ -173,14 +245,25 @@ Result<std::vector<std::string>> load_and_check_certificates(const std::shared_p
   const config::EdgeConfig& config = sites->config();
   if (const auto secret = read_ticket_secret(config); !secret) return Failure(secret.error());
   std::vector<std::string> warnings = CrlExpiryMonitor(config).warnings(now_ms);
+  std::set<std::string> names;
   for (const config::ListenConfig& listen : config.listen) {
     if (!listen.tls) continue;
     const auto offer = build_sni_config(*listen.tls, sites, nullptr);
     if (!offer) return Failure(offer.error());
-    for (const auto& each : (*offer)->files->all_certificates()) each->decode_once();
-    for (std::string& warning : certificate_warnings(listen.address, *(*offer)->files, now_ms))
+    const CertificateIndex& files = *(*offer)->files;
+    for (const auto& each : files.all_certificates()) {
+      each->decode_once();
+      if (each->state() == ServerCertificate::State::kLoaded)
+        names.insert(each->summary().names.begin(), each->summary().names.end());
+    }
+    for (std::string& warning : certificate_warnings(listen.address, files, now_ms))
+      warnings.push_back(std::move(warning));
+    if (std::string warning = empty_listener_warning(config, listen, files); !warning.empty())
+      warnings.push_back(std::move(warning));
+    for (std::string& warning : missing_chain_warnings(*listen.tls, files, now_ms))
       warnings.push_back(std::move(warning));
   }
+  add_uncovered_host_warning(config, names, warnings);
   if (const auto for_edges = peer_listener_config(config, false)) {
     const auto tls = make_peer_listener_tls(*for_edges, config.peers->tls->ca_file);
     if (!tls) return Failure(tls.error());

@@ -34,11 +34,18 @@ SniTlsContext::Options sni_options(const config::ListenTlsConfig& tls);
 // Returns the certificate files and folders of all client listeners.
 CertificateFileWatcher::Paths listener_certificate_paths(const config::EdgeConfig& config);
 
+// Returns the files of `client_certificate`, `upstream.tls` and `peers.tls`, each once.
+CertificateFileWatcher::Paths site_and_peer_tls_paths(const config::EdgeConfig& config);
+
+// Returns a warning if a client listener has no certificate and no source of any, or else "".
+std::string empty_listener_warning(const config::EdgeConfig& config, const config::ListenConfig& listen,
+                                   const CertificateIndex& files);
+
 // Reads the TLS session ticket secret. Returns "" if the configuration names no file.
 [[nodiscard]] Result<std::string> read_ticket_secret(const config::EdgeConfig& config);
 
-// Returns the usable certificate that expires first, or nullptr if there is none.
-const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files);
+// Returns the usable certificate that expires first, or nullptr if there is none. Ignores superseded ones.
+const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files, std::int64_t now_ms);
 
 // Returns a warning about a listener's certificate (see config::certificate_validity_warning()), or "" if
 // there is no problem.
@@ -50,8 +57,12 @@ std::string certificate_warning(const SocketAddress& listener, const std::string
 std::vector<std::string> certificate_warnings(const SocketAddress& listener, const CertificateIndex& files,
                                               std::int64_t now_ms);
 
+// Returns a warning for each file that lacks an intermediate certificate. Reads and decodes all files again.
+std::vector<std::string> missing_chain_warnings(const config::ListenTlsConfig& tls,
+                                                const CertificateIndex& files, std::int64_t now_ms);
+
 // Loads all certificates of all listeners, including those that are otherwise loaded lazily, and returns
-// the warnings.
+// the warnings, also those about missing chains and hosts without a certificate.
 [[nodiscard]] Result<std::vector<std::string>> load_and_check_certificates(
     const std::shared_ptr<const SiteTable>& sites, std::int64_t now_ms);
 

@@ -35,6 +35,23 @@ void report_tls(const BoundListener& entry, std::int64_t now_ms, stats::MetricSi
                   count(State::kBroken) + static_cast<double>(files.reload_warnings().size()), {"broken"});
 }
 
+void log_certificate_warnings(const config::EdgeConfig& config, const BoundListener& entry,
+                              const BoundListener* old, const Logger& logger) {
+  // Checking chains is too slow for the main thread if there are many. `--check` covers all.
+  constexpr std::size_t kMaxCheckedChains = 20;
+  const CertificateIndex& files = *entry.sni_settings->files;
+  const std::int64_t now_ms = system_clock().wall_ms();
+  for (const std::string& warning : certificate_warnings(entry.configured_address, files, now_ms))
+    logger.warning(warning);
+  if (const std::string warning = empty_listener_warning(config, entry.config, files); !warning.empty())
+    logger.warning(warning);
+  const bool is_unchanged = old != nullptr && old->sni_settings &&
+                            old->sni_settings->files->all_certificates() == files.all_certificates();
+  if (!entry.config.tls || is_unchanged || files.all_certificates().size() > kMaxCheckedChains) return;
+  for (const std::string& warning : missing_chain_warnings(*entry.config.tls, files, now_ms))
+    logger.warning(warning);
+}
+
 }  // namespace
 
 const TlsServerContext::HandshakeCounters* BoundListener::handshake_counters() const {
@@ -44,7 +61,7 @@ const TlsServerContext::HandshakeCounters* BoundListener::handshake_counters() c
 BoundListener::CertificateExpiry BoundListener::earliest_certificate_expiry() const {
   if (edge_tls) return {config.tls->certificate, edge_tls->certificate_validity()};
   const ServerCertificate* const first =
-      sni_settings ? earliest_expiring_certificate(*sni_settings->files) : nullptr;
+      sni_settings ? earliest_expiring_certificate(*sni_settings->files, system_clock().wall_ms()) : nullptr;
   return first == nullptr ? CertificateExpiry()
                           : CertificateExpiry{first->source_name(), first->summary().validity};
 }
@@ -76,9 +93,7 @@ Result<void> Listeners::set_up_client_tls(BoundListener& entry, const BoundListe
   auto offer = build_sni_config(*entry.config.tls, sites, old == nullptr ? nullptr : old->sni_settings.get());
   if (!offer) return Failure(offer.error());
   entry.sni_settings = *std::move(offer);
-  for (const std::string& warning :
-       certificate_warnings(entry.configured_address, *entry.sni_settings->files, system_clock().wall_ms()))
-    logger_.warning(warning);
+  log_certificate_warnings(sites->config(), entry, old, logger_);
   const SniTlsContext::Options options = sni_options(*entry.config.tls);
   if (old != nullptr && old->sni && old->sni->options() == options) {
     entry.sni = old->sni;
@@ -199,6 +214,14 @@ void Listeners::reload_certificate_files(const std::shared_ptr<const SiteTable>&
     }
   }
   activate_pending_listeners({std::move(next), ticket_secret_});
+}
+
+Result<void> Listeners::reload_peer_certificate_files() {
+  for (const BoundListener& entry : *current_) {
+    // A certificate of the cluster CA has no file.
+    if (entry.edge_tls && !entry.client_ca_file.empty()) return entry.edge_tls->reload();
+  }
+  return {};
 }
 
 std::vector<const ListenSocket*> Listeners::sockets() const {

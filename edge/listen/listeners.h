@@ -65,6 +65,8 @@ class Listeners {
   // Reads the certificate files of the client listeners again, without any other change. A listener whose
   // files are unusable keeps its certificates.
   void reload_certificate_files(const std::shared_ptr<const SiteTable>& sites);
+  // Reads the files of `peers.tls` again for the listener for other edges. On failure, keeps the old ones.
+  [[nodiscard]] Result<void> reload_peer_certificate_files();
   // Removes all listeners from this object and returns them. The certificate store keeps their certificate
   // files loaded, for the connections that remain open.
   Set take_all_listeners() { return std::exchange(current_, std::make_shared<std::vector<BoundListener>>()); }

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "edge/listen/listener_tls.h"
 #include "edge/server/edge_registry.h"
 #include "edge/store/tier_report.h"
 #include "lib/base/version.h"
@@ -187,9 +186,14 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
   if (auto prepared = announcer_.add_local_addresses(config().announce); !prepared) return prepared;
   listeners_ = std::make_unique<Listeners>(counters_->worker_count(), sites_.credentials(),
                                            certificate_store_, logger_);
-  certificate_watcher_ = std::make_unique<CertificateFileWatcher>(
-      main_loop_, [this] { return listener_certificate_paths(config()); },
-      [this] { listeners_->reload_certificate_files(sites_.site_table()); });
+  tls_files_ = std::make_unique<TlsFileReloader>(
+      main_loop_, TlsFileReloader::Dependencies{.sites = sites_,
+                                                .listeners = *listeners_,
+                                                .certificates = certificates_,
+                                                .store = *certificate_store_,
+                                                .rebuild_sites = [this] { return replace_sites(config()); },
+                                                .is_draining = [this] { return is_draining(); },
+                                                .logger = logger_});
   auto opened = listeners_->open_pending_listeners(sites_.site_table(), inherited);
   if (!opened) return Failure(opened.error());
   listeners_->activate_pending_listeners(*std::move(opened));

@@ -28,12 +28,12 @@
 #include "edge/server/restart_required_check.h"
 #include "edge/server/secret_updater.h"
 #include "edge/server/tiered_cache.h"
+#include "edge/server/tls_file_reloader.h"
 #include "edge/sites/traffic_evidence.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/worker/worker_pool.h"
 #include "lib/base/logger.h"
 #include "lib/base/result.h"
-#include "lib/net/certificate_file_watcher.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
 
@@ -166,12 +166,12 @@ class Server {
   std::unique_ptr<AdmissionControlState> limits_;
   const std::shared_ptr<CertificateStore> certificate_store_ = std::make_shared<CertificateStore>();
   std::unique_ptr<Listeners> listeners_;
-  std::unique_ptr<CertificateFileWatcher> certificate_watcher_;
   std::unique_ptr<WorkerPool> workers_;
   // Declared after `workers_`, because the threads of these two members post to the workers' event loops, and
   // must stop before those loops are destroyed. The workers' requests are destroyed earlier, in ~Server().
   PasswordChecker passwords_;
   CertificateThread certificates_;
+  std::unique_ptr<TlsFileReloader> tls_files_;
   std::unique_ptr<GeoDatabases> geo_;
   std::unique_ptr<SteeringUpdater> steering_;
   std::unique_ptr<GracefulShutdown> drain_;

@@ -1,8 +1,21 @@
 #include "lib/net/certificate_file_watcher.h"
 
-#include "lib/net/certificate_index.h"
+#include <sys/stat.h>
+
+#include "lib/net/certificate_folder_layout.h"
 
 namespace meridian {
+namespace {
+
+// Uses the status change time, so that chmod, chown and a copy that preserves times count as changes.
+FileStatSnapshot snapshot_with_status_time(const std::string& path) {
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0) return {};
+  return {std::int64_t{info.st_ctim.tv_sec} * 1'000'000'000 + info.st_ctim.tv_nsec, info.st_ino,
+          info.st_size};
+}
+
+}  // namespace
 
 CertificateFileWatcher::CertificateFileWatcher(EventLoop& loop, std::function<Paths()> current_paths,
                                                std::function<void()> on_change)
@@ -18,17 +31,13 @@ CertificateFileWatcher::CertificateFileWatcher(EventLoop& loop, std::function<Pa
 CertificateFileWatcher::Snapshot CertificateFileWatcher::take_snapshot(const Paths& paths) {
   Snapshot snapshot;
   const auto add = [&snapshot](const std::string& path) {
-    if (!path.empty()) snapshot.emplace_back(path, FileStatSnapshot::from_path(path));
+    if (!path.empty()) snapshot.emplace_back(path, snapshot_with_status_time(path));
   };
   for (const std::string& path : paths.files) add(path);
   for (const std::string& folder : paths.folders) {
     // An unreadable folder counts as empty. The reload that follows reports the error.
-    const auto found = list_certificate_files(folder);
-    if (!found) continue;
-    for (const CertificateFiles& each : *found) {
-      add(each.certificate);
-      add(each.key);
-    }
+    for (const std::string& path : list_tls_file_paths(folder).value_or(std::vector<std::string>()))
+      add(path);
   }
   return snapshot;
 }
@@ -48,11 +57,15 @@ void CertificateFileWatcher::poll() {
 }
 
 void CertificateFileWatcher::compare(Snapshot now) {
-  const bool has_changed = now == last_polled_ && now != reported_;
+  // A file that changes all the time must not delay the renewal of the others.
+  constexpr int kMaxUnstablePolls = 5;
+  unstable_polls_ = now == reported_ ? 0 : unstable_polls_ + 1;
+  const bool has_changed = now != reported_ && (now == last_polled_ || unstable_polls_ > kMaxUnstablePolls);
   last_polled_ = std::move(now);
   schedule_poll();
   if (!has_changed) return;
   reported_ = last_polled_;
+  unstable_polls_ = 0;
   on_change_();
 }
 

@@ -40,6 +40,7 @@ class CertificateFileWatcher {
   const std::function<void()> on_change_;
   Snapshot reported_;
   Snapshot last_polled_;
+  int unstable_polls_ = 0;  // consecutive polls that differed from `reported_`
   Timer timer_;
   std::unique_ptr<BlockingThread> thread_;  // nullptr until there is a path to examine
 };

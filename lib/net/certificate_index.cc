@@ -1,66 +1,22 @@
 #include "lib/net/certificate_index.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
 #include <set>
+#include <tuple>
 #include <utility>
 
-#include "lib/base/bounded_file.h"
+#include "lib/net/tls_files.h"
 
 namespace meridian {
 namespace {
 
-// Reads a PEM file. Stops once the text exceeds kMaxPemBytes, so that the parser rejects it as too long.
-Result<std::string> read_pem_file(const std::string& path) {
-  return read_file_prefix(path, kMaxPemBytes + 1, /*may_wait=*/false);
-}
-
-void add_subfolder(const std::string& folder, std::vector<CertificateFiles>& to) {
-  static constexpr std::pair<const char*, const char*> kLayouts[] = {{"/fullchain.pem", "/privkey.pem"},
-                                                                     {"/tls.crt", "/tls.key"}};
-  for (const auto& [certificate, key] : kLayouts) {
-    // Add the entry even if the directory is inaccessible, so that it is reported as an unreadable
-    // certificate.
-    if (::access((folder + certificate).c_str(), F_OK) == 0 || errno == EACCES)
-      return to.push_back({folder + certificate, folder + key});
-  }
+// Among copies of one certificate, the longest chain ranks highest.
+auto certificate_recency(const ServerCertificate& certificate) {
+  const CertificateSummary& summary = certificate.summary();
+  return std::tuple(summary.validity.not_before_ms, summary.validity.not_after_ms, summary.chain_length);
 }
 
 }  // namespace
-
-Result<std::vector<CertificateFiles>> list_certificate_files(const std::string& folder) {
-  constexpr std::size_t kEndingBytes = 4;
-  std::set<std::string> paths;
-  std::error_code failed;
-  for (std::filesystem::directory_iterator entry(folder, failed), end; !failed && entry != end;
-       entry.increment(failed)) {
-    if (!entry->path().filename().string().starts_with('.')) paths.insert(entry->path().string());
-  }
-  if (failed) {
-    return fail(ErrorCode::kIo, ErrorSource::kOperator,
-                "cannot read the folder of certificates " + folder + ": " + failed.message());
-  }
-  std::vector<CertificateFiles> found;
-  // If `folder` is itself a certbot directory, use only fullchain.pem and privkey.pem. Certbot's other PEM
-  // files only repeat parts of the chain.
-  const std::string chain = std::filesystem::path(folder) / "fullchain.pem";
-  const std::string its_key = std::filesystem::path(folder) / "privkey.pem";
-  if (paths.contains(chain) && paths.contains(its_key))
-    return std::vector<CertificateFiles>{{chain, its_key}};
-  for (const std::string& path : paths) {
-    if (path.ends_with(".pem") || path.ends_with(".crt")) {
-      const std::string key = path.substr(0, path.size() - kEndingBytes) + ".key";
-      found.push_back({path, paths.contains(key) ? key : path});
-    } else if (!path.ends_with(".key") && std::filesystem::is_directory(path, failed)) {
-      add_subfolder(path, found);
-    }
-  }
-  return found;
-}
 
 std::string wildcard_name_for_host(std::string_view host) {
   const std::size_t dot = host.find('.');
@@ -80,21 +36,33 @@ CertificateIndex::CertificateIndex(const std::vector<CertificateFiles>& files,
     const auto& certificate =
         all_.emplace_back(load_or_reuse_certificate(each, old == before.end() ? nullptr : old->second));
     for (const std::string& name : certificate->summary().names) by_name_[name].push_back(certificate);
+    if (each.is_from_folder) from_folders_.insert(certificate.get());
+  }
+  for (auto& [name, certificates] : by_name_) {
+    const auto of_folders =
+        std::stable_partition(certificates.begin(), certificates.end(),
+                              [this](const auto& each) { return !from_folders_.contains(each.get()); });
+    std::stable_sort(of_folders, certificates.end(), [](const auto& a, const auto& b) {
+      return certificate_recency(*a) > certificate_recency(*b);
+    });
   }
 }
 
 std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse_certificate(
     const CertificateFiles& files, std::shared_ptr<ServerCertificate> before) {
   using State = ServerCertificate::State;
-  Result<std::string> chain = read_pem_file(files.certificate);
-  Result<std::string> key = files.key == files.certificate ? chain : read_pem_file(files.key);
+  Result<ChainAndKey> read = read_chain_and_key(files.certificate, files.key);
+  std::string chain = read ? read->chain_pem() : std::string();
   std::shared_ptr<ServerCertificate> now;
-  if (!chain || !key) {
-    now = std::make_shared<ServerCertificate>(files.certificate, (chain ? key : chain).error().context);
-  } else if (before != nullptr && before->has_same_pem(*chain, *key)) {
+  if (!read) {
+    now = std::make_shared<ServerCertificate>(files.certificate, read.error());
+  } else if (!read->key_pem) {
+    now = std::make_shared<ServerCertificate>(files.certificate, read->key_pem.error(),
+                                              summarize_certificates(chain).value_or(CertificateSummary()));
+  } else if (before != nullptr && before->has_same_pem(chain, *read->key_pem)) {
     now = before;
   } else {
-    now = std::make_shared<ServerCertificate>(files.certificate, *std::move(chain), *std::move(key));
+    now = std::make_shared<ServerCertificate>(files.certificate, std::move(chain), *std::move(read->key_pem));
     // If the files changed since the last load, parse them now rather than on first use. A half-written
     // renewal is then detected below, and the working certificate stays in use.
     if (before != nullptr) now->decode_once();
@@ -112,6 +80,25 @@ CertificateIndex::Certificates CertificateIndex::find(std::string_view host) con
       more != by_name_.end() && !wildcard.empty() && wildcard != host)
     found.insert(found.end(), more->second.begin(), more->second.end());
   return found;
+}
+
+bool CertificateIndex::is_superseded(const ServerCertificate& certificate, std::int64_t now_ms) const {
+  const CertificateSummary& own = certificate.summary();
+  const bool has_expired = own.validity.not_after_ms <= now_ms;
+  const auto is_replaced_for = [&](const std::string& name) {
+    for (const auto& other : by_name_.find(name)->second) {
+      if (other.get() == &certificate && !has_expired) return false;
+      const CertificateSummary& summary = other->summary();
+      // A certificate with another key type serves other clients until it expires.
+      if (other->state() != ServerCertificate::State::kBroken && summary.validity.not_before_ms <= now_ms &&
+          now_ms < summary.validity.not_after_ms &&
+          (has_expired || summary.key_algorithm == own.key_algorithm))
+        return true;
+    }
+    return false;
+  };
+  return from_folders_.contains(&certificate) && !own.names.empty() &&
+         std::all_of(own.names.begin(), own.names.end(), is_replaced_for);
 }
 
 }  // namespace meridian

@@ -1,26 +1,19 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "lib/base/result.h"
+#include "lib/net/certificate_folder_layout.h"
 #include "lib/net/server_certificate.h"
 
 namespace meridian {
-
-struct CertificateFiles {
-  std::string certificate;
-  std::string key;  // path of the private key; may be the same file as `certificate`
-};
-
-// Lists the certificates in a directory, sorted by name: NAME.pem or NAME.crt, with the key in NAME.key or
-// else in the same file; and subdirectories with fullchain.pem and privkey.pem (certbot), or tls.crt and
-// tls.key (Kubernetes). Skips names that start with a dot.
-[[nodiscard]] Result<std::vector<CertificateFiles>> list_certificate_files(const std::string& folder);
 
 // Returns the wildcard that covers a host, such as "*.example.test" for "www.example.test" (RFC 6125 section
 // 6.4.3), or "" if the name has no dot.
@@ -40,14 +33,19 @@ class CertificateIndex {
   const Certificates& all_certificates() const { return all_; }
   // Returns a warning for each file that is now invalid and whose previous certificate stays in use.
   const std::vector<std::string>& reload_warnings() const { return reload_warnings_; }
-  // Returns the certificates that match the host exactly, followed by those that match by wildcard.
+  // Returns the certificates that match the host exactly, followed by those that match by wildcard. In
+  // both groups, files that the configuration names come first, and then a folder's, the newest first.
   Certificates find(std::string_view host) const;
+  // Returns true if the certificate is a folder's, and others that are valid now are served for all its
+  // names. Its expiry then affects no client.
+  bool is_superseded(const ServerCertificate& certificate, std::int64_t now_ms) const;
 
  private:
   std::shared_ptr<ServerCertificate> load_or_reuse_certificate(const CertificateFiles& files,
                                                                std::shared_ptr<ServerCertificate> before);
 
   Certificates all_;
+  std::unordered_set<const ServerCertificate*> from_folders_;
   std::vector<std::string> reload_warnings_;
   // Certificates by host name; the keys point into the certificates.
   std::unordered_map<std::string_view, Certificates> by_name_;

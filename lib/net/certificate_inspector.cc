@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "lib/base/bounded_file.h"
 #include "lib/net/openssl.h"
 #include "lib/net/x509.h"
 
@@ -82,9 +81,7 @@ Result<std::unique_ptr<CertificateInspector>> CertificateInspector::create(const
   SSL_CTX* const context = made->context_.get();
   if (context == nullptr) return make_tls_error("cannot create a TLS context", ErrorSource::kEdge);
   if (Result<void> set = set_default_tls_options(context, "1.2"); !set) return Failure(set.error());
-  if (Result<void> size = check_pem_file_size(ca_file); !size) return Failure(size.error());
-  if (!ca_file.empty() && SSL_CTX_load_verify_file(context, ca_file.c_str()) != 1)
-    return make_tls_error("cannot use the CA certificates in " + ca_file);
+  if (Result<void> added = add_trusted_ca_file(context, ca_file); !added) return Failure(added.error());
   if (SSL_CTX_set_default_verify_paths(context) != 1)
     return make_tls_error("cannot use the system's CA certificates");
   // The file may hold an intermediate CA without its root.

@@ -9,6 +9,19 @@
 #include "lib/net/tls.h"
 
 namespace meridian {
+namespace {
+
+// A file stops counting shortly before it expires, so that ACME can replace it without a gap. Its own tool
+// would have renewed it long before.
+bool is_dependable_certificate(const ServerCertificate& certificate, std::int64_t now_ms) {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  const ValidityPeriod& validity = certificate.summary().validity;
+  const std::int64_t margin_ms = std::min(kDayMs, (validity.not_after_ms - validity.not_before_ms) / 10);
+  return certificate.state() != ServerCertificate::State::kBroken && validity.not_before_ms <= now_ms &&
+         now_ms < validity.not_after_ms - margin_ms;
+}
+
+}  // namespace
 
 CertificateStore::CertificateStore(const Clock& clock)
     : clock_(clock),
@@ -35,12 +48,29 @@ void CertificateStore::remove_certificate(const std::string& name) {
 }
 
 bool CertificateStore::has_file_certificate_for(std::string_view host) const {
-  const auto is_usable = [](const auto& each) { return each->state() != ServerCertificate::State::kBroken; };
+  const auto is_usable = [now_ms = clock_.wall_ms()](const auto& each) {
+    return is_dependable_certificate(*each, now_ms);
+  };
   const MutexLock lock(mutex_);
   return std::any_of(files_.begin(), files_.end(), [&](const auto& index) {
     const CertificateIndex::Certificates found = index->find(host);
     return std::any_of(found.begin(), found.end(), is_usable);
   });
+}
+
+std::vector<bool> CertificateStore::file_coverage() const {
+  std::vector<std::shared_ptr<const CertificateIndex>> files;
+  {
+    const MutexLock lock(mutex_);
+    files = files_;
+  }
+  const std::int64_t now_ms = clock_.wall_ms();
+  std::vector<bool> coverage;
+  for (const auto& index : files) {
+    for (const auto& each : index->all_certificates())
+      coverage.push_back(is_dependable_certificate(*each, now_ms));
+  }
+  return coverage;
 }
 
 void CertificateStore::put_challenge_certificate(const std::string& host, std::string certificate_pem,

@@ -38,8 +38,10 @@ class CertificateStore {
   void put_certificate(const std::string& name, std::string chain_pem, std::string key_pem);
   void remove_certificate(const std::string& name);
   // Returns true if a currently configured certificate file covers the host, which may itself be a wildcard
-  // such as "*.example.test".
+  // such as "*.example.test". A file that is broken, not yet valid, or in its last day covers nothing.
   bool has_file_certificate_for(std::string_view host) const;
+  // Returns for each certificate file whether it covers its hosts now.
+  std::vector<bool> file_coverage() const;
 
   // Stores a TLS-ALPN-01 challenge certificate (RFC 8737). It is served only to clients that offer
   // acme-tls/1, and their connections end after the handshake.

@@ -6,47 +6,11 @@
 #include <limits>
 #include <optional>
 
+#include "lib/net/der.h"
 #include "lib/net/x509.h"
 
 namespace meridian {
 namespace {
-
-// One DER (X.690) tag-length-value element.
-struct DerValue {
-  std::string_view whole;
-  std::string_view content;
-  int tag = 0;
-  bool is_tagged = false;  // true if the tag is context-specific
-};
-
-const unsigned char* der_bytes(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-
-// Parses the consecutive DER values in `text`. Returns an empty list if any is malformed.
-std::vector<DerValue> der_values(std::string_view text) {
-  constexpr int kBrokenOrIndefinite = 0x81;
-  std::vector<DerValue> values;
-  while (!text.empty()) {
-    const unsigned char* at = der_bytes(text);
-    long length = 0;
-    int tag = 0, kind = 0;
-    if ((ASN1_get_object(&at, &length, &tag, &kind, static_cast<long>(text.size())) & kBrokenOrIndefinite) !=
-        0)
-      return {};
-    const auto head = static_cast<std::size_t>(at - der_bytes(text));
-    const std::string_view whole = text.substr(0, head + static_cast<std::size_t>(length));
-    values.push_back({whole, whole.substr(head), tag, kind == V_ASN1_CONTEXT_SPECIFIC});
-    text.remove_prefix(whole.size());
-  }
-  return values;
-}
-
-// Returns the members of the first DER value in `text`.
-std::vector<DerValue> der_members(std::string_view text) {
-  const std::vector<DerValue> outer = der_values(text);
-  return outer.empty() ? outer : der_values(outer.front().content);
-}
 
 std::optional<std::int64_t> der_time_ms(const DerValue& value) {
   const unsigned char* at = der_bytes(value.whole);
@@ -57,19 +21,13 @@ std::optional<std::int64_t> der_time_ms(const DerValue& value) {
   return ms;
 }
 
-// Returns the DNS names in subjectAltName (RFC 5280 section 4.2.1.6), or nullopt if the extension is absent.
-std::optional<std::vector<std::string>> der_dns_names(std::string_view extensions) {
-  constexpr std::string_view kAlternativeNames = "\x55\x1d\x11";
-  for (const DerValue& extension : der_members(extensions)) {
-    const std::vector<DerValue> parts = der_values(extension.content);
-    if (parts.size() < 2 || parts.front().content != kAlternativeNames) continue;
-    std::vector<std::string> names;
-    for (const DerValue& name : der_members(parts.back().content)) {
-      if (name.is_tagged && name.tag == GEN_DNS) names.emplace_back(name.content);
-    }
-    return names;
+// Returns the DNS names in the value of subjectAltName (RFC 5280 section 4.2.1.6).
+std::vector<std::string> der_dns_names(std::string_view alternative_names) {
+  std::vector<std::string> names;
+  for (const DerValue& name : der_members(alternative_names)) {
+    if (name.is_tagged && name.tag == GEN_DNS) names.emplace_back(name.content);
   }
-  return std::nullopt;
+  return names;
 }
 
 std::vector<std::string> der_common_name(const DerValue& subject) {
@@ -83,25 +41,20 @@ std::vector<std::string> der_common_name(const DerValue& subject) {
 
 // Adds one DER certificate (RFC 5280 section 4.1) to the summary. Returns false if it is malformed.
 bool add_to_summary(std::string_view der, bool is_first, CertificateSummary& to) {
-  constexpr std::size_t kValidity = 3, kSubject = 4;
-  constexpr int kExtensionsTag = 3;
-  const std::vector<DerValue> certificate = der_members(der);
-  if (certificate.empty()) return false;
-  std::vector<DerValue> fields = der_values(certificate.front().content);
-  // Skip the optional version field.
-  if (!fields.empty() && fields.front().is_tagged) fields.erase(fields.begin());
-  if (fields.size() <= kSubject) return false;
-  const std::vector<DerValue> times = der_values(fields[kValidity].content);
+  const DerCertificate fields(der);
+  const std::vector<DerValue> times = der_values(fields.validity.content);
   if (times.size() != 2) return false;
   const std::optional<std::int64_t> from_ms = der_time_ms(times[0]), until_ms = der_time_ms(times[1]);
   if (!from_ms || !until_ms) return false;
   to.validity.not_before_ms = std::max(to.validity.not_before_ms, *from_ms);
   to.validity.not_after_ms = std::min(to.validity.not_after_ms, *until_ms);
+  ++to.chain_length;
   if (!is_first) return true;
-  std::optional<std::vector<std::string>> names;
-  if (fields.back().is_tagged && fields.back().tag == kExtensionsTag)
-    names = der_dns_names(fields.back().content);
-  to.names = names ? *std::move(names) : der_common_name(fields[kSubject]);
+  const std::vector<DerValue> key = der_values(fields.public_key.content);
+  if (const auto algorithm = key.empty() ? key : der_values(key.front().content); !algorithm.empty())
+    to.key_algorithm = algorithm.front().content;
+  const std::string_view alternatives = fields.alternative_names();
+  to.names = alternatives.empty() ? der_common_name(fields.subject) : der_dns_names(alternatives);
   for (std::string& name : to.names) name = to_ascii_lower(name);
   return true;
 }

@@ -13,7 +13,9 @@ namespace meridian {
 struct CertificateSummary {
   // The leaf certificate's lowercase DNS names, or its common name if it has no subject alternative names.
   std::vector<std::string> names;
-  ValidityPeriod validity;  // the period in which every certificate of the chain is valid
+  ValidityPeriod validity;    // the period in which every certificate of the chain is valid
+  std::string key_algorithm;  // the leaf's, as the content of a DER object identifier
+  std::size_t chain_length = 0;
 };
 
 // Summarizes a PEM chain without decoding its keys, which is the slow part of OpenSSL's parser. Skips other

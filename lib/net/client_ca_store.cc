@@ -4,7 +4,6 @@
 
 #include <array>
 
-#include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
 #include "lib/net/client_chain.h"
 #include "lib/net/openssl.h"
@@ -12,24 +11,6 @@
 
 namespace meridian {
 namespace {
-
-// Calls the callback for each PEM object that `read` parses from the file. Returns false if there is none or
-// any is invalid.
-template <class Read, class Take>
-bool for_each_in_file(const std::string& file, Read read, Take on_object) {
-  ERR_clear_error();
-  const BioPtr bio(BIO_new_file(file.c_str(), "r"));
-  if (bio == nullptr) return false;
-  bool has_any = false;
-  while (auto* const next = read(bio.get(), nullptr, reject_passphrase_prompt, nullptr)) {
-    if (!on_object(next)) return false;
-    has_any = true;
-  }
-  // OpenSSL reports a clean end of file as PEM_R_NO_START_LINE.
-  if (!has_any || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return false;
-  ERR_clear_error();
-  return true;
-}
 
 std::vector<std::string> client_certificate_names(const X509* certificate) {
   std::vector<std::string> names;
@@ -65,28 +46,26 @@ Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::stri
   X509_STORE* const store = made->trust_->store.get();
   if (store == nullptr) return make_tls_error("cannot create a store of authorities", ErrorSource::kEdge);
   std::string prints;
-  const auto add_ca = [&](X509* ca) {
-    made->trust_->authorities.emplace_back(ca);
-    prints += certificate_fingerprint(ca);
-    return X509_STORE_add_cert(store, ca) == 1;
-  };
-  if (Result<void> size = check_pem_file_size(ca_file); !size) return Failure(size.error());
-  if (Result<void> size = check_pem_file_size(crl_file); !size) return Failure(size.error());
-  if (!for_each_in_file(ca_file, PEM_read_bio_X509, add_ca))
-    return make_tls_error("cannot use the CA certificates in " + ca_file);
+  Result<std::vector<X509Ptr>> cas = load_ca_file(ca_file);
+  if (!cas) return Failure(cas.error());
+  made->trust_->authorities = *std::move(cas);
+  for (const X509Ptr& ca : made->trust_->authorities) {
+    prints += certificate_fingerprint(ca.get());
+    if (X509_STORE_add_cert(store, ca.get()) != 1)
+      return make_tls_error("cannot use the CA certificates in " + ca_file);
+  }
   // Allow an intermediate CA to be a trust anchor without its root.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  const auto add_crl = [&](X509_CRL* list) {
-    std::array<unsigned char, 32> print{};
-    const bool is_taken = X509_CRL_digest(list, EVP_sha256(), print.data(), nullptr) == 1 &&
-                          X509_STORE_add_crl(store, list) == 1;
-    X509_CRL_free(list);
-    prints.append(print.begin(), print.end());
-    return is_taken;
-  };
   if (!crl_file.empty()) {
-    if (!for_each_in_file(crl_file, PEM_read_bio_X509_CRL, add_crl))
-      return make_tls_error("cannot use the revocation lists in " + crl_file);
+    const Result<std::vector<CrlPtr>> lists = load_crl_file(crl_file);
+    if (!lists) return Failure(lists.error());
+    for (const CrlPtr& list : *lists) {
+      std::array<unsigned char, 32> print{};
+      if (X509_CRL_digest(list.get(), EVP_sha256(), print.data(), nullptr) != 1 ||
+          X509_STORE_add_crl(store, list.get()) != 1)
+        return make_tls_error("cannot use the revocation lists in " + crl_file);
+      prints.append(print.begin(), print.end());
+    }
     X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
   }
   made->digest_ = sha256(prints);

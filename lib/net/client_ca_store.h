@@ -14,7 +14,7 @@ namespace meridian {
 // The CAs and revocation lists against which a site verifies client certificates. Immutable and thread-safe.
 class ClientCaStore {
  public:
-  // Loads two PEM files; `crl_file` may be empty. Errors name the file.
+  // Loads two files; `crl_file` may be empty. Errors name the file.
   [[nodiscard]] static Result<std::shared_ptr<const ClientCaStore>> load(const std::string& ca_file,
                                                                          const std::string& crl_file);
   ClientCaStore();

@@ -1,12 +1,11 @@
 #include "lib/net/openssl.h"
 
 #include <openssl/err.h>
-#include <openssl/x509err.h>
 
 #include <algorithm>
 #include <cstring>
 
-#include "lib/base/bounded_file.h"
+#include "lib/net/tls_files.h"
 #include "lib/net/x509.h"
 
 #if defined(MERIDIAN_SANITIZED)
@@ -79,21 +78,27 @@ Result<void> set_default_tls_options(SSL_CTX* context, const std::string& min_ve
 
 Result<void> load_certificate(SSL_CTX* context, const std::string& certificate_file,
                               const std::string& key_file) {
-  if (Result<void> size = check_pem_file_size(certificate_file); !size) return size;
-  if (Result<void> size = check_pem_file_size(key_file); !size) return size;
+  const Result<ChainAndKey> files = read_chain_and_key(certificate_file, key_file);
+  if (!files) return Failure(files.error());
+  if (!files->key_pem) return Failure(files->key_pem.error());
   ERR_clear_error();
-  if (SSL_CTX_use_certificate_chain_file(context, certificate_file.c_str()) != 1) {
-    return make_tls_error("cannot use the certificate in " + certificate_file);
+  for (std::size_t i = 0; i < files->chain.size(); ++i) {
+    const X509Ptr each = decode_certificate(files->chain[i]);
+    if (each == nullptr || (i == 0 ? SSL_CTX_use_certificate(context, each.get())
+                                   : SSL_CTX_add1_chain_cert(context, each.get())) != 1)
+      return make_tls_error("cannot use the certificate in " + certificate_file);
   }
-  if (SSL_CTX_use_PrivateKey_file(context, key_file.c_str(), SSL_FILETYPE_PEM) != 1) {
-    const unsigned long error = ERR_peek_last_error();
-    if (ERR_GET_LIB(error) == ERR_LIB_X509 && ERR_GET_REASON(error) == X509_R_KEY_VALUES_MISMATCH) {
-      ERR_clear_error();
-      return fail(ErrorCode::kTls, ErrorSource::kOperator,
-                  "the key in " + key_file + " does not belong to the certificate in " + certificate_file);
-    }
+  const KeyPtr key = read_key_pem(*files->key_pem);
+  if (key == nullptr)
+    return fail(ErrorCode::kTls, ErrorSource::kOperator,
+                "cannot use the key in " + key_file + ": it is damaged");
+  if (X509_check_private_key(SSL_CTX_get0_certificate(context), key.get()) != 1) {
+    ERR_clear_error();
+    return fail(ErrorCode::kTls, ErrorSource::kOperator,
+                "the key in " + key_file + " does not belong to the certificate in " + certificate_file);
+  }
+  if (SSL_CTX_use_PrivateKey(context, key.get()) != 1)
     return make_tls_error("cannot use the key in " + key_file);
-  }
   ERR_clear_error();
   return {};
 }
@@ -123,6 +128,18 @@ Result<void> add_trusted_cas(SSL_CTX* context, std::string_view pem) {
       return make_tls_error("cannot trust an authority");
   }
   ERR_clear_error();
+  return {};
+}
+
+Result<void> add_trusted_ca_file(SSL_CTX* context, const std::string& path, bool names_cas_to_clients) {
+  if (path.empty()) return {};
+  const Result<std::vector<X509Ptr>> all = load_ca_file(path);
+  if (!all) return Failure(all.error());
+  for (const X509Ptr& each : *all) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each.get()) != 1 ||
+        (names_cas_to_clients && SSL_CTX_add_client_CA(context, each.get()) != 1))
+      return make_tls_error("cannot use the CA certificates in " + path);
+  }
   return {};
 }
 

@@ -32,7 +32,7 @@ Failure make_tls_error(std::string what, ErrorSource source = ErrorSource::kOper
 // Sets the protocol versions, ciphers, groups and modes. `min_version` is "1.2" or "1.3".
 [[nodiscard]] Result<void> set_default_tls_options(SSL_CTX* context, const std::string& min_version);
 
-// Loads a certificate chain and its private key from PEM files.
+// Loads a certificate chain and its private key from files.
 [[nodiscard]] Result<void> load_certificate(SSL_CTX* context, const std::string& certificate_file,
                                             const std::string& key_file);
 
@@ -46,6 +46,10 @@ ValidityPeriod chain_validity_period(SSL_CTX* context);
 
 // Adds the CA certificates in `pem` to the context's trust store.
 [[nodiscard]] Result<void> add_trusted_cas(SSL_CTX* context, std::string_view pem);
+// Adds the CA certificates in a file, unless `path` is empty. With `names_cas_to_clients`, a server also
+// lists them in its request for a client certificate.
+[[nodiscard]] Result<void> add_trusted_ca_file(SSL_CTX* context, const std::string& path,
+                                               bool names_cas_to_clients = false);
 
 // Encodes protocol names in the ALPN wire format (RFC 7301 section 3.1).
 [[nodiscard]] Result<std::vector<unsigned char>> encode_alpn_list(const std::vector<std::string>& names);

@@ -4,18 +4,16 @@
 
 #include <map>
 
-#include "lib/base/bounded_file.h"
 #include "lib/net/x509.h"
 
 namespace meridian {
 
 std::optional<ValidityPeriod> earliest_expiring_crl(const std::string& file) {
-  if (!check_pem_file_size(file)) return std::nullopt;
+  const Result<std::vector<CrlPtr>> lists = load_crl_file(file);
+  if (!lists) return std::nullopt;
   std::map<unsigned long, ValidityPeriod> by_issuer;
-  const BioPtr bio(BIO_new_file(file.c_str(), "r"));
-  while (X509_CRL* const list =
-             bio == nullptr ? nullptr
-                            : PEM_read_bio_X509_CRL(bio.get(), nullptr, reject_passphrase_prompt, nullptr)) {
+  for (const CrlPtr& each : *lists) {
+    const X509_CRL* const list = each.get();
     if (const ASN1_TIME* const next = X509_CRL_get0_nextUpdate(list)) {
       ValidityPeriod& newest =
           by_issuer[X509_NAME_hash_ex(X509_CRL_get_issuer(list), nullptr, nullptr, nullptr)];
@@ -24,7 +22,6 @@ std::optional<ValidityPeriod> earliest_expiring_crl(const std::string& file) {
         newest.not_after_ms = asn1_time_to_unix_ms(next);
       }
     }
-    X509_CRL_free(list);
   }
   ERR_clear_error();
   std::optional<ValidityPeriod> first;

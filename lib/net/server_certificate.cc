@@ -30,8 +30,11 @@ ServerCertificate::ServerCertificate(std::string source, std::string chain_pem, 
   key_pem_ = std::move(key_pem);
 }
 
-ServerCertificate::ServerCertificate(std::string source, std::string load_error)
-    : source_(std::move(source)), error_message_(std::move(load_error)), state_(State::kBroken) {}
+ServerCertificate::ServerCertificate(std::string source, const Error& load_error, CertificateSummary summary)
+    : source_(std::move(source)),
+      summary_(std::move(summary)),
+      error_message_(load_error.context),
+      state_(State::kBroken) {}
 
 ServerCertificate::~ServerCertificate() = default;
 

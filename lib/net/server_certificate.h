@@ -23,8 +23,9 @@ class ServerCertificate {
   // `source` names the certificate in messages, usually by its file. If the chain cannot be parsed, the state
   // is kBroken at once.
   ServerCertificate(std::string source, std::string chain_pem, std::string key_pem);
-  // Creates a certificate in state kBroken, for files that cannot be read.
-  ServerCertificate(std::string source, std::string load_error);
+  // Creates a certificate in state kBroken, for files that cannot be read. `summary` is known if only the key
+  // is unusable.
+  ServerCertificate(std::string source, const Error& load_error, CertificateSummary summary = {});
   ~ServerCertificate();
   ServerCertificate(const ServerCertificate&) = delete;
   ServerCertificate& operator=(const ServerCertificate&) = delete;

@@ -126,16 +126,18 @@ int SniHandshake::on_client_hello(int& alert) {
     if (!is_outside_check_ && is_dns_name(host)) watcher_.on_unknown_tls_host(host);
     return reject_handshake("tls-unknown-name", alert);
   }
-  if (site && !host.empty() && !select_host_certificates(*sni_settings, host) && !is_outside_check_ &&
-      !std::exchange(has_waited_, true)) {
-    const CertificateStore::WaitResult wait = begin_certificate_wait(host);
-    if (wait == CertificateStore::WaitResult::kBegun) return SSL_CLIENT_HELLO_RETRY;
-    if (wait == CertificateStore::WaitResult::kTooMany)
+  if (site && !host.empty() && !select_host_certificates(*sni_settings, host) && !is_outside_check_) {
+    const CertificateStore::WaitResult wait = std::exchange(has_waited_, true)
+                                                  ? CertificateStore::WaitResult::kRefused
+                                                  : begin_certificate_wait(host);
+    if (wait == CertificateStore::WaitResult::kBegun) {
+      chosen_.clear();
+      return SSL_CLIENT_HELLO_RETRY;
+    }
+    if (wait == CertificateStore::WaitResult::kTooMany && chosen_.empty())
       return reject_handshake("tls-too-many-waiting", alert);
-  }
-  if (site && !host.empty() && !is_outside_check_ &&
-      !starts_with_valid_certificate(chosen_, context_.store_->clock().wall_ms()))
     watcher_.on_missing_certificate(host);
+  }
   if (chosen_.empty() && !select_default_certificate(*sni_settings, !host.empty()))
     return reject_handshake("tls-no-certificate", alert);
   if (site) client_ca_store_ = site->client_ca_store;
@@ -157,7 +159,8 @@ bool SniHandshake::accept_acme_challenge(const std::string& host) {
 }
 
 // Selects the certificates for a host. Certificate files take precedence; a managed certificate is used only
-// if they are missing, invalid or expired.
+// if they are missing, invalid or expired. Returns false if no certificate is valid now; `chosen_` may then
+// have an expired one as a last resort.
 bool SniHandshake::select_host_certificates(const SniSettings& sni_settings, const std::string& host) {
   CertificateIndex::Certificates candidates = sni_settings.files->find(host);
   const std::int64_t now_ms = context_.store_->clock().wall_ms();
@@ -172,7 +175,7 @@ bool SniHandshake::select_host_certificates(const SniSettings& sni_settings, con
   });
   if (is_served_by(own) || is_served_by(candidates)) return true;
   candidates.push_back(context_.store_->managed_certificate(host));
-  return select_certificates(std::move(candidates));
+  return is_served_by(candidates);
 }
 
 bool SniHandshake::select_default_certificate(const SniSettings& sni_settings, bool names_host) {

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "lib/base/bounded_file.h"
 #include "lib/base/mutex.h"
 #include "lib/net/address.h"
 #include "lib/net/openssl.h"
@@ -148,11 +147,9 @@ class ClientContext final : public TlsClientContext {
       return load_certificate(context.get(), options.certificate_file, options.key_file);
     }
     Result<void> set_trust(const TlsClientOptions& options) {
-      if (Result<void> size = check_pem_file_size(options.ca_file); !size) return size;
       SSL_CTX_set_verify(context.get(), verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
       ERR_clear_error();
-      if (!options.ca_file.empty() && SSL_CTX_load_verify_file(context.get(), options.ca_file.c_str()) != 1)
-        return make_tls_error("cannot use the CA certificates in " + options.ca_file);
+      if (Result<void> added = add_trusted_ca_file(context.get(), options.ca_file); !added) return added;
       if (!options.ca_pem.empty()) {
         if (Result<void> trusted = add_trusted_cas(context.get(), options.ca_pem); !trusted) return trusted;
       }

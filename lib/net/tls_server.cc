@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
 #include "lib/base/mutex.h"
 #include "lib/net/openssl.h"
@@ -100,15 +99,7 @@ class ServerContext final : public TlsServerContext {
   Result<void> configure_client_auth(SSL_CTX* context, const TlsServerOptions& options) {
     if (options.client_ca_file.empty() && options.client_ca_pem.empty()) return {};
     ERR_clear_error();
-    if (!options.client_ca_file.empty()) {
-      if (Result<void> size = check_pem_file_size(options.client_ca_file); !size) return size;
-      STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(options.client_ca_file.c_str());
-      if (names == nullptr || SSL_CTX_load_verify_file(context, options.client_ca_file.c_str()) != 1) {
-        sk_X509_NAME_pop_free(names, X509_NAME_free);
-        return make_tls_error("cannot use the CA certificates in " + options.client_ca_file);
-      }
-      SSL_CTX_set_client_CA_list(context, names);
-    }
+    if (Result<void> added = add_trusted_ca_file(context, options.client_ca_file, true); !added) return added;
     if (!options.client_ca_pem.empty()) {
       if (Result<void> trusted = add_trusted_cas(context, options.client_ca_pem); !trusted) return trusted;
       const auto client_cas = read_certificates_pem(options.client_ca_pem);

@@ -6,7 +6,9 @@
 
 #include "lib/base/digest.h"
 #include "lib/net/certificates.h"
+#include "lib/net/der.h"
 #include "lib/net/openssl.h"
+#include "lib/net/tls_files.h"
 
 namespace meridian {
 namespace {
@@ -78,6 +80,34 @@ std::string certificate_to_pem(X509* certificate) {
   const BioPtr bio = make_memory_bio();
   return bio != nullptr && PEM_write_bio_X509(bio.get(), certificate) == 1 ? bio_contents(bio.get())
                                                                            : std::string();
+}
+
+X509Ptr decode_certificate(std::string_view der) {
+  const unsigned char* at = der_bytes(der);
+  return X509Ptr(d2i_X509_AUX(nullptr, &at, static_cast<long>(der.size())));
+}
+
+Result<std::vector<X509Ptr>> load_ca_file(const std::string& path) {
+  const Result<std::vector<std::string>> all = read_ca_file(path);
+  if (!all) return Failure(all.error());
+  std::vector<X509Ptr> cas;
+  for (const std::string& der : *all) {
+    if (cas.emplace_back(decode_certificate(der)) == nullptr)
+      return make_tls_error("cannot use the CA certificates in " + path);
+  }
+  return cas;
+}
+
+Result<std::vector<CrlPtr>> load_crl_file(const std::string& path) {
+  const Result<std::vector<std::string>> all = read_crl_file(path);
+  if (!all) return Failure(all.error());
+  std::vector<CrlPtr> lists;
+  for (const std::string& der : *all) {
+    const unsigned char* at = der_bytes(der);
+    if (lists.emplace_back(d2i_X509_CRL(nullptr, &at, static_cast<long>(der.size()))) == nullptr)
+      return make_tls_error("cannot use the revocation lists in " + path);
+  }
+  return lists;
 }
 
 X509NamePtr make_subject(std::string_view common_name) {

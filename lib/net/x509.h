@@ -21,6 +21,7 @@ struct X509Deleter {
   void operator()(BIO* bio) const { BIO_free_all(bio); }
   void operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
   void operator()(X509* certificate) const { X509_free(certificate); }
+  void operator()(X509_CRL* list) const { X509_CRL_free(list); }
   void operator()(X509_NAME* name) const { X509_NAME_free(name); }
   void operator()(X509_REQ* request) const { X509_REQ_free(request); }
   void operator()(X509_STORE* store) const { X509_STORE_free(store); }
@@ -34,6 +35,7 @@ struct X509Deleter {
 using BioPtr = std::unique_ptr<BIO, X509Deleter>;
 using KeyPtr = std::unique_ptr<EVP_PKEY, X509Deleter>;
 using X509Ptr = std::unique_ptr<X509, X509Deleter>;
+using CrlPtr = std::unique_ptr<X509_CRL, X509Deleter>;
 using X509NamePtr = std::unique_ptr<X509_NAME, X509Deleter>;
 using X509RequestPtr = std::unique_ptr<X509_REQ, X509Deleter>;
 using X509StorePtr = std::unique_ptr<X509_STORE, X509Deleter>;
@@ -60,6 +62,12 @@ X509Ptr read_certificate_pem(std::string_view pem);
 // Parses all certificates in `pem`. Fails if there are none or too many, or if any is malformed.
 [[nodiscard]] Result<std::vector<X509Ptr>> read_certificates_pem(std::string_view pem);
 std::string certificate_to_pem(X509* certificate);
+// Decodes a DER certificate, with OpenSSL's trust settings if they follow. Returns nullptr if it is
+// malformed.
+X509Ptr decode_certificate(std::string_view der);
+// These read and decode a file of CA certificates or of CRLs. Errors name the file.
+[[nodiscard]] Result<std::vector<X509Ptr>> load_ca_file(const std::string& path);
+[[nodiscard]] Result<std::vector<CrlPtr>> load_crl_file(const std::string& path);
 
 // Returns a distinguished name that has only this common name, or nullptr on failure.
 X509NamePtr make_subject(std::string_view common_name);

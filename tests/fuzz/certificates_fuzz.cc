@@ -1,6 +1,8 @@
 #include "lib/base/check.h"
+#include "lib/net/certificate_chain.h"
 #include "lib/net/certificate_summary.h"
 #include "lib/net/certificates.h"
+#include "lib/net/tls_file_content.h"
 
 // Certificates and requests from anybody: nothing that is read is longer, more or other than it may be.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -24,6 +26,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto summary = summarize_certificates(text)) {
     for (const std::string& name : summary->names) CHECK(name.size() < size);
   }
+  const TlsFileContent content = parse_tls_file(text);
+  CHECK(!describe_tls_file(content, "file").empty());
+  const std::vector<std::string> chain = order_certificate_chain(content.certificates, content.key_pem);
+  CHECK(chain.size() <= content.certificates.size() && chain.empty() == content.certificates.empty());
   (void)parse_fingerprint(text);
   return 0;
 }

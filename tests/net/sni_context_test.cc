@@ -158,6 +158,14 @@ TEST_F(SniTest, KnowsWhichHostsFilesCover) {
   certificates_->issue("wild", "DNS:*.Wild.test,DNS:one.test");
   const std::vector<CertificateFiles> files = {{path("wild.pem"), path("wild.key")}};
   store_->set_certificate_files({std::make_shared<CertificateIndex>(files, nullptr)}, "");
+  const CertificateInfo info = read_certificate(text("wild.pem")).value();
+  for (const std::int64_t now_ms : {info.not_before_ms - 1, info.not_after_ms - 60'000, info.not_after_ms}) {
+    ticket_clock_.set_wall_ms(now_ms);
+    EXPECT_FALSE(store_->has_file_certificate_for("one.test")) << now_ms;
+    EXPECT_EQ(store_->file_coverage(), std::vector<bool>{false});
+  }
+  ticket_clock_.set_wall_ms(info.not_before_ms);
+  EXPECT_EQ(store_->file_coverage(), std::vector<bool>{true});
   for (const char* host : {"a.wild.test", "*.wild.test", "one.test"})
     EXPECT_TRUE(store_->has_file_certificate_for(host)) << host;
   for (const char* host : {"wild.test", "a.b.wild.test", "wild", "*.test", ""})

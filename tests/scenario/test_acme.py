@@ -2,6 +2,8 @@
 
 import json
 import signal
+import socket
+import ssl
 import subprocess
 import time
 
@@ -15,6 +17,7 @@ from edge_client import Client
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from edge_fixtures import Edge, upgraded
 from scripted_origin import Say
+from secure_edge import browser
 
 CHALLENGE = "/.well-known/acme-challenge/" + "t" * 43
 
@@ -322,3 +325,28 @@ def test_mistakes_are_named_with_their_place(lone, front):
     assert ran.returncode != 0
     for sentence in ("acme.contact: found", "acme.authorities[0].directory: found", "needs both `eab_id` and `eab_key`", "acme.dns_hook: found"):
         assert sentence in ran.stderr
+
+
+def test_acme_takes_over_the_hosts_of_expired_files(lone, tmp_path):
+    """One file has expired before the start. The other is replaced by an expired one while the edge runs."""
+    own = Authority(tmp_path / "own")
+    pairs = [own.issue("old", addresses="DNS:old.example.test", days=-1), own.issue("later", addresses="DNS:later.example.test")]
+    tls = {"certificates": [{"certificate": str(certificate), "key": str(key)} for certificate, key in pairs]}
+    lone.write(["old.example.test", "later.example.test"], tls=tls).begin().until_valid("old.example.test")
+    assert lone.serial("old.example.test") and list(lone.status()) == ["old.example.test"]
+    own.issue("later", addresses="DNS:later.example.test", days=-1)
+    lone.until_valid("later.example.test")
+    assert lone.serial("later.example.test")
+
+
+def test_a_customer_with_an_expired_file_gets_a_certificate_on_demand(lone, app, tmp_path):
+    own = Authority(tmp_path / "own")
+    pairs = [own.issue(name, addresses=f"DNS:{name}.customer.test", days=-1) for name in ("one", "stranger")]
+    app.say("/may?domain=one.customer.test", Say(200))
+    app.say("/may?domain=stranger.customer.test", Say(404))
+    tls = {"certificates": [{"certificate": str(certificate), "key": str(key)} for certificate, key in pairs]}
+    lone.write(["*"], tls=tls, on_demand={"ask": f"{app.url}/may"}).begin()
+    assert lone.serial("one.customer.test")
+    # The expired file remains the last resort.
+    with browser().wrap_socket(socket.create_connection(lone.https), server_hostname="stranger.customer.test") as client:
+        assert client.getpeercert(binary_form=True) == ssl.PEM_cert_to_DER_cert(pairs[1][0].read_text())

@@ -120,7 +120,7 @@ class Machine:
             "sites": [{"name": "shop", "hosts": ["www.example.test", "*.shop.test"], "origins": [{"url": near.origin.url}]}],
         }
 
-    def issue(self, name, addresses="DNS:www.example.test", days=30):
+    def issue(self, name, addresses="DNS:www.example.test,DNS:*.shop.test", days=30):
         return [str(file) for file in self.authority.issue(name, addresses=addresses, days=days)]
 
     def show(self, name, **options):
@@ -257,15 +257,32 @@ def test_a_folder_of_certificates(machine):
     machine.config["listen"][0]["tls"] = {"folder": str(folder)}
     for file in machine.issue("elsewhere", addresses="DNS:example.test") + machine.issue("www"):
         pathlib.Path(file).rename(folder / pathlib.Path(file).name)
-    assert found(machine.examine()[1]) == {}
+    expect(machine.examine(), "certificate-chains", "warning", "elsewhere.pem is incomplete", "CN=ca")
+    (folder / "ca.crt").write_bytes(machine.authority.pem.read_bytes())
+    assert found(machine.examine()[1]) == {}, "a certificate that a root has signed needs no chain"
+    (folder / "old.pem").write_text("".join(pathlib.Path(file).read_text() for file in machine.issue("old", days=-1)))
+    assert found(machine.examine()[1]) == {}, "www.pem supersedes the expired file"
     (folder / "elsewhere.key").write_bytes((folder / "www.key").read_bytes())
     expect(machine.examine(), "certificate-keys", "wrong", "listen[0].tls.folder", "elsewhere.pem")
+
+
+def test_a_folder_without_certificates_is_an_error(machine):
+    (machine.folder / "empty").mkdir()
+    machine.config["listen"][0]["tls"] = {"folder": str(machine.folder / "empty")}
+    expect(machine.examine(), "certificate-names", "wrong", "empty has no certificate")
+
+
+def test_a_revocation_list_of_the_wrong_kind_is_an_error(machine):
+    machine.config["sites"][0]["client_certificate"] = {"ca": str(machine.authority.pem), "crl": str(machine.authority.pem)}
+    expect(machine.examine(), "certificate-keys", "wrong", "client_certificate.crl", "has certificates instead")
 
 
 def test_a_certificate_for_other_names(machine):
     machine.show("elsewhere", addresses="DNS:*.example.com,DNS:example.test")
     expect(machine.examine(), "certificate-names", "warning", "www.example.test")
     machine.show("wildcard", addresses="DNS:*.example.test")
+    expect(machine.examine(), "certificate-names", "warning", "is for *.shop.test")
+    machine.show("both", addresses="DNS:*.example.test,DNS:one.shop.test")
     assert found(machine.examine()[1]) == {}
 
 

@@ -192,7 +192,8 @@ def test_value_that_is_unfit_for_its_use_is_refused_by_the_control_node(fleet, t
     unfit = [(name, garbage, "is not usable as") for name in good] + [
         ("origin", "two\nlines", "sites[0].request_headers.Authorization (site shop)"), ("users", "# nobody\n", "found no user"),
         ("pair", certificate + other_key, "does not belong"), ("pair", "".join(expired), "expired on"), ("pair", certificate, "certificates[0]"),
-        ("crt", other_certificate, "put both into one new secret"), ("key", other_key, "does not belong")]
+        ("crt", other_certificate, "put both into one new secret"), ("key", other_key, "does not belong"),
+        ("lone-key", certificate, "has certificates instead")]
     for name, value, reason in unfit:
         refused = fleet.run("secret", "set", name, value=value)
         assert refused.returncode == 1 and f'"{name}" keeps its old value' in refused.stderr and reason in refused.stderr, refused.stderr

@@ -1,13 +1,17 @@
+#include <unistd.h>
+
 #include <algorithm>
 #include <set>
 
+#include "config/certificate_coverage.h"
 #include "config/certificate_expiry.h"
 #include "config/check.h"
 #include "config/site_overrides.h"
 #include "control-plane/cli/doctor/file_checks.h"
-#include "lib/base/bounded_file.h"
 #include "lib/net/certificate_index.h"
+#include "lib/net/missing_chain_check.h"
 #include "lib/net/tls.h"
+#include "lib/net/tls_files.h"
 
 // Checks of the certificate files named in a configuration.
 namespace meridian::doctor {
@@ -19,6 +23,7 @@ struct OwnCertificate {
   std::string certificate_file, key_file;
   // True if the listener has other certificates, so the program can start without this one.
   bool is_one_of_many = false;
+  bool is_superseded = false;  // true if the folder has a newer certificate for the same names
 };
 struct TrustedCaFile {
   std::string key;
@@ -37,9 +42,13 @@ void add(const std::string& key, const config::ListenTlsConfig& tls,
   for (const config::CertificateFilesConfig& each : tls.certificates)
     own_certificates.push_back({key + ".certificates", each.certificate, each.key, true});
   if (tls.folder.empty()) return;
-  for (const CertificateFiles& each :
-       list_certificate_files(tls.folder).value_or(std::vector<CertificateFiles>()))
-    own_certificates.push_back({key + ".folder", each.certificate, each.key, true});
+  const auto files = list_certificate_files(tls.folder).value_or(std::vector<CertificateFiles>());
+  const CertificateIndex index(files, nullptr);
+  const std::int64_t now_ms = system_clock().wall_ms();
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    own_certificates.push_back({key + ".folder", files[i].certificate, files[i].key, true,
+                                index.is_superseded(*index.all_certificates()[i], now_ms)});
+  }
 }
 
 void collect(const config::EdgeConfig& edge, std::vector<OwnCertificate>& own_certificates,
@@ -83,16 +92,18 @@ void collect(const DiagnosticContext& subject, std::vector<OwnCertificate>& own_
   std::erase_if(trusted, [&](const TrustedCaFile& each) { return !seen.insert(each.file).second; });
 }
 
-// Returns the certificates in `file`, or none if it is unreadable.
-std::vector<CertificateInfo> certificates_in(const std::string& file) {
-  const Result<std::string> text = read_bounded_file(file, kMaxPemFileBytes);
-  if (!text) return {};
+std::vector<CertificateInfo> describe_certificates(const std::vector<std::string>& all_der) {
   std::vector<CertificateInfo> found;
-  const auto all = split_certificates(*text);
-  for (std::size_t i = 0; all && i < all->size(); ++i) {
-    if (auto info = read_certificate((*all)[i])) found.push_back(*std::move(info));
+  for (const std::string& der : all_der) {
+    if (auto info = read_certificate(encode_pem_block("CERTIFICATE", der))) found.push_back(*std::move(info));
   }
   return found;
+}
+
+// Returns the chain, the leaf first, or no certificates if the file is unusable.
+std::vector<CertificateInfo> chain_in(const std::string& certificate_file, const std::string& key_file) {
+  const Result<ChainAndKey> files = read_chain_and_key(certificate_file, key_file);
+  return files ? describe_certificates(files->chain) : std::vector<CertificateInfo>();
 }
 
 ValidityPeriod validity_period(const CertificateInfo& info) {
@@ -122,60 +133,55 @@ void report_validity(const std::string& key, const std::string& file, const Vali
   to.add_error(what, means, next);
 }
 
-// Returns true if any of `names` matches `host`. A wildcard matches exactly one label (RFC 6125 section
-// 6.4.3).
-bool matches_host(const std::vector<std::string>& names, const std::string& host) {
-  const auto lower = [](std::string text) {
-    for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-    return text;
-  };
-  const std::size_t dot = host.find('.');
-  const std::string wildcard = dot == std::string::npos ? std::string() : "*" + host.substr(dot);
-  return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
-    return lower(name) == host || (!wildcard.empty() && lower(name) == wildcard);
-  });
-}
-
-// Returns the names in the client-facing listeners' certificates. Returns nullopt if there is no TLS
-// listener, or if a proxy in front may present a different certificate.
-std::optional<std::vector<std::string>> client_facing_names(const config::EdgeConfig& edge) {
-  std::optional<std::vector<std::string>> names;
-  for (const config::ListenConfig& listen : edge.listen) {
-    if (!listen.tls) continue;
-    if (!listen.trusted_proxies.empty()) return std::nullopt;
-    std::vector<OwnCertificate> own_certificates;
-    add({}, *listen.tls, own_certificates);
-    for (const OwnCertificate& each : own_certificates) {
-      const std::vector<CertificateInfo> chain = certificates_in(each.certificate_file);
-      if (chain.empty()) continue;
-      if (!names) names.emplace();
-      names->insert(names->end(), chain.front().names.begin(), chain.front().names.end());
-    }
+void add_lowercase_names(const CertificateInfo& certificate, std::set<std::string>& to) {
+  for (std::string name : certificate.names) {
+    for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+    to.insert(std::move(name));
   }
-  return names;
 }
 
 void check_hosts(const config::EdgeConfig& edge, DiagnosticFindings& to) {
-  const auto names = client_facing_names(edge);
-  if (!names || edge.acme) return;
-  std::vector<std::string> hosts;
-  for (const config::SiteConfig& site : edge.sites) {
-    for (const config::HostPattern& host : site.hosts) {
-      if (host.kind == config::HostPattern::Kind::kExact && !matches_host(*names, host.name))
-        hosts.push_back(host.name);
-    }
+  std::set<std::string> names;
+  std::vector<OwnCertificate> own_certificates;
+  for (const config::ListenConfig& listen : edge.listen) {
+    if (!listen.tls) continue;
+    const std::size_t before = own_certificates.size();
+    add({}, *listen.tls, own_certificates);
+    if (own_certificates.size() > before || edge.acme || ::access(listen.tls->folder.c_str(), R_OK) != 0)
+      continue;
+    return to.add_error(
+        "the folder " + listen.tls->folder + " has no certificate",
+        "Every TLS handshake at " + listen.address.to_string() + " fails.",
+        "Put a certificate and its key there, with file names that docs/serve/https.md lists.");
   }
+  for (const OwnCertificate& each : own_certificates) {
+    const std::vector<CertificateInfo> chain = chain_in(each.certificate_file, each.key_file);
+    if (!chain.empty()) add_lowercase_names(chain.front(), names);
+    // check_certificate_keys() reports a default certificate that is unusable.
+    if (chain.empty() && !each.is_one_of_many) return;
+  }
+  const std::vector<std::string> hosts = config::hosts_without_certificate(edge, names);
   if (hosts.empty()) return;
   const std::string what = "no certificate of a listener is for " + join_first_few_names(hosts);
-  const std::string next =
-      "Get a certificate with these names, write it to the files of `listen.tls`, and run "
-      "`systemctl reload meridian-edge`.";
+  const std::string next = "Get a certificate with these names, and write it to the files of `listen.tls`.";
   const bool has_plain = std::any_of(edge.listen.begin(), edge.listen.end(),
                                      [](const config::ListenConfig& listen) { return !listen.tls; });
   // If there is a plain HTTP listener, report a warning instead of an error: these hosts may not need HTTPS.
   if (has_plain)
     return to.add_warning(what, "Browsers refuse https for these hosts. Plain http works.", next);
   to.add_error(what, "Browsers refuse these hosts.", next);
+}
+
+// Skips a file that is missing or not readable for this user, because a program may create it when it joins.
+void report_unusable_file(const TrustedCaFile& file,
+                          Result<std::vector<std::string>> (*read)(const std::string&),
+                          DiagnosticFindings& to) {
+  if (::access(file.file.c_str(), R_OK) != 0) return;
+  if (const auto objects = read(file.file); !objects) {
+    to.add_error("`" + file.key + "` cannot be used: " + objects.error().context,
+                 "The program refuses the file at a reload, and does not start with it.",
+                 "Convert or replace the file.");
+  }
 }
 
 }  // namespace
@@ -185,13 +191,14 @@ void check_certificate_expiry(const DiagnosticContext& subject, DiagnosticFindin
   std::vector<TrustedCaFile> trusted;
   collect(subject, own_certificates, trusted);
   for (const OwnCertificate& each : own_certificates) {
-    const std::vector<CertificateInfo> chain = certificates_in(each.certificate_file);
-    if (!chain.empty())
+    const std::vector<CertificateInfo> chain = chain_in(each.certificate_file, each.key_file);
+    if (!chain.empty() && !each.is_superseded)
       report_validity(each.key, each.certificate_file, common_validity(chain),
                       "Once the certificate has expired, connections that rely on it fail.", subject, to);
   }
   for (const TrustedCaFile& each : trusted) {
-    const std::vector<CertificateInfo> ca_certificates = certificates_in(each.file);
+    const std::vector<CertificateInfo> ca_certificates =
+        describe_certificates(read_ca_file(each.file).value_or(std::vector<std::string>()));
     // A CA bundle may contain expired certificates; check only the one that expires last.
     const auto last = std::max_element(
         ca_certificates.begin(), ca_certificates.end(),
@@ -221,6 +228,30 @@ void check_certificate_keys(const DiagnosticContext& subject, DiagnosticFindings
                  "Write the certificate and its matching key to the two files, then run `systemctl reload " +
                      systemd_unit_name(subject) + "`.");
   }
+  for (const TrustedCaFile& each : trusted) report_unusable_file(each, read_ca_file, to);
+  if (!subject.edge) return;
+  std::set<std::string> seen;
+  for (const config::SiteConfig& site : subject.edge->sites) {
+    if (const std::string& file = site.client_certificate.crl_file; seen.insert(file).second)
+      report_unusable_file({"client_certificate.crl (site " + site.name + ")", file}, read_crl_file, to);
+  }
+}
+
+void check_certificate_chains(const DiagnosticContext& subject, DiagnosticFindings& to) {
+  std::vector<OwnCertificate> own_certificates;
+  std::vector<TrustedCaFile> trusted;
+  collect(subject, own_certificates, trusted);
+  MissingChainCheck chains;
+  for (const OwnCertificate& each : own_certificates) {
+    // Peers, origins and etcd are given their CA, which may be an intermediate.
+    if (each.is_superseded || !each.key.starts_with("listen[")) continue;
+    const MissingChainCheck::Finding found = chains.check(each.certificate_file, each.key_file);
+    if (found.problem.empty()) continue;
+    to.add_warning(found.problem,
+                   "Clients that do not trust this issuer itself refuse the certificate, although browsers "
+                   "may accept it.",
+                   "To complete the chain, " + found.remedy + ".");
+  }
 }
 
 void check_certificate_names(const DiagnosticContext& subject, DiagnosticFindings& to) {
@@ -228,8 +259,12 @@ void check_certificate_names(const DiagnosticContext& subject, DiagnosticFinding
   const config::EdgeConfig& edge = *subject.edge;
   if (!config::has_control_plane(edge)) check_hosts(edge, to);
   if (!edge.peers || !edge.peers->tls) return;
-  const std::vector<CertificateInfo> chain = certificates_in(edge.peers->tls->certificate_file);
-  if (chain.empty() || matches_host(chain.front().names, edge.peers->self)) return;
+  const std::vector<CertificateInfo> chain =
+      chain_in(edge.peers->tls->certificate_file, edge.peers->tls->key_file);
+  if (chain.empty()) return;
+  std::set<std::string> names;
+  add_lowercase_names(chain.front(), names);
+  if (names.contains(edge.peers->self) || names.contains(wildcard_name_for_host(edge.peers->self))) return;
   to.add_error("the certificate of `peers.tls` is not for the name of this edge, " + edge.peers->self,
                "Other edges refuse this one, and ask the origin instead.",
                "Get a certificate with the DNS name " + edge.peers->self + " (subjectAltName).");

@@ -29,6 +29,7 @@ constexpr ConfigFileCheck kFileChecks[] = {
     {"geo", check_geo_databases},
     {"certificate-times", check_certificate_expiry},
     {"certificate-keys", check_certificate_keys},
+    {"certificate-chains", check_certificate_chains},
     {"certificate-names", check_certificate_names},
     {"origins", check_origin_reachability},
     {"control-nodes", check_control_node_reachability},

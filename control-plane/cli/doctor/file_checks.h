@@ -28,6 +28,7 @@ void check_geo_databases(const DiagnosticContext& subject, DiagnosticFindings& t
 
 void check_certificate_expiry(const DiagnosticContext& subject, DiagnosticFindings& to);
 void check_certificate_keys(const DiagnosticContext& subject, DiagnosticFindings& to);
+void check_certificate_chains(const DiagnosticContext& subject, DiagnosticFindings& to);
 void check_certificate_names(const DiagnosticContext& subject, DiagnosticFindings& to);
 
 void check_origin_reachability(const DiagnosticContext& subject, DiagnosticFindings& to);
