@@ -7,6 +7,7 @@
 #include "config/site_overrides.h"
 #include "config/values.h"
 #include "lib/coding/dictionary_fields.h"
+#include "lib/coding/media_types.h"
 #include "lib/http/message.h"
 #include "lib/http/url_parts.h"
 
@@ -118,6 +119,19 @@ void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnos
   }
 }
 
+void check_compress_types(const SiteConfig& site, bool compresses, const std::string& path,
+                          Diagnostics& problems) {
+  for (std::size_t i = 0; i < site.compress_types.size(); ++i) {
+    if (!coding::is_type_pattern(site.compress_types[i]))
+      problems.add_invalid_value(config_path_with_index(path, i),
+                                 quote_for_error_message(site.compress_types[i]),
+                                 "a media type without parameters, such as application/x-protobuf, with at "
+                                 "most one \"*\" and an optional \"!\" in front");
+  }
+  if (!site.compress_types.empty() && !compresses)
+    problems.warn(path, "has no effect; set `compress: true` for the site or in a rule");
+}
+
 }  // namespace
 
 void check_headers_and_redirect(const SiteConfig& site, const std::string& path, std::size_t stars,
@@ -140,12 +154,13 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
   const bool compresses =
       site.compress || std::any_of(site.rules.begin(), site.rules.end(),
                                    [](const RuleConfig& rule) { return rule.settings->values.compress; });
-  const auto check_deltas = [&](const SiteConfig& values, const std::string& where) {
+  const auto check_compression = [&](const SiteConfig& values, const std::string& where) {
+    check_compress_types(values, compresses, where + ".compress_types", problems);
     if (!values.deltas.empty() && !compresses)
       problems.add_error(where + ".deltas",
                          "needs compression; set `compress: true` for the site or in a rule");
   };
-  check_deltas(site, path);
+  check_compression(site, path);
   for (std::size_t i = 0; i < site.rules.size(); ++i) {
     const RuleConfig& rule = site.rules[i];
     const std::string rule_path = config_path_with_index(path + ".rules", i);
@@ -156,7 +171,7 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
     check_rule_tls(site, rule, rule_path, problems);
     check_key_settings(rule, rule_path, problems);
     check_rule_conditions(site, rule, rule_path, problems);
-    check_deltas(rule.settings->values, rule_path);
+    check_compression(rule.settings->values, rule_path);
     SiteConfig made = apply_rules_to_site(without, {&rule});
     check_site(config, made, rule_path, files, min_wildcard_count(rule), problems);
   }

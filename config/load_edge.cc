@@ -90,6 +90,8 @@ Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_v
   }
   SiteConfig& site = config.sites.emplace_back();
   site.hosts.push_back({HostPattern::Kind::kAny, ""});
+  // nginx and IIS stop compressing for a request with Via, so the edge must take over.
+  site.compress = true;
   if (const auto url = parse(Url{}, origin)) {
     site.origins.emplace_back().url = *url;
   } else {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "edge/encodings/variant_headers.h"
 #include "edge/store/slice_plan.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"
@@ -40,6 +41,7 @@ std::optional<BodyIdentity> BodyIdentity::from_response(int status, std::string_
   http::parse_header_block(block, fields);
   BodyIdentity identity;
   identity.status_ = status;
+  identity.is_encoded_ = has_content_encoding(fields);
   identity.validator_ = strong_validator(fields, now_s);
   identity.description_ = describe_representation(fields);
   identity.length_ = identity.range_length_ = length;

@@ -26,6 +26,7 @@ class BodyIdentity {
   // Returns the strong validator, or "" if the body has none.
   const std::string& validator() const { return validator_; }
   bool allows_ranges() const { return !validator_.empty() && status_ == 200; }
+  bool is_encoded() const { return is_encoded_; }
   // Returns the first byte position of a 206 response's Content-Range, or 0 for any other status.
   std::uint64_t range_offset() const { return range_offset_; }
   // Returns the length of the response's body, if known.
@@ -53,6 +54,7 @@ class BodyIdentity {
   bool has_matching_headers(const http::FieldList& fields, std::int64_t now_s) const;
 
   int status_ = 0;  // response status, with 206 recorded as 200
+  bool is_encoded_ = false;
   std::string validator_;
   // ETag, Last-Modified, Content-Type and Content-Encoding; compared if there is no strong validator.
   std::string description_;

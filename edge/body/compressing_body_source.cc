@@ -6,19 +6,6 @@
 #include "lib/base/check.h"
 
 namespace meridian::edge {
-namespace {
-
-std::string without_digests(std::string_view trailers) {
-  http::FieldList fields;
-  http::parse_header_block(trailers, fields);
-  std::string others;
-  for (const http::Field& field : fields) {
-    if (!is_digest_field(field)) http::append_field(others, field.name, field.value);
-  }
-  return others;
-}
-
-}  // namespace
 
 BodyReadResult CompressingBodySource::read(const BodyReadRequest& wanted) {
   for (;;) {
@@ -47,7 +34,7 @@ bool CompressingBodySource::read_input(bool is_poll) {
     if (piece.status == BodyReadResult::Status::kPending) break;
     if (piece.status == BodyReadResult::Status::kFailed) return false;
     has_all_input_ = !piece.has_data() || piece.is_last;
-    if (has_all_input_ && !input_.trailers().empty()) trailers_ = without_digests(input_.trailers());
+    if (has_all_input_ && !input_.trailers().empty()) trailers_ = without_digest_fields(input_.trailers());
     if (!piece.has_data()) {
       if (piece.offset == input_bytes_) break;
       error_ = "the body ends before the bytes that were already sent";

@@ -51,6 +51,7 @@ void ReplacementSourceFinder::start_refetch(const BodyIdentity& identity, std::u
   }
   BodyRefetchDelegate::FetchParams fetch;
   fetch.validator = identity.validator();
+  fetch.is_encoded = identity.is_encoded();
   fetch.is_range = identity.allows_ranges();
   fetch.is_shared = !must_fetch_alone_ && context_.rest.may_share_fetch();
   if (fetch.is_range) {

@@ -39,6 +39,7 @@ class BodyRefetchDelegate {
     // Bytes to discard after `begin`; a shared fetch starts at an aligned, earlier offset.
     std::uint64_t skip = 0;
     bool is_shared = false;
+    bool is_encoded = false;  // the body so far had a Content-Encoding
   };
   // Subscribes the request to a running or new fetch.
   virtual void subscribe_to_fetch(const FetchParams& fetch) = 0;

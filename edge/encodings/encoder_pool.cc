@@ -55,4 +55,25 @@ void EncoderPool::compress(CompressJob work, const std::weak_ptr<void>& owner,
       });
 }
 
+EncoderPool::Decoder EncoderPool::create_decoder(coding::Coding coding, std::size_t most) {
+  if (static_cast<std::size_t>(decoder_count_.use_count()) > most) return nullptr;
+  using Counted = std::pair<std::unique_ptr<coding::StreamDecoder>, std::shared_ptr<const bool>>;
+  const auto counted = std::make_shared<Counted>(coding::StreamDecoder::create(coding), decoder_count_);
+  return {counted, counted->first.get()};
+}
+
+void EncoderPool::decompress(Decoder decoder, std::string coded, std::size_t max_bytes,
+                             std::function<void(DecodedPiece)> done) {
+  get_or_start_thread().submit_job(
+      [decoder = std::move(decoder), coded = std::move(coded), max_bytes]() mutable {
+        std::string_view rest = coded;
+        std::string plain;
+        // Drop the reference here, so that the decoder's slot is free as soon as its response ends.
+        const coding::StreamDecoder::Status status =
+            std::exchange(decoder, nullptr)->decode(rest, max_bytes, plain);
+        return DecodedPiece{status, SharedBytes::copy_of(plain), std::string(rest)};
+      },
+      std::move(done));
+}
+
 }  // namespace meridian::edge

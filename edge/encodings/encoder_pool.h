@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lib/base/bytes.h"
+#include "lib/coding/stream_decoder.h"
 #include "lib/coding/stream_encoder.h"
 #include "lib/net/event_loop.h"
 
@@ -18,9 +19,9 @@ class BlockingThread;
 
 namespace meridian::edge {
 
-// One worker's pool of streaming encoders, and the thread on which they run; compressing on the event loop
-// would block it for milliseconds. The thread starts with the first piece. Used on that worker's event loop
-// only.
+// One worker's pool of streaming encoders and decoders, and the thread on which they run; compressing on the
+// event loop would block it for milliseconds. The thread starts with the first piece. Used on that worker's
+// event loop only.
 class EncoderPool {
  public:
   explicit EncoderPool(EventLoop& loop);
@@ -46,12 +47,27 @@ class EncoderPool {
   void compress(CompressJob work, const std::weak_ptr<void>& owner,
                 std::function<void(std::optional<SharedBytes>)> done);
 
+  using Decoder = std::shared_ptr<coding::StreamDecoder>;
+  // Returns a new decoder, or nullptr if `most` decoders exist.
+  Decoder create_decoder(coding::Coding coding, std::size_t most);
+
+  struct DecodedPiece {
+    coding::StreamDecoder::Status status = coding::StreamDecoder::Status::kInvalid;
+    SharedBytes plain;
+    std::string unconsumed;
+  };
+  // Decompresses at most `max_bytes` from `coded` on the encoder thread. Then calls `done` on the event loop.
+  void decompress(Decoder decoder, std::string coded, std::size_t max_bytes,
+                  std::function<void(DecodedPiece)> done);
+
  private:
   BlockingThread& get_or_start_thread();
 
   EventLoop& loop_;
   std::array<std::vector<Encoder>, coding::kCodings> idle_;
   std::size_t in_use_ = 0;
+  // Each decoder holds a reference, so the use count is one more than their number.
+  const std::shared_ptr<const bool> decoder_count_ = std::make_shared<const bool>();
   std::unique_ptr<BlockingThread> thread_;
 };
 

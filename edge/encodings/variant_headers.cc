@@ -10,8 +10,8 @@
 namespace meridian::edge {
 namespace {
 
-// Returns true for headers that are valid only for the uncompressed body.
-bool describes_plain_bytes(const http::Field& field) {
+// Returns true for headers that are valid only for the body as the origin sent it.
+bool describes_origin_bytes(const http::Field& field) {
   return field.id == http::FieldId::kAcceptRanges || field.id == http::FieldId::kContentEncoding ||
          is_digest_field(field);
 }
@@ -33,15 +33,6 @@ void VariantHeaders::parse(std::string_view block) {
   http::parse_header_block(block, fields_);
 }
 
-bool VariantHeaders::is_compressible() const {
-  if (has_content_encoding(fields_) ||
-      !coding::is_compressible_type(fields_.value(http::FieldId::kContentType)))
-    return false;
-  return std::none_of(fields_.begin(), fields_.end(), [](const http::Field& field) {
-    return field.id == http::FieldId::kCacheControl && http::list_contains(field.value, "no-transform");
-  });
-}
-
 bool VariantHeaders::varies_by(std::string_view name) const {
   return fields_.has(http::FieldId::kVary) &&
          std::any_of(fields_.begin(), fields_.end(), [name](const http::Field& field) {
@@ -57,7 +48,7 @@ std::string_view VariantHeaders::serialize(const HeaderChanges& changes) {
   const bool is_coded = changes.coding != coding::Coding::kPlain;
   lines_.clear();
   for (const http::Field& field : fields_) {
-    if ((changes.varies && field.id == http::FieldId::kVary) || (is_coded && describes_plain_bytes(field)))
+    if ((changes.varies && field.id == http::FieldId::kVary) || (is_coded && describes_origin_bytes(field)))
       continue;
     if (field.id == http::FieldId::kEtag && is_coded) {
       lines_.append(field.name).append(": ");
@@ -76,6 +67,19 @@ std::string_view VariantHeaders::serialize(const HeaderChanges& changes) {
   // Advertise ranges only with a strong ETag, which identifies the variant that a client wants to resume.
   const std::optional<http::EntityTag> tag = http::parse_etag(fields_.value(http::FieldId::kEtag));
   http::append_field(lines_, "Accept-Ranges", changes.content_hash && tag && !tag->weak ? "bytes" : "none");
+  return lines_;
+}
+
+std::string_view VariantHeaders::serialize_decoded() {
+  lines_.clear();
+  for (const http::Field& field : fields_) {
+    if (field.id == http::FieldId::kVary || describes_origin_bytes(field)) continue;
+    // The ETag becomes weak: it still validates, but cannot select a range of the compressed body.
+    const bool is_strong_etag = field.id == http::FieldId::kEtag && field.value.starts_with('"');
+    lines_.append(field.name).append(is_strong_etag ? ": W/" : ": ").append(field.value).append("\r\n");
+  }
+  append_vary({});
+  http::append_field(lines_, "Accept-Ranges", "none");
   return lines_;
 }
 
@@ -104,25 +108,6 @@ void remove_accept_encoding(std::string& names) {
     return true;
   });
   names = std::move(others);
-}
-
-void append_uncompressed_fetch_headers(const http::FieldList& request, const config::HeaderValues::Value& own,
-                                       http::FieldIdSet& without, std::string& lines) {
-  // Translate the ETags of compressed variants to the origin's ETags, except in If-Range. A match there would
-  // make the origin send uncompressed bytes to a client that is resuming a compressed download.
-  for (const http::FieldId id : {http::FieldId::kIfMatch, http::FieldId::kIfNoneMatch}) {
-    if (!request.has(id) || without.has(id)) continue;
-    std::string joined;
-    lines.append(http::field_name(id)).append(": ");
-    coding::append_origin_etags(request.combined_value(id, joined), lines);
-    lines.append("\r\n");
-    without.add(id);
-  }
-  const bool has_own = std::any_of(own.begin(), own.end(), [](const config::HeaderValue& header) {
-    return http::field_id(header.name) == http::FieldId::kAcceptEncoding;
-  });
-  if (!has_own) http::append_field(lines, "Accept-Encoding", "identity");
-  without.add(http::FieldId::kAcceptEncoding);
 }
 
 }  // namespace meridian::edge

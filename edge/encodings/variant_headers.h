@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 
-#include "config/kinds.h"
 #include "lib/coding/coding.h"
 #include "lib/http/message.h"
 
@@ -25,8 +24,6 @@ class VariantHeaders {
   // Parses the response's header lines. `block` must outlive all later calls.
   void parse(std::string_view block);
   const http::FieldList& fields() const { return fields_; }
-  // Returns true if the headers allow compression and the content type is compressible.
-  bool is_compressible() const;
   // Returns true if Vary names Cookie or Authorization.
   bool varies_by_credentials() const;
 
@@ -44,6 +41,8 @@ class VariantHeaders {
   };
   // Returns the rewritten header lines, which are valid until the next call.
   std::string_view serialize(const HeaderChanges& changes);
+  // Like serialize(), for the body that the edge has decompressed.
+  std::string_view serialize_decoded();
 
  private:
   bool varies_by(std::string_view name) const;
@@ -55,14 +54,5 @@ class VariantHeaders {
 
 // Removes Accept-Encoding from a canonical list of Vary names; see http::parse_vary().
 void remove_accept_encoding(std::string& names);
-
-// Appends the request headers that make the origin send an uncompressed body, for a site that the edge
-// compresses:
-// - Accept-Encoding becomes "identity", unless the site's `own` headers set it.
-// - In If-Match and If-None-Match, the ETags of compressed variants become the origin's ETags. A header that
-//   is already in `without` is skipped.
-// Adds the replaced headers to `without`, the set of client headers that are not forwarded.
-void append_uncompressed_fetch_headers(const http::FieldList& request, const config::HeaderValues::Value& own,
-                                       http::FieldIdSet& without, std::string& lines);
 
 }  // namespace meridian::edge

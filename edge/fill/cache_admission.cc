@@ -1,5 +1,6 @@
 #include "edge/fill/cache_admission.h"
 
+#include "edge/encodings/origin_coding.h"
 #include "edge/encodings/variant_headers.h"
 #include "edge/sites/traffic_evidence.h"
 #include "edge/store/stored_object.h"
@@ -170,9 +171,10 @@ std::string CacheAdmission::select_variant(const http::ResponseHead& head, FillH
   CHECK(kind == http::VaryKind::kNames);
   // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Exception: a response from
   // the edge of this region that is responsible for the key (a hot copy). That edge holds the other
-  // encodings.
+  // encodings. Vary also stays if the origin compresses this target for other clients.
   if (scope_.site().is_compression_enabled && !scope_.is_response_from_key_owner() &&
-      !has_content_encoding(head.fields)) {
+      !has_content_encoding(head.fields) && !has_no_transform(head.fields) &&
+      is_fetched_uncompressed(scope_.site().config, plan.target())) {
     remove_accept_encoding(fill_head.vary);
     if (fill_head.vary.empty()) return key;
   }

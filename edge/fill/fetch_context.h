@@ -54,6 +54,9 @@ struct FetchPlan {
   bool is_prefetch = false;
   bool unsafe = false;  // unsafe request method: a successful response invalidates the cached response
   bool tunnel = false;
+  // If true, the origin gets the client's Accept-Encoding even for a target that the site usually fetches
+  // uncompressed; see OriginCodingHints.
+  bool forwards_accept_encoding = false;
 
   std::string_view authority() const {
     return std::string_view(key).substr(host_begin, path_begin - host_begin);

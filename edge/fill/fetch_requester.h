@@ -32,6 +32,7 @@ struct ClientRequest {
   wire::PeerRequestRole peer_role = wire::PeerRequestRole::kNone;
   bool is_relayed = false;   // the requesting edge cannot reach the origin; see wire::PeerRelayMode
   bool skips_peers = false;  // the response is known to be unshareable, so no other edge is queried
+  bool is_signed = false;  // the client has signed the request for the origin, so its headers must not change
 
   // If set, the ID of an edge known to cache the response. Only that edge is queried, and it queries no
   // others.

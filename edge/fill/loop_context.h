@@ -14,6 +14,7 @@
 #include "edge/fill/cold_tier_lookup_table.h"
 #include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/fill_table.h"
+#include "edge/fill/origin_coding_hints.h"
 #include "edge/fill/running_fetches.h"
 #include "edge/fill/streaming_compressor.h"
 #include "edge/limits/shed_level.h"
@@ -132,6 +133,7 @@ class LoopContext {
 
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
   EncoderPool& encoders() { return encoders_; }
+  OriginCodingHints& origin_coding_hints() { return origin_coding_hints_; }
   SharedCompressorMap& shared_compressors() { return shared_variants_; }
   HotEncodedVariantDetector& hot_variant_counter() { return hot_variants_; }
 
@@ -174,6 +176,7 @@ class LoopContext {
   QuickRandom id_generator_;
   std::string scratch_;
   EncoderPool encoders_{loop_};
+  OriginCodingHints origin_coding_hints_;
   SharedCompressorMap shared_variants_;
   HotEncodedVariantDetector hot_variants_;
   const std::int64_t start_time_s_ = now_s();

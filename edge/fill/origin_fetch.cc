@@ -6,6 +6,7 @@
 #include "edge/fill/cache_admission.h"
 #include "edge/sites/purge_url_mapper.h"
 #include "edge/store/stored_object.h"
+#include "lib/coding/coding.h"
 #include "lib/http/invalidation.h"
 #include "lib/http/reuse.h"
 
@@ -31,6 +32,13 @@ void invalidate_for(const FetchContext& scope, const OriginRequest& request, con
   if (!scope.plan.unnormalized_key.empty() &&
       http::should_invalidate_cache(request.head().method, head.status))
     remove_with_variants(context.store(), scope.plan.unnormalized_key);
+}
+
+// Returns true if OriginCodingHints apply. Deltas need plain bodies, and the rest of a body needs the coding
+// of its start.
+bool may_choose_origin_coding(const FetchContext& scope) {
+  return scope.site().is_compression_enabled && scope.plan.validate && !scope.plan.is_remainder &&
+         scope.site().config.deltas.empty();
 }
 
 Error content_range_error() {
@@ -62,10 +70,34 @@ void OriginFetch::start(ClientRequest&& request, FetchRequester* requester) {
     request_.set_client_request(std::move(request));
   if (request_.uses_pinned_connection()) hints_.reset();
   revalidation_.discard_if_purged();
-  std::string validators;
-  revalidation_.append_validators(validators);
-  if (scope_.plan.range_override) validators.append(*scope_.plan.range_override);
-  fetch_ = request_.send(validators, *this);
+  if (may_choose_origin_coding(scope_))
+    scope_.plan.forwards_accept_encoding = scope_.context.origin_coding_hints().contains(scope_.plan.key);
+  fetch_ = request_.send(make_conditions(), *this);
+}
+
+// Returns the header lines with the cache's own validators and range.
+std::string OriginFetch::make_conditions() {
+  std::string lines;
+  revalidation_.append_validators(lines);
+  if (scope_.plan.range_override) lines.append(*scope_.plan.range_override);
+  return lines;
+}
+
+// Repeats the request with the client's Accept-Encoding if the origin should compress this response. Returns
+// false if the response stays. Only a cacheable response is dropped, because another one may be for one use.
+bool OriginFetch::try_refetch_compressed(const http::ResponseHead& head,
+                                         std::optional<std::uint64_t> length) {
+  if (!may_choose_origin_coding(scope_) || head.status != 200 ||
+      request_.head().method != http::Method::kGet || scope_.peer != nullptr ||
+      !scope_.context.origin_coding_hints().learn(scope_, head.fields, length) ||
+      !coding::AcceptedCodings(request_.head().fields).accepts_compression() ||
+      !rules_.decide_storage(head).is_storable())
+    return false;
+  scope_.plan.forwards_accept_encoding = true;
+  range_check_ = {};
+  fetch_.reset();
+  fetch_ = request_.send_to_origin(make_conditions(), *this);
+  return true;
 }
 
 void OriginFetch::finish_body(std::string_view trailers) {
@@ -135,6 +167,7 @@ void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std:
     scope_.fill->mark_as_peer_cache_hit();
   if (scope_.peer == nullptr) counters.observe(stats::kOriginFirstByte, request_.elapsed_us());
   if (revalidation_.is_conditional() && head.status == 304) return handle_not_modified(head);
+  if (try_refetch_compressed(head, length)) return;
   if (scope_.plan.stale &&
       http::may_serve_stale_for_status(head.status, stored_freshness(scope_.plan.stale->meta())))
     record_revalidation_failure();

@@ -85,6 +85,8 @@ class OriginFetch final : public RunningFetch,
   // Implementation of FillProducer.
   void on_readers_changed() override;
 
+  std::string make_conditions();
+  bool try_refetch_compressed(const http::ResponseHead& head, std::optional<std::uint64_t> length);
   void report_timings();
   bool validate_content_range(const http::ResponseHead& head, std::optional<std::uint64_t> length);
   void handle_not_modified(const http::ResponseHead& head);

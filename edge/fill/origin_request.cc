@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "config/site_overrides.h"
-#include "edge/encodings/variant_headers.h"
+#include "edge/encodings/origin_coding.h"
+#include "edge/fill/origin_request_fields.h"
 #include "edge/fill/rerouting_fetch.h"
 #include "edge/peers/shield_health_monitor.h"
 #include "edge/store/purge_check.h"
@@ -13,7 +14,6 @@
 #include "lib/http/forwarding.h"
 #include "lib/http/location.h"
 #include "lib/http/url_parts.h"
-#include "lib/http/vary.h"
 #include "lib/steering/map.h"
 #include "lib/wire/rendezvous_hash.h"
 #include "origin/upstream/attempt_tracer.h"
@@ -89,6 +89,9 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
     changed->fields.remove(forwarding.request_id_header);
   }
   if (!to_edge && request_.head->method == http::Method::kOther) make_destination_relative(changed);
+  std::string etags;
+  if (!to_edge && needs_origin_etags(scope_, request_))
+    restore_origin_etags((changed ? *changed : changed.emplace(*request_.head)).fields, etags);
   const http::RequestHead& head = changed ? *changed : *request_.head;
   http::ForwardingHeaderPolicy policy;
   policy.via_name = scope_.context.edge_name();
@@ -128,26 +131,17 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
     without.add(http::FieldId::kCacheControl);
     without.add(http::FieldId::kPragma);
   }
-  const bool wants_identity = !to_edge && scope_.site().is_compression_enabled;
-  if (wants_identity) append_uncompressed_fetch_headers(head.fields, site.request_headers, without, lines);
-  const bool reduce = !wants_identity && plan.validate && site.cache.normalise_accept_encoding &&
-                      head.fields.has(http::FieldId::kAcceptEncoding);
-  if (reduce) without.add(http::FieldId::kAcceptEncoding);
+  if (append_accept_encoding(scope_, request_, to_edge, lines)) without.add(http::FieldId::kAcceptEncoding);
   // Strip the cookies that the cache ignores, so that a shared response cannot depend on them.
   const std::vector<std::string>& ignored = site.cache.cookies.ignore;
   const bool filters_cookies = plan.validate && !ignored.empty() && head.fields.has(http::FieldId::kCookie);
   if (filters_cookies) without.add(http::FieldId::kCookie);
   http::append_origin_request_fields(head, policy, facts, without, lines);
-  if (reduce) {
-    std::string joined;
-    std::string reduced;
-    http::normalize_accept_encoding(head.fields.combined_value(http::FieldId::kAcceptEncoding, joined),
-                                    scope_.site_state().vary_policy, reduced);
-    http::append_field(lines, "Accept-Encoding", reduced);
-  }
+  if (request_.is_signed) append_signed_headers(request_, forwarding.request_id_header, lines);
   if (std::string cookies; filters_cookies && http::append_cookies_without(ignored, head.fields, cookies))
     http::append_field(lines, "Cookie", cookies);
-  if (!forwarding.request_id_header.empty() && !to_edge)
+  if (!forwarding.request_id_header.empty() && !to_edge &&
+      !is_signed_header(request_, forwarding.request_id_header))
     http::append_field(lines, forwarding.request_id_header, request_.request_id);
   // Add the headers that identify the client. A request with these headers bypasses all caches, so its
   // response is never shared.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "edge/encodings/origin_coding.h"
 #include "edge/sites/tag_fields.h"
 #include "edge/store/slice_plan.h"
 #include "edge/store/stored_object.h"
@@ -52,6 +53,8 @@ http::StorabilityDecision ResponseCachingRules::decide_storage(const http::Respo
   if (decision.is_storable() && request_.uses_pinned_connection())
     decision.reason = http::NotStoredReason::kAuthorization;
   if (scope_.peer != nullptr) apply_peer_freshness(decision);
+  decision.times.flags =
+      with_decoding_flag(decision.times.flags, scope_.site().config, request_.head().fields, head.fields);
   return decision;
 }
 

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "edge/encodings/variant_headers.h"
+#include "edge/store/stored_fields.h"
 #include "edge/store/stored_head.h"
 #include "lib/base/check.h"
 #include "lib/http/range_check.h"
@@ -27,8 +29,13 @@ SliceFetch::~SliceFetch() { scope_.context.fill_dispatcher().clear_producer(*sco
 
 void SliceFetch::start(ClientRequest&& request) {
   request_.set_background_request(std::move(request));
-  // Slices hold the uncompressed body. With Accept-Encoding, a peer edge would send a compressed variant.
-  if (scope_.site().is_compression_enabled) request_.remove_header(http::FieldId::kAcceptEncoding);
+  // Slices hold the body as the origin sent it. If that is uncompressed, Accept-Encoding would make a peer
+  // edge send a compressed variant.
+  if (scope_.site().is_compression_enabled) {
+    scope_.plan.forwards_accept_encoding =
+        has_content_encoding(StoredFields(*scope_.plan.stale, scope_.context.edge_name()).field_list());
+    if (!scope_.plan.forwards_accept_encoding) request_.remove_header(http::FieldId::kAcceptEncoding);
+  }
   revalidation_.check_and_record_purge_status();
   std::string range;
   append_range_headers(range);

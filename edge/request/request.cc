@@ -12,12 +12,14 @@
 #include "edge/request/admission/tls_requirement_checker.h"
 #include "edge/request/client/client_geo.h"
 #include "edge/request/request_pool.h"
+#include "edge/request/response/coding_policy.h"
 #include "edge/sites/traffic_evidence.h"
 #include "lib/base/check.h"
 #include "lib/http/conditional.h"
 #include "lib/http/credential_names.h"
 #include "lib/http/forwarding.h"
 #include "lib/http/http1.h"
+#include "lib/http/request_signature.h"
 
 namespace meridian::edge {
 namespace {
@@ -43,6 +45,13 @@ bool wants_upgrade(const http::RequestHead& request, const config::SiteConfig& s
   return may;
 }
 
+// Returns true if a cacheable fetch might change a part of the request that its client has signed.
+bool is_signed_for_origin(const RequestState& request_state) {
+  const http::SignatureScope scope = http::signature_scope(request_state.head());
+  return scope == http::SignatureScope::kHeaders ||
+         (scope == http::SignatureScope::kUrl && request_state.worker_site_state().uri_policy.drop_query);
+}
+
 // Returns why the request bypasses the cache, or kNone if it may use the cache.
 http::MissReason cache_bypass_reason(const RequestState& request_state) {
   const http::RequestHead& request = request_state.head();
@@ -51,7 +60,7 @@ http::MissReason cache_bypass_reason(const RequestState& request_state) {
     return http::MissReason::kMethod;
   if (!request_state.cache_config().enabled || !request_state.identity_lines.empty())
     return http::MissReason::kBypass;
-  if (request_state.is_identified ||
+  if (request_state.is_identified || request_state.is_signed ||
       uses_connection_auth(*request_state.exchange, request_state.worker_site_state().group))
     return http::MissReason::kIdentity;
   if (request.fields.has(http::FieldId::kCookie) &&
@@ -144,7 +153,7 @@ constexpr Request::StepFunction Request::handler_for_step(Step step) {
     case Step::kFreshness:
       return [](Request& self) { return self.cache_.check_freshness(); };
     case Step::kFetch:
-      return [](Request& self) { return self.cache_.fetch(); };
+      return [](Request& self) { return self.fetch(); };
     case Step::kAwaitHead:
       return [](Request& self) { return self.cache_.await_response_head(); };
     case Step::kRevalidated:
@@ -156,7 +165,7 @@ constexpr Request::StepFunction Request::handler_for_step(Step step) {
     case Step::kRestart:
       return [](Request& self) { return self.cache_.restart(); };
     case Step::kDiscard:
-      return [](Request& self) { return self.cache_.discard_and_refetch(); };
+      return [](Request& self) { return self.discard_and_refetch(); };
     case Step::kDeliver:
       return [](Request& self) { return self.cache_.deliver_from_cache(); };
     case Step::kStream:
@@ -328,7 +337,13 @@ Step Request::check_access() {
 Step Request::admit_and_check_cache_bypass() {
   const config::SiteConfig& config = request_state_.site->config;
   if (!limits_.admit_under_token_claim_limits()) return Step::kRefuse;
-  if (request_state_.site->is_compression_enabled) prepare_for_compression(request_state_);
+  // Only requests with these headers can be changed before they miss; fetch() checks all others.
+  constexpr http::FieldIdSet kEditedForCompression = {http::FieldId::kRange, http::FieldId::kCacheControl};
+  const http::FieldIdSet& present = request_state_.head().fields.present_ids();
+  const bool compresses = request_state_.site->is_compression_enabled;
+  if (present.has(http::FieldId::kAuthorization) || (compresses && present.intersects(kEditedForCompression)))
+    request_state_.is_signed = is_signed_for_origin(request_state_);
+  if (compresses && !request_state_.is_signed) prepare_for_compression(request_state_);
   request_state_.bypass = cache_bypass_reason(request_state_);
   if (request_state_.bypasses_cache())
     outcome_.cache.record_miss(request_state_.bypass);
@@ -376,6 +391,22 @@ Step Request::make_cache_key() {
   }
   request_state_.clear_cache_key();
   return Step::kFetch;
+}
+
+Step Request::fetch() {
+  if (!request_state_.is_signed && is_signed_for_origin(request_state_)) {
+    request_state_.is_signed = true;
+    if (!request_state_.bypasses_cache()) {
+      request_state_.bypass = http::MissReason::kIdentity;
+      outcome_.cache.record_miss(request_state_.bypass);
+    }
+  }
+  return cache_.fetch();
+}
+
+Step Request::discard_and_refetch() {
+  if (cache_.needs_whole_body()) request_state_.remove_field(http::field_name(http::FieldId::kRange));
+  return cache_.discard_and_refetch();
 }
 
 Step Request::send_error_response() {

@@ -61,6 +61,8 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   Step check_access();
   Step admit_and_check_cache_bypass();
   Step make_cache_key();
+  Step fetch();
+  Step discard_and_refetch();
   Step open_tunnel();
   Step send_error_response();
 

@@ -33,7 +33,7 @@ void ClientRequestState::reset() {
   met_requirements = nullptr;
   claims.reset();
   identity_lines.clear();
-  is_identified = is_private = false;
+  is_identified = is_private = is_signed = false;
 }
 
 void RequestRoutingState::clear_cache_key() {

@@ -35,6 +35,9 @@ class ClientRequestState {
   std::string identity_lines;
   // True if the response is access-controlled, so that no downstream cache may share it.
   bool is_private = false;
+  // True if the client has signed the request for the origin. The request then bypasses the cache, and the
+  // edge changes neither its headers nor the coding of the response.
+  bool is_signed = false;
   // True for the edge's own request of a site's `outside_check.path`. reset() leaves the flag unchanged.
   bool is_outside_check = false;
 

@@ -76,6 +76,28 @@ void append_origin_etags(std::string_view list, std::string& to) {
   }
 }
 
+void append_webdav_if_with_origin_etags(std::string_view value, std::string& to) {
+  while (!value.empty()) {
+    // A URL or a lock token stands in angle brackets, and may contain square brackets and quotes.
+    const std::size_t open = value.find_first_of("<[");
+    if (open == std::string_view::npos) break;
+    const bool is_tag = value[open] == '[';
+    std::size_t close = open;
+    for (int quotes = 0; is_tag && quotes < 2 && close != std::string_view::npos; ++quotes)
+      close = value.find('"', close + 1);
+    close = value.find(is_tag ? ']' : '>', close);
+    if (close == std::string_view::npos) break;
+    const std::string_view inner = value.substr(open + 1, close - open - 1);
+    to.append(value.substr(0, open + 1));
+    if (is_tag && parse_variant_etag(http::trim(inner)).value_or(VariantEtag()).coding != Coding::kPlain)
+      append_origin_etags(inner, to);
+    else
+      to.append(inner);
+    value.remove_prefix(close);
+  }
+  to.append(value);
+}
+
 std::string_view find_matching_variant_etag(std::string_view list, std::string_view etag,
                                             const AcceptedCodings& accepted, Coding wanted) {
   const std::optional<VariantEtag> own = parse_variant_etag(etag);

@@ -32,6 +32,10 @@ std::optional<VariantEtag> parse_variant_etag(std::string_view text);
 // Appends an If-Match or If-None-Match value, replacing the tags of encoded variants with the origin's tags.
 void append_origin_etags(std::string_view list, std::string& to);
 
+// Like append_origin_etags(), for WebDAV's If header, whose entity tags stand in square brackets (RFC 4918
+// section 10.4). Copies all other text.
+void append_webdav_if_with_origin_etags(std::string_view value, std::string& to);
+
 // Returns the If-None-Match member that matches a variant of `etag` in a coding that the client accepts,
 // preferring the coding `wanted`. Returns "" if there is none.
 std::string_view find_matching_variant_etag(std::string_view list, std::string_view etag,

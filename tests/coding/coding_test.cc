@@ -8,6 +8,7 @@
 #include "lib/coding/body_codec.h"
 #include "lib/coding/cross_site.h"
 #include "lib/coding/dictionary_fields.h"
+#include "lib/coding/media_types.h"
 #include "lib/coding/stream_encoder.h"
 #include "lib/coding/variant_etag.h"
 
@@ -49,6 +50,35 @@ TEST(CompressibleType, IsTextButNoEventStream) {
     EXPECT_TRUE(is_compressible_type(type)) << type;
   for (const char* type : {"", "text/event-stream;x=y", "image/png", "font/woff2", "application/grpc+json"})
     EXPECT_FALSE(is_compressible_type(type)) << type;
+}
+
+TEST(CompressibleType, PatternsAddAndExcludeTypesButNeverGrpc) {
+  const std::string patterns[] = {"!application/*+json", "application/*", "image/tiff"};
+  for (const char* type : {"application/zip", "Image/TIFF; a=b", "text/css"})
+    EXPECT_EQ(classify_type(type, patterns), TypeClass::kCompressible) << type;
+  for (const char* type : {"application/ld+json", "application/grpc-web", "image/png"})
+    EXPECT_EQ(classify_type(type, patterns), TypeClass::kExcluded) << type;
+  EXPECT_EQ(classify_type("binary/octet-stream", {}), TypeClass::kOpaque);
+  EXPECT_EQ(classify_type("application/x-thrift", {}), TypeClass::kUnknown);
+  for (const char* pattern : {"*/*", "!text/*", "application/*+cbor"}) EXPECT_TRUE(is_type_pattern(pattern));
+  for (const char* pattern : {"!", "wasm", "text/", "a/b; c=d", "a/*b*"})
+    EXPECT_FALSE(is_type_pattern(pattern));
+}
+
+TEST(FormTag, WebDavIfChangesOnlyTheTagsOfVariants) {
+  std::mt19937 dice(1);
+  for (int i = 0; i < 2000; ++i) {
+    const std::string origin = std::string(i % 2 == 0 ? "W/\"" : "\"")
+                                   .append(random_text(dice, dice() % 9, "a,[]<>()"))
+                                   .append("\"");
+    std::string sent = "<http://[::1]/a> (<urn:[\"a~br~s\"]> [";
+    std::string expected = sent;
+    append_variant_etag(origin, kCompressions[i % 3], dice(), sent);
+    const std::string rest = std::string("]) ").append(random_text(dice, dice() % 12, "a\"[]<>() "));
+    std::string restored;
+    append_webdav_if_with_origin_etags(sent.append(rest), restored);
+    EXPECT_EQ(restored, expected.append(origin).append(rest));
+  }
 }
 
 TEST(FormTag, AnyTagOfAnOriginComesBack) {

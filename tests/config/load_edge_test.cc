@@ -273,6 +273,7 @@ TEST(EdgeFromFlags, OneLineIsEnough) {
   EXPECT_EQ(config->listen.at(0).address.port(), 8080);
   EXPECT_EQ(config->sites.at(0).origins.at(0).url, "http://127.0.0.1:3000");
   EXPECT_EQ(config->sites[0].hosts.at(0).kind, HostPattern::Kind::kAny);
+  EXPECT_TRUE(config->sites[0].compress);
   EXPECT_EQ(config->source, "flags");
 }
 

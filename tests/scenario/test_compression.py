@@ -283,7 +283,7 @@ def test_limits_cost_compression_and_never_the_response(edge, app, tmp_path):
     log = tmp_path / "access.log"
     served = edge(app, site="compress: true", top=f"compression: {{ max_body: 30KiB, streams: 1, wait: 1m }}\naccess_log: {{ path: {log} }}")
     app.say("/large", script(text(3, 40_000)))
-    assert [served.get("/large", accept("br")).body for _ in range(2)] == [text(3, 40_000)] * 2
+    assert [plain(served.get("/large", accept("br"))) for _ in range(2)] == [text(3, 40_000)] * 2
     assert served.metric("meridian_edge_limit_reached_total", limit="compression.max_body") == 2
     # A page that may be stored does not wait for its end either.
     first_part_arrives(served, app, "/page", "br", b"max-age=60")
@@ -301,7 +301,7 @@ def test_limits_cost_compression_and_never_the_response(edge, app, tmp_path):
     until(lambda: "cross-site" in log.read_text())
     assert served.process.stop() == 0
     words = {json.loads(line).get("compression_skipped") for line in log.read_text().splitlines()}
-    assert words == {None, "compression.max_body", "compression.streams", "cross-site"}
+    assert words == {None, "compression.streams", "cross-site"}
 
 
 def test_requests_that_share_a_slow_fetch_share_its_encoder(edge, app):
@@ -340,7 +340,8 @@ def test_bodies_that_wait_for_a_thread_are_bounded_by_their_bytes(edge, app):
         served.process.signal(signal.SIGCONT)
         answers = [client.read_response() for client in clients.values()]
     assert all(plain(got) == body for got in answers)
-    refused = sum("Content-Encoding" not in got for got in answers)
+    assert all(got["Content-Encoding"] == "br" for got in answers)
+    refused = sum("Content-Length" not in got for got in answers)
     assert 0 < refused < 8 and served.metric("meridian_edge_limit_reached_total", limit="compression.queue") == refused
 
 

@@ -20,7 +20,7 @@ class Demo:
 def demo(start, edge):
     app = Demo(start("meridian-origin", "--config", ROOT / "deploy/demo/origin.yaml", "--listen", "127.0.0.1:0",
                      "--admin", "127.0.0.1:0"))
-    app.edge = edge(app)
+    app.edge = edge(app, site="compress: true")
     return app
 
 

@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from coded_texts import plain
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from fleet import fleet, key_of  # noqa: F401  (fixtures)
 from range_origin import FETCHES, MIB, SIZE, RangeOrigin, body_of, check
@@ -63,5 +64,5 @@ def test_slices_continue_after_another_edge_has_become_the_owner_of_a_compressib
     world.regions["r1"] = both
     world.reload("r1-e1")
     got = world["r1-e1"].get(path, {"Accept-Encoding": "gzip"})
-    assert got.whole and got.body == text.body
+    assert got["Content-Encoding"] == "gzip" and plain(got) == text.body
     assert world["r1-e1"].metric(FETCHES, outcome="not-kept") > 0, "the owner has supplied slices"

@@ -3,7 +3,9 @@
 #include <optional>
 #include <utility>
 
+#include "edge/encodings/origin_coding.h"
 #include "edge/request/cache/cached_range_match.h"
+#include "edge/request/response/coding_policy.h"
 #include "lib/base/check.h"
 
 namespace meridian::edge {
@@ -120,6 +122,11 @@ Step CacheTransaction::look_up_partial_response() {
       reuse.can_serve_from_cache() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
   outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
+  if ((part.object->meta().flags & kMayNeedDecoding) != 0 && caller_.peer_request_header() == nullptr &&
+      coding_to_decode(request_state_, match->fields) != coding::Coding::kPlain) {
+    outcome_.record_miss(http::MissReason::kPartial);
+    return on_miss();
+  }
   // If the cached 206 is stale but may be served, refresh it in the background. This refetches the client's
   // range, because no whole response is cached that could be revalidated.
   if (reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
@@ -165,6 +172,7 @@ Step CacheTransaction::restart() {
 }
 
 Step CacheTransaction::discard_and_refetch() {
+  if (needs_whole_body()) forwarder_.on_closed();
   release_cached_response();
   outcome_.reset_for_retry();
   lookup_.forbid_restarts();
@@ -194,10 +202,11 @@ Step CacheTransaction::deliver_from_cache() {
   const ResponseSender::Head head = response_.head_from_cached_object(*stored_.object, stored_.purge_check);
   const auto kind =
       stored_.is_partial ? ResumingBodySource::Kind::kPartial : ResumingBodySource::Kind::kComplete;
-  const Step next =
-      request_state_.site->is_compression_enabled || is_stored_compressed(stored_.object->meta())
-          ? encoding_.set_cached_response_to_encode(head, std::move(stored_.object), kind)
-          : delivery_.send_cached_object(head, std::move(stored_.object), kind);
+  // A response has kObjectHitForMiss if the edge has compressed it; see is_stored_compressed().
+  const bool may_change_coding = (stored_.object->meta().flags & (kObjectHitForMiss | kMayNeedDecoding)) != 0;
+  const Step next = request_state_.site->is_compression_enabled || may_change_coding
+                        ? encoding_.set_cached_response_to_encode(head, std::move(stored_.object), kind)
+                        : delivery_.send_cached_object(head, std::move(stored_.object), kind);
   release_cached_response();
   return next;
 }
@@ -212,7 +221,8 @@ Step CacheTransaction::stream_from_fill() {
                                          {fetched.edge_fields.lines, fetched.edge_fields.tag_hashes(), 0},
                                          fetched.is_cacheable);
   const ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
-  if (request_state_.site->is_compression_enabled) return encoding_.set_fetched_response_to_encode(head);
+  if (request_state_.site->is_compression_enabled || (fetched.meta.flags & kMayNeedDecoding) != 0)
+    return encoding_.set_fetched_response_to_encode(head);
   // If this request started the fetch and no body byte has arrived, wait instead of running Step::kBody,
   // which would have nothing to write. The first byte resumes the request. Requests that joined the fetch
   // always run that step.

@@ -50,6 +50,8 @@ class CacheTransaction final : private FillReader {
   }
   Step finish();
 
+  // Returns true if the discarded response was a range that the client cannot decode.
+  bool needs_whole_body() const { return encoding_.needs_whole_body(); }
   RequestForwarder& forwarder() { return forwarder_; }
   ResponseDelivery& response_delivery() { return delivery_; }
   void reset();

@@ -9,6 +9,7 @@
 #include "edge/telemetry/tracer.h"
 #include "lib/base/hash.h"
 #include "lib/http/http1.h"
+#include "lib/http/request_signature.h"
 
 namespace meridian::edge {
 namespace {
@@ -195,6 +196,7 @@ ClientRequest RequesterInfo::make_client_request() {
         pinned_connection_pool_for(*request_state_.exchange, request_state_.worker_site_state().group,
                                    request.trusts_client ? &client : nullptr);
   }
+  request.is_signed = request_state_.is_signed;
   request.has_body = request_state_.exchange->has_request_body();
   request.body_length = request_state_.exchange->request_content_length();
   if (peer_request_header_) {
@@ -203,7 +205,9 @@ ClientRequest RequesterInfo::make_client_request() {
   }
   if (Tracer* const tracer = context_.tracer()) {
     if (!trace_) begin_trace(tracer->should_sample());
-    request.attempt_tracer = trace_;
+    // A signed traceparent must reach the origin unchanged.
+    if (!request.is_signed || !http::is_header_signed(*request.head, "traceparent"))
+      request.attempt_tracer = trace_;
   }
   return request;
 }

@@ -40,6 +40,7 @@ void RemainderFetcher::subscribe_to_fetch(const FetchParams& fetch) {
   plan.collapse_key = fill->key();
   plan.validate = true;
   plan.is_remainder = true;
+  plan.forwards_accept_encoding = fetch.is_encoded;
   plan.range_override.emplace();
   if (fetch.is_range) {
     http::append_field(*plan.range_override, "Range", "bytes=" + begin + "-");

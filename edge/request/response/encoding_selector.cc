@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "edge/encodings/variant_encoder.h"
+#include "edge/request/response/coding_policy.h"
 #include "edge/store/stored_object.h"
 #include "lib/base/check.h"
 #include "lib/coding/cross_site.h"
@@ -18,46 +19,6 @@ using coding::Coding;
 // A response with a shorter TTL that cannot be revalidated is not worth the maximum compression level.
 constexpr std::uint32_t kMinTtlForBestEffortS = 60;
 
-// Parses the ETag in If-Range. Returns nullopt if the header is missing or holds a date.
-std::optional<coding::VariantEtag> if_range_etag(const http::FieldList& request) {
-  return coding::parse_variant_etag(request.value(http::FieldId::kIfRange));
-}
-
-bool is_compressed_variant_etag(std::string_view etag) {
-  return coding::parse_variant_etag(etag).value_or(coding::VariantEtag()).coding != Coding::kPlain;
-}
-
-// Returns true if a range request has the ETag of a compressed variant in If-Match. The edge would translate
-// that ETag for the origin, which would then wrongly send a range of the uncompressed body.
-bool resumes_variant_by_if_match(const RequestState& request_state) {
-  const http::FieldList& fields = request_state.head().fields;
-  if (!request_state.is_range_request() || !fields.has(http::FieldId::kIfMatch)) return false;
-  bool is_variant = false;
-  std::string joined;
-  http::for_each_list_member(fields.combined_value(http::FieldId::kIfMatch, joined),
-                             [&](std::string_view tag) {
-                               is_variant = is_compressed_variant_etag(tag);
-                               return !is_variant;
-                             });
-  return is_variant;
-}
-
-bool needs_uncompressed_body(const RequestState& request_state) {
-  const http::FieldList& fields = request_state.head().fields;
-  if (http::list_contains(fields.value(http::FieldId::kCacheControl), "no-transform")) return true;
-  if (!request_state.is_range_request()) return false;
-  const std::optional<coding::VariantEtag> tag = if_range_etag(fields);
-  return tag ? tag->coding == Coding::kPlain : !fields.has(http::FieldId::kIfRange);
-}
-
-std::string_view allowed_origin(const RequestState& request_state, const http::FieldList& response) {
-  for (const config::HeaderValue& edit : request_state.site->config.response_headers) {
-    if (http::equals_ignoring_case(edit.name, kAllowOriginHeader)) return edit.value;
-  }
-  const http::Field* const field = response.find(kAllowOriginHeader);
-  return field == nullptr ? std::string_view() : field->value;
-}
-
 // Returns true if the cache key includes Cookie or Authorization, so that responses are per user although the
 // origin's Vary does not show it.
 bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
@@ -67,38 +28,27 @@ bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
   });
 }
 
-// Returns a compressor for a body being fetched, or nullptr if all encoders are busy. Readers of a cacheable
-// body share one if its known length fits the memory budget.
+// Returns a compressor for a streaming body, or nullptr if all encoders are busy. `fill` is nullptr for a
+// cached body. Readers of a cacheable fill share one compressor if its known length fits the memory budget.
 std::shared_ptr<StreamingCompressor> get_streaming_variant(LoopContext& context,
-                                                           const config::EdgeConfig& config, const Fill& fill,
+                                                           const config::EdgeConfig& config, const Fill* fill,
                                                            Coding coding) {
   SharedCompressorMap& shared = context.shared_compressors();
-  if (const auto found = shared.find({&fill, coding}); found != shared.end())
+  if (const auto found = shared.find({fill, coding}); found != shared.end())
     return found->second->shared_from_this();
   EncoderPool::Encoder encoder = context.encoders().acquire(coding, config.compression.streams);
   if (!encoder) return nullptr;
   auto variant = std::make_shared<StreamingCompressor>(context.encoders(), coding, std::move(encoder));
-  if (fill.head().stored && fill.head().length) {
+  if (fill != nullptr && fill->head().stored && fill->head().length) {
     auto budget = std::make_unique<SlowReaderBudget>(context.buffered_fill_bytes(),
                                                      config.cache.fill_bytes / SlowReaderBudget::kShare);
-    budget->set_held_bytes(*fill.head().length);
-    if (!budget->is_exhausted()) variant->enable_sharing(shared, fill, std::move(budget));
+    budget->set_held_bytes(fill->head().length.value_or(0));
+    if (!budget->is_exhausted()) variant->enable_sharing(shared, *fill, std::move(budget));
   }
   return variant;
 }
 
 }  // namespace
-
-void prepare_for_compression(RequestState& request_state) {
-  if (resumes_variant_by_if_match(request_state))
-    request_state.remove_field(http::field_name(http::FieldId::kRange));
-  if (request_state.head().fields.has(http::FieldId::kAcceptEncoding) &&
-      needs_uncompressed_body(request_state))
-    request_state.remove_field(http::field_name(http::FieldId::kAcceptEncoding));
-  if (!request_state.site->config.deltas.empty() &&
-      !coding::is_dictionary_compression_safe(request_state.head().fields, "*"))
-    request_state.remove_field(coding::kAvailableDictionary);
-}
 
 EncodingSelector::EncodingSelector(LoopContext& context, const RequestState& request_state,
                                    RequesterInfo& caller, ResponseSender& response,
@@ -151,10 +101,14 @@ Step EncodingSelector::negotiate_coding_and_send() {
   changes_ = {};
   variant_id_ = {};
   accepted_ = {};
+  needs_whole_body_ = false;
   head_.parse(source_.block);
+  if (head_.fields().has(http::FieldId::kContentEncoding)) {
+    if (const std::optional<Step> next = try_send_decompressed()) return *next;
+  }
   // Compress for clients and for peer requests with role kPeer. Peer requests with other roles get the
   // uncompressed body, and their edges compress it.
-  const bool takes_part = request_state_.site->is_compression_enabled &&
+  const bool takes_part = request_state_.site->is_compression_enabled && !request_state_.is_signed &&
                           (caller_.peer_request_header() == nullptr ||
                            caller_.peer_request_header()->role == wire::PeerRequestRole::kPeer);
   if (!takes_part) return object_ ? select_stored_variant() : send_uncompressed();
@@ -165,14 +119,38 @@ Step EncodingSelector::negotiate_coding_and_send() {
   if (object_) return select_stored_variant();
   if (variant_id_.coding == Coding::kPlain) return send_uncompressed();
   if (!fill_->head().stored) return stream_compressed();
-  if (source_.length.value_or(0) > compression_config().max_body_bytes) {
-    record_skip_reason(stats::Limit::kCompressionMaxBody);
-    return send_uncompressed();
-  }
+  if (source_.length.value_or(0) > compression_config().max_body_bytes) return stream_large_body();
   phase_ = Phase::kBody;
   timer_.arm(!source_.length && subscription_.is_leader() ? compression_config().flush_wait_ms
                                                           : compression_config().wait_ms);
   return await_body();
+}
+
+// Decompresses the origin's coding if the client does not accept it. Returns nullopt if the body is sent in
+// that coding. Another edge gets the body as it is, and decompresses it for its own client.
+std::optional<Step> EncodingSelector::try_send_decompressed() {
+  const bool is_head = request_state_.head().method == http::Method::kHead;
+  if (caller_.peer_request_header() != nullptr || source_.length == 0U || source_.status == 304 ||
+      (source_.no_body && !is_head))
+    return std::nullopt;
+  const Coding coding = coding_to_decode(request_state_, head_.fields());
+  if (coding == Coding::kPlain) return std::nullopt;
+  if (source_.status == 206) {
+    // A range of a compressed body cannot be decompressed, so repeat the request without Range.
+    needs_whole_body_ = request_state_.is_range_request() && !request_state_.exchange->has_request_body();
+    return needs_whole_body_ ? std::optional(Step::kDiscard) : std::nullopt;
+  }
+  EncoderPool::Decoder decoder;
+  if (!is_head) {
+    decoder = context_.encoders().create_decoder(coding, compression_config().streams);
+    if (!decoder) {
+      record_skip_reason(stats::Limit::kCompressionStreams);
+      return std::nullopt;
+    }
+  }
+  source_.block = head_.serialize_decoded();
+  source_.length.reset();
+  return delivery_.send_decompressed(source_, std::move(object_), kind_, std::move(decoder));
 }
 
 void EncodingSelector::plan_variant_header_changes() {
@@ -184,12 +162,13 @@ void EncodingSelector::plan_variant_header_changes() {
   // Decide whether to add Accept-Encoding to Vary. A 304 has no Content-Type to judge by, so add it only if
   // the 304 has a Vary header. Otherwise the client's cached Vary stays unchanged.
   changes_.varies = status == 304 ? fields.has(http::FieldId::kVary)
-                                  : status != 204 && status != 205 && is_large && head_.is_compressible();
+                                  : status != 204 && status != 205 && is_large &&
+                                        is_worth_compressing(request_state_, fields, source_.length);
   // Ignore Range if If-Range is a date: unlike an ETag, it does not tell which coding the client has.
-  source_.ignores_range = request.has(http::FieldId::kIfRange) && !if_range_etag(request) &&
-                          accepted_.accepts_compression() &&
-                          source_.length.value_or(0) <= compression_config().max_body_bytes &&
-                          (changes_.varies || fields.has(http::FieldId::kContentEncoding));
+  source_.ignores_range =
+      request.has(http::FieldId::kIfRange) && !if_range_etag(request) && accepted_.accepts_compression() &&
+      (changes_.varies || (fields.has(http::FieldId::kContentEncoding) &&
+                           source_.length.value_or(0) <= compression_config().max_body_bytes));
   const std::string& pattern = request_state_.site->config.deltas;
   if (pattern.empty() || !changes_.varies || status != 200 || !request_state_.has_cache_key() ||
       request_state_.bypasses_cache() || (!object_ && !fill_->head().is_cacheable) ||
@@ -231,7 +210,8 @@ Coding EncodingSelector::choose_coding() {
   // Send a personal response to a peer edge uncompressed. The peer must decide whether to compress it; given
   // a compressed copy, it would serve that even to cross-site requests.
   if (is_personal && caller_.peer_request_header() != nullptr) return Coding::kPlain;
-  if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority())) {
+  if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority()) &&
+      !is_size_harmless(request_state_, head_.fields())) {
     record_skip_reason(stats::Uncompressed::kCrossSite);
     return Coding::kPlain;
   }
@@ -242,7 +222,8 @@ Coding EncodingSelector::choose_coding() {
   const bool takes_delta =
       !changes_.dictionary_pattern.empty() && !is_personal && accepted_.accepts(Coding::kDelta) &&
       request.find(coding::kAvailableDictionary) != nullptr &&
-      coding::is_dictionary_compression_safe(request, allowed_origin(request_state_, head_.fields()));
+      coding::is_dictionary_compression_safe(
+          request, edited_header_value(request_state_, head_.fields(), kAllowOriginHeader));
   return takes_delta ? Coding::kDelta : accepted_.preferred_by_size();
 }
 
@@ -263,12 +244,29 @@ Step EncodingSelector::await_body() {
   return select_stored_variant();
 }
 
+// Handles a stored body that gets no stored variant. Another edge gets it uncompressed, so that it can resume
+// and slice the body, and compresses it itself.
+Step EncodingSelector::stream_stored_body() {
+  const bool is_redirected =
+      request_state_.may_redirect_to_region &&
+      source_.length.value_or(0) >= request_state_.site->config.region_redirect.min_body_bytes;
+  return caller_.peer_request_header() != nullptr || is_redirected ? send_uncompressed()
+                                                                   : stream_compressed();
+}
+
+Step EncodingSelector::stream_large_body() {
+  context_.counters().add(stats::kLimits, stats::Limit::kCompressionMaxBody);
+  return stream_stored_body();
+}
+
 Step EncodingSelector::stream_compressed() {
   const Coding coding = accepted_.preferred_by_speed();
+  if (coding == Coding::kPlain) return send_uncompressed();
   std::shared_ptr<StreamingCompressor> variant;
   if (request_state_.head().method != http::Method::kHead) {
     if (source_.no_body) return send_uncompressed();
-    variant = get_streaming_variant(context_, request_state_.edge_config(), *fill_, coding);
+    variant = get_streaming_variant(context_, request_state_.edge_config(), object_ ? nullptr : fill_.get(),
+                                    coding);
     if (!variant) {
       record_skip_reason(stats::Limit::kCompressionStreams);
       return send_uncompressed();
@@ -277,7 +275,7 @@ Step EncodingSelector::stream_compressed() {
   changes_.coding = coding;
   source_.block = head_.serialize(changes_);
   source_.length.reset();
-  const Step next = delivery_.send_encoded_fill(source_, std::move(variant));
+  const Step next = delivery_.send_compressed(source_, std::move(object_), kind_, std::move(variant));
   if (next == Step::kBody)
     context_.counters().add(stats::kCompressed, static_cast<stats::Coding>(coding),
                             stats::FormKind::kStreamed);
@@ -289,14 +287,14 @@ Step EncodingSelector::select_stored_variant() {
   if (!is_stored_compressed(object.meta())) {
     if (variant_id_.coding == Coding::kPlain || context_.variant_encoder() == nullptr)
       return send_uncompressed();
-    if (object.body_size() > compression_config().max_body_bytes) {
-      record_skip_reason(stats::Limit::kCompressionMaxBody);
+    if (body_encoding_info(object)) {
+      record_skip_reason(stats::Uncompressed::kNoGain);
       return send_uncompressed();
     }
-    if (object.detached_body() != nullptr || body_encoding_info(object)) {
-      const bool is_detached = object.detached_body() != nullptr;
-      record_skip_reason(is_detached ? stats::Uncompressed::kOnDisk : stats::Uncompressed::kNoGain);
-      return send_uncompressed();
+    if (object.body_size() > compression_config().max_body_bytes) return stream_large_body();
+    if (object.detached_body() != nullptr) {
+      context_.counters().add(stats::kUncompressed, stats::Uncompressed::kOnDisk);
+      return stream_stored_body();
     }
   }
   if (variant_id_.coding != Coding::kDelta) return find_or_request_variant();
@@ -367,9 +365,10 @@ Step EncodingSelector::fall_back_to_non_delta_coding() {
   return find_or_request_variant();
 }
 
-// The preferred coding is not available now, so send any cached variant that the client accepts.
+// The preferred coding is not available now, so send any cached variant that the client accepts, or
+// compress the plain body as a stream.
 Step EncodingSelector::send_available_variant() {
-  if (!is_stored_compressed(object_->meta())) return send_uncompressed();
+  if (!is_stored_compressed(object_->meta())) return stream_stored_body();
   for (const Coding coding : {Coding::kBrotli, Coding::kZstd, Coding::kGzip}) {
     variant_id_ = {coding};
     if (Ref<const Object> variant =

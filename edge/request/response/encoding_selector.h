@@ -18,13 +18,9 @@
 
 namespace meridian::edge {
 
-// Call this before the cache lookup. Removes Accept-Encoding from a request that needs the uncompressed body.
-// Otherwise a peer edge, or the local copy of a peer's response, might supply a compressed body.
-void prepare_for_compression(RequestState& request_state);
-
 // Selects the content coding of a response, waits for that encoded variant, and starts its delivery; see
 // docs/serve/compression.md. Used if the site enables compression, and for every response that is stored
-// compressed.
+// compressed or may need decompression.
 class EncodingSelector {
  public:
   EncodingSelector(LoopContext& context, const RequestState& request_state, RequesterInfo& caller,
@@ -37,7 +33,10 @@ class EncodingSelector {
   Step set_fetched_response_to_encode(const ResponseSender::Head& head);
   // Selects the coding and sends the response, or waits for the body or the variant (Step::kEncode).
   Step run_encode_step();
+  // Returns true after Step::kDiscard for a range that the client cannot decode.
+  bool needs_whole_body() const { return needs_whole_body_; }
   void reset() {
+    needs_whole_body_ = false;
     if (phase_ != Phase::kIdle) release_response();
   }
 
@@ -54,10 +53,13 @@ class EncodingSelector {
     return request_state_.edge_config().compression;
   }
   Step negotiate_coding_and_send();
+  std::optional<Step> try_send_decompressed();
   void plan_variant_header_changes();
   bool matches_if_none_match();
   coding::Coding choose_coding();
   Step await_body();
+  Step stream_stored_body();
+  Step stream_large_body();
   Step stream_compressed();
   Step select_stored_variant();
   Step find_or_request_variant();
@@ -85,6 +87,7 @@ class EncodingSelector {
   RequestOutcome& outcome_;
   StepRunner& runner_;
   Phase phase_ = Phase::kIdle;
+  bool needs_whole_body_ = false;
   ResponseSender::Head source_;
   Ref<const Object> object_;  // the cached object with the body; empty while the body comes from the fill
   ResumingBodySource::Kind kind_ = ResumingBodySource::Kind::kComplete;

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "edge/body/compressing_body_source.h"
+#include "edge/body/decompressing_body_source.h"
+
 namespace meridian::edge {
 
 ResponseDelivery::ResponseDelivery(LoopContext& context, const RequestState& request_state,
@@ -43,15 +46,31 @@ Step ResponseDelivery::send_from_fill(const ResponseSender::Head& head) {
   return next;
 }
 
-Step ResponseDelivery::send_encoded_fill(const ResponseSender::Head& head,
-                                         std::shared_ptr<StreamingCompressor> variant) {
+template <class Source, class Context, class Codec>
+Step ResponseDelivery::send_recoded(const ResponseSender::Head& head, Ref<const Object> object,
+                                    ResumingBodySource::Kind kind, Context& context, Codec codec) {
   const Step next = response_.send_response_head(head, writer_.range_cursor());
   if (next != Step::kBody) return next;
-  source_.open_subscribed_fill();
+  if (object)
+    source_.open_cached_object(std::move(object), kind);
+  else
+    source_.open_subscribed_fill();
   BodyListener& listener = *this;
-  encoder_ = std::make_unique<CompressingBodySource>(context_, listener, source_, std::move(variant));
-  writer_.start(*request_state_.exchange, *encoder_, std::nullopt);
+  recoder_ = std::make_shared<Source>(context, listener, source_, std::move(codec));
+  writer_.start(*request_state_.exchange, *recoder_, std::nullopt);
   return next;
+}
+
+Step ResponseDelivery::send_compressed(const ResponseSender::Head& head, Ref<const Object> object,
+                                       ResumingBodySource::Kind kind,
+                                       std::shared_ptr<StreamingCompressor> variant) {
+  return send_recoded<CompressingBodySource>(head, std::move(object), kind, context_, std::move(variant));
+}
+
+Step ResponseDelivery::send_decompressed(const ResponseSender::Head& head, Ref<const Object> object,
+                                         ResumingBodySource::Kind kind, EncoderPool::Decoder decoder) {
+  return send_recoded<DecompressingBodySource>(head, std::move(object), kind, context_.encoders(),
+                                               std::move(decoder));
 }
 
 Step ResponseDelivery::write_body() {
@@ -60,7 +79,7 @@ Step ResponseDelivery::write_body() {
   if (progress != BodyWriter::Progress::kComplete) return Step::kWait;
   // Send trailers only with a whole body. Copy them, because they belong to the fetch, which the request
   // releases before it finishes the exchange.
-  if (const std::string_view trailers = encoder_ ? encoder_->trailers() : source_.trailers();
+  if (const std::string_view trailers = recoder_ ? recoder_->trailers() : source_.trailers();
       !trailers.empty() && writer_.range_cursor().is_whole_body())
     trailers_ = trailers;
   return Step::kFinish;
@@ -87,7 +106,7 @@ void ResponseDelivery::on_aborted() {
 
 void ResponseDelivery::reset() {
   writer_.reset();
-  encoder_.reset();
+  recoder_.reset();
   source_.reset();
   trailers_.clear();
   is_finished_ = false;

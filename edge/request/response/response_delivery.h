@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "edge/body/body_writer.h"
-#include "edge/body/compressing_body_source.h"
 #include "edge/body/resuming_body_source.h"
+#include "edge/fill/streaming_compressor.h"
 #include "edge/request/request_state.h"
 #include "edge/request/response/response_sender.h"
 #include "edge/request/step.h"
@@ -29,7 +29,12 @@ class ResponseDelivery final : private BodyListener {
                          Ref<const Object> part);
   // Like send_cached_object(), but the body comes from the subscribed fill.
   Step send_from_fill(const ResponseSender::Head& head);
-  Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingCompressor> variant);
+  // Both functions change the coding of the body while it streams. The body comes from `object`, or from the
+  // subscribed fill if `object` is empty. The last argument may be nullptr if no body follows the head.
+  Step send_compressed(const ResponseSender::Head& head, Ref<const Object> object,
+                       ResumingBodySource::Kind kind, std::shared_ptr<StreamingCompressor> variant);
+  Step send_decompressed(const ResponseSender::Head& head, Ref<const Object> object,
+                         ResumingBodySource::Kind kind, EncoderPool::Decoder decoder);
 
   // Writes as much of the response body as the client accepts (Step::kBody).
   Step write_body();
@@ -44,6 +49,9 @@ class ResponseDelivery final : private BodyListener {
  private:
   void on_body_ready() override { runner_.resume(Step::kBody); }
   Step start_cached_body(Step next, Ref<const Object>&& object, ResumingBodySource::Kind kind);
+  template <class Source, class Context, class Codec>
+  Step send_recoded(const ResponseSender::Head& head, Ref<const Object> object, ResumingBodySource::Kind kind,
+                    Context& context, Codec codec);
   void on_aborted();
 
   LoopContext& context_;
@@ -52,7 +60,8 @@ class ResponseDelivery final : private BodyListener {
   RequestOutcome& outcome_;
   StepRunner& runner_;
   ResumingBodySource source_;
-  std::unique_ptr<CompressingBodySource> encoder_;  // compresses `source_` while it streams; may be nullptr
+  // Compresses or decompresses `source_` while it streams; may be nullptr.
+  std::shared_ptr<BodySource> recoder_;
   BodyWriter writer_;
   std::string trailers_;
   bool is_finished_ = false;

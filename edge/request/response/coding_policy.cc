@@ -1,0 +1,128 @@
+#include "edge/request/response/coding_policy.h"
+
+#include <string>
+
+#include "edge/encodings/origin_coding.h"
+#include "edge/encodings/variant_headers.h"
+#include "lib/coding/cross_site.h"
+#include "lib/coding/dictionary_fields.h"
+#include "lib/coding/media_types.h"
+
+namespace meridian::edge {
+namespace {
+
+// Returns true if a range request has the ETag of a compressed variant in If-Match. The edge would translate
+// that ETag for the origin, which would then wrongly send a range of the uncompressed body.
+bool resumes_variant_by_if_match(const RequestState& request_state) {
+  const http::FieldList& fields = request_state.head().fields;
+  if (!request_state.is_range_request() || !fields.has(http::FieldId::kIfMatch)) return false;
+  bool is_variant = false;
+  std::string joined;
+  http::for_each_list_member(fields.combined_value(http::FieldId::kIfMatch, joined),
+                             [&](std::string_view tag) {
+                               is_variant = is_compressed_variant_etag(tag);
+                               return !is_variant;
+                             });
+  return is_variant;
+}
+
+bool needs_uncompressed_body(const RequestState& request_state) {
+  const http::FieldList& fields = request_state.head().fields;
+  if (has_no_transform(fields)) return true;
+  if (!request_state.is_range_request()) return false;
+  const std::optional<coding::VariantEtag> tag = if_range_etag(fields);
+  return tag ? tag->coding == coding::Coding::kPlain : !fields.has(http::FieldId::kIfRange);
+}
+
+}  // namespace
+
+void prepare_for_compression(RequestState& request_state) {
+  if (resumes_variant_by_if_match(request_state))
+    request_state.remove_field(http::field_name(http::FieldId::kRange));
+  if (request_state.head().fields.has(http::FieldId::kAcceptEncoding) &&
+      needs_uncompressed_body(request_state))
+    request_state.remove_field(http::field_name(http::FieldId::kAcceptEncoding));
+  if (!request_state.site->config.deltas.empty() &&
+      !coding::is_dictionary_compression_safe(request_state.head().fields, "*"))
+    request_state.remove_field(coding::kAvailableDictionary);
+}
+
+std::optional<coding::VariantEtag> if_range_etag(const http::FieldList& request) {
+  return coding::parse_variant_etag(request.value(http::FieldId::kIfRange));
+}
+
+bool is_compressed_variant_etag(std::string_view etag) {
+  return coding::parse_variant_etag(etag).value_or(coding::VariantEtag()).coding != coding::Coding::kPlain;
+}
+
+bool is_worth_compressing(const RequestState& request_state, const http::FieldList& response,
+                          std::optional<std::uint64_t> length) {
+  if (has_content_encoding(response) || has_no_transform(response)) return false;
+  const config::SiteConfig& site = request_state.site->config;
+  const coding::TypeClass type =
+      coding::classify_type(response.value(http::FieldId::kContentType), site.compress_types);
+  if (type == coding::TypeClass::kCompressible || type == coding::TypeClass::kExcluded)
+    return type == coding::TypeClass::kCompressible;
+  // An origin that sends Vary: Accept-Encoding compresses such a response, unless the edge has asked it not
+  // to, or it does not compress for proxies.
+  const bool varies = varies_by_accept_encoding(response);
+  const bool was_prevented =
+      !request_state.bypasses_cache() && is_fetched_uncompressed(site, request_state.head().path);
+  if (varies && was_prevented) return true;
+  // On weaker evidence, spare large downloads: a compressed stream has no length and cannot be resumed.
+  return (varies || (was_prevented && type == coding::TypeClass::kUnknown)) &&
+         length.value_or(UINT64_MAX) <= request_state.edge_config().compression.max_body_bytes;
+}
+
+coding::Coding coding_to_decode(const RequestState& request_state, const http::FieldList& response) {
+  const coding::Coding found = decodable_coding(response);
+  if (found == coding::Coding::kPlain || request_state.is_signed) return coding::Coding::kPlain;
+  // Read the request as it arrived, because prepare_for_compression() may have removed Accept-Encoding.
+  const http::RequestHead& request = request_state.exchange->request();
+  if (accepts_origin_coding(request.fields, found) || has_no_transform(request.fields) ||
+      has_no_transform(response))
+    return coding::Coding::kPlain;
+  // Some servers label a gzip file with Content-Encoding. Its client checks and unpacks the file itself.
+  const std::string_view type = response.value(http::FieldId::kContentType);
+  const bool is_archive =
+      found == coding::Coding::kGzip && (coding::is_gzip_file_target(request.path) ||
+                                         type == "application/gzip" || type == "application/x-gzip");
+  const bool is_edited =
+      edited_header_value(request_state, response, "Content-Encoding") !=
+          response.value(http::FieldId::kContentEncoding) ||
+      http::list_contains(edited_header_value(request_state, response, "Cache-Control"), "no-transform");
+  return is_archive || is_edited ? coding::Coding::kPlain : found;
+}
+
+std::string_view edited_header_value(const RequestState& request_state, const http::FieldList& response,
+                                     std::string_view name) {
+  for (const config::HeaderValue& edit : request_state.site->config.response_headers) {
+    if (http::equals_ignoring_case(edit.name, name)) return edit.value;
+  }
+  const http::Field* const field = response.find(name);
+  return field == nullptr ? std::string_view() : field->value;
+}
+
+bool is_size_harmless(const RequestState& request_state, const http::FieldList& response) {
+  // Read the request as it arrived, because the edge removes the credentials that it has checked.
+  const http::FieldList& request = request_state.exchange->request().fields;
+  const std::string_view authorization = request.value(http::FieldId::kAuthorization);
+  // A browser adds cookies, passwords and client certificates by itself, but never a bearer token.
+  const bool has_ambient_credentials =
+      request.has(http::FieldId::kCookie) || request_state.site->client_ca != nullptr ||
+      (!authorization.starts_with("Bearer ") &&
+       (!authorization.empty() || request_state.bypass == http::MissReason::kIdentity));
+  if (!has_ambient_credentials && authorization.empty() && request_state.site->access == nullptr &&
+      !has_list_member(response, http::FieldId::kCacheControl, "private") &&
+      !has_list_member(response, http::FieldId::kCacheControl, "no-store"))
+    return true;
+  const http::Field* const mode = request.find("Sec-Fetch-Mode");
+  const std::string_view origin = request.value(http::FieldId::kOrigin);
+  if (mode == nullptr || mode->value != "cors" || origin.empty()) return false;
+  const std::string_view allowed = edited_header_value(request_state, response, kAllowOriginHeader);
+  if (!has_ambient_credentials) return allowed == origin || allowed == "*";
+  return allowed == origin &&
+         edited_header_value(request_state, response, "Access-Control-Allow-Credentials") == "true";
+}
+
+}  // namespace meridian::edge
