@@ -57,6 +57,8 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
     if (listen.tls) check_listener_tls(config, *listen.tls, path + ".tls", problems);
     if (listen.tls && listen.is_tls_terminated)
       problems.warn(path + ".tls_terminated", "has no effect on a listener with `tls`");
+    if (listen.is_proxy_protocol_optional && listen.proxy_protocol.empty())
+      problems.warn(path + ".proxy_protocol_optional", "has no effect without `proxy_protocol`");
     if (listen.tls && listen.h2c)
       problems.add_error(path + ".h2c",
                          "is for listeners without TLS; remove it, as tls.http2 offers HTTP/2 here");

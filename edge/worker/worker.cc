@@ -108,8 +108,10 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
   }
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   ConnectionRejectionListener& watcher = *this;
+  const ProxyHeaderReader::Options options{context_.current_site_view()->limits.header_timeout_ms,
+                                           protocols->is_proxy_protocol_optional};
   auto reader = std::make_unique<ProxyHeaderReader>(
-      loop_, fd, balancer, context_.current_site_view()->limits.header_timeout_ms, watcher,
+      loop_, fd, balancer, options, watcher,
       [this, protocols = std::move(protocols)](ProxyHeaderReader& done, int its_fd,
                                                const SocketAddress& client, bool is_client_tls) {
         proxied_.erase(&done);

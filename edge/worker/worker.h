@@ -63,6 +63,7 @@ class Worker final : public http::ServerConnectionOwner,
     bool offers_http2 = false;
     std::vector<Cidr> proxy_protocol;
     bool is_tls_terminated = false;
+    bool is_proxy_protocol_optional = false;
   };
   void listen(const ListenSocket& socket, Protocols protocols);
   // Sets the logger of rejected connections. Call before the worker runs.

@@ -76,7 +76,7 @@ void WorkerPool::listen(std::size_t index, const std::vector<BoundListener>& lis
     for (std::size_t i = index; i < entry.sockets->size(); i += threads_.size()) {
       threads_[index].worker->listen(
           (*entry.sockets)[i], {entry.sni, entry.edge_tls, entry.offers_http2(), entry.config.proxy_protocol,
-                                entry.config.is_tls_terminated});
+                                entry.config.is_tls_terminated, entry.config.is_proxy_protocol_optional});
     }
   }
 }

@@ -11,17 +11,18 @@ namespace meridian {
 
 static_assert(EventLoop::kScratchBytes >= ProxyHeader::kMaxBytes);
 
-ProxyHeaderReader::ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer,
-                                     std::int64_t timeout_ms, ConnectionRejectionListener& watcher, Done done)
+ProxyHeaderReader::ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer, Options options,
+                                     ConnectionRejectionListener& watcher, Done done)
     : loop_(loop),
       fd_(fd),
       balancer_(balancer),
+      is_optional_(options.is_optional),
       watcher_(watcher),
       done_(std::move(done)),
       timer_(loop, [this] { reject_connection("proxy-header-timeout"); }) {
   FdHandler& handler = *this;
   watch_.emplace(loop, fd, handler).set_interest(true, false);
-  timer_.arm(timeout_ms);
+  timer_.arm(options.timeout_ms);
 }
 
 ProxyHeaderReader::~ProxyHeaderReader() {
@@ -42,7 +43,11 @@ void ProxyHeaderReader::on_fd_ready(bool, bool) {
                                    : reject_connection("proxy-header-broken");
   const std::string_view seen(bytes, before + static_cast<std::size_t>(got));
   const ProxyHeader header = parse_proxy_header(seen);
-  if (header.kind == ProxyHeader::Kind::kMissing) return reject_connection("proxy-header-missing");
+  if (header.kind == ProxyHeader::Kind::kMissing) {
+    // Bytes that were consumed as the start of a header cannot be put back.
+    if (is_optional_ && before == 0) return invoke_done_callback(std::exchange(fd_, -1), balancer_);
+    return reject_connection("proxy-header-missing");
+  }
   if (header.kind == ProxyHeader::Kind::kMalformed) return reject_connection("proxy-header-broken");
   const bool is_whole = header.kind == ProxyHeader::Kind::kComplete;
   const std::size_t more = (is_whole ? header.size : seen.size()) - before;

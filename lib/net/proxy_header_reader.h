@@ -19,8 +19,12 @@ class ProxyHeaderReader final : private FdHandler {
   // TLS to the load balancer. May destroy the reader.
   using Done =
       std::function<void(ProxyHeaderReader& reader, int fd, const SocketAddress& client, bool is_client_tls)>;
+  struct Options {
+    std::int64_t timeout_ms = 0;
+    bool is_optional = false;  // a connection without a header is passed on with the balancer's address
+  };
   // Takes ownership of `fd`. `watcher` must outlive the reader. `done` is never called from the constructor.
-  ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer, std::int64_t timeout_ms,
+  ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer, Options options,
                     ConnectionRejectionListener& watcher, Done done);
   ~ProxyHeaderReader();
   ProxyHeaderReader(const ProxyHeaderReader&) = delete;
@@ -34,6 +38,7 @@ class ProxyHeaderReader final : private FdHandler {
   EventLoop& loop_;
   int fd_;
   const SocketAddress balancer_;
+  const bool is_optional_;
   ConnectionRejectionListener& watcher_;
   Done done_;
   std::string partial_header_;  // bytes of an incomplete header consumed so far

@@ -145,6 +145,17 @@ def test_a_wrong_beginning_is_closed_and_counted(served, sent, reason):
         assert client.closed()
 
 
+def test_an_optional_header_may_be_missing(tmp_path, served):
+    listen = {"proxy_protocol": [BALANCER[0]], "proxy_protocol_optional": True}
+    with SecureEdge(tmp_path, files(Authority(tmp_path).issue("site")), [site(["*"], served.app)], listen=listen) as started:
+        started.app = served.app
+        assert known_as(started, behind(started, LINE)) == "192.0.2.7"
+        assert known_as(started, Client(started.plain, source=BALANCER)) == BALANCER[0]
+        assert known_as(started, Client(started.address, wrap=browser().wrap_socket, source=BALANCER)) == BALANCER[0]
+        with started.refusal("proxy-header-broken"), behind(started, LINE.replace(b"443", b"65536")) as client:
+            assert client.closed()
+
+
 def test_a_header_that_does_not_come(tmp_path, served):
     with SecureEdge(tmp_path, files(Authority(tmp_path).issue("site")), [site(["*"], served.app)], listen={"proxy_protocol": [BALANCER[0]]},
                     limits={"header_timeout": "50ms"}) as started:
