@@ -115,7 +115,7 @@ def test_the_hook_gets_the_target_of_a_cname_and_its_error_is_shown(lone, pebble
 
 
 def test_a_hook_that_hangs_is_killed(lone, hook):
-    hook.path.write_text('#!/bin/sh\n[ "$1" = cleanup ] || exec sleep 600\n')
+    hook.path.write_text('#!/bin/sh\n[ "$1" = cleanup ] || exec tail -f /dev/null\n')
     lone.write(["*.c.provider.test"], retry="1h", dns_hook=str(hook.path), dns_timeout="1s").begin()
     lone.edge.process.wait_for_error("present _acme-challenge.c.provider.test.` did not exit within 1 s")
 

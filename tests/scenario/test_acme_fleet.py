@@ -182,9 +182,10 @@ def test_key_of_the_external_account_may_be_a_secret(fleet, fronts):  # noqa: F8
         assert fleet.ask("PUT", "/v1/secrets/eab", {"value": base64.b64encode(text.encode()).decode()})
 
     fleet.join()
-    set_key("not base64url!")
+    set_key(base64.urlsafe_b64encode(b"the key of another external account").decode().rstrip("="))
     fleet.apply(["a.fleet.test"], {"authorities": [{**fronts[1].config, "eab_id": BINDING[0], "eab_key": {"secret": "eab"}}], "retry": "100ms"})
-    until(lambda: "{ secret: eab }" in fleet.certificates().get("a.fleet.test", {}).get("error", ""))
+    until(lambda: fleet.certificates().get("a.fleet.test", {}).get("error"))
+    assert fleet.ask_raw("PUT", "/v1/secrets/eab", {"value": base64.b64encode(b"not base64url!").decode()})[0] == 422
     set_key(BINDING[1] + "\n")
     until_served(fleet, "a.fleet.test")
     assert "externalAccountBinding" in fronts[1].registrations[0]
