@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/regional_host_names.h"
+#include "config/values.h"
 #include "lib/acme/schedule.h"
 #include "lib/wire/managed_certificate.h"
 
@@ -31,8 +32,8 @@ acme::AcmeSettings to_acme_settings(const AcmeConfig& config, const std::vector<
   settings.dns.hook = config.dns_hook;
   settings.dns.timeout_ms = config.dns_timeout_ms;
   if (const auto& demand = config.on_demand)
-    settings.on_demand =
-        acme::OnDemandSettings{demand->ask, demand->budget, demand->hosts, demand->remember_ms};
+    settings.on_demand = acme::OnDemandSettings{parse_url_with_query(demand->ask).value_or(""),
+                                                demand->budget, demand->hosts, demand->remember_ms};
   for (const HostPattern& host : config.pass_challenges)
     settings.forwarded_hosts.insert(certified_name(host));
   for (const HostPattern& host : config.except) settings.excepted.insert(certified_name(host));

@@ -5,6 +5,7 @@
 
 #include "config/check_parts.h"
 #include "config/secret_references.h"
+#include "config/values.h"
 
 namespace meridian::config {
 namespace {
@@ -28,6 +29,10 @@ void check_acme(const AcmeConfig& acme, FileLocation files, Diagnostics& problem
   if (!acme.contact.empty() && !is_mail_address(acme.contact))
     problems.add_invalid_value("acme.contact", quote_for_error_message(acme.contact),
                                "one mail address, such as ops@example.com");
+  if (acme.on_demand && !parse_url_with_query(acme.on_demand->ask) &&
+      !problems.has_error_at("acme.on_demand.ask"))
+    problems.add_invalid_value("acme.on_demand.ask", quote_for_error_message(acme.on_demand->ask),
+                               "a URL that begins with https:// or http://");
   DuplicateChecker directories(problems);
   for (std::size_t i = 0; i < acme.authorities.size(); ++i) {
     const AcmeAuthorityConfig& ca = acme.authorities[i];

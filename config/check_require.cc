@@ -15,11 +15,6 @@ void check_identity_header(const std::string& name, const std::string& path, Dia
     problems.add_invalid_value(path, quote_for_error_message(name), "a header of your own, such as X-User");
 }
 
-bool is_url_of_keys(std::string_view url) {
-  const std::size_t query = std::min(url.find('?'), url.size());
-  return parse(Url{}, url.substr(0, query)) && std::all_of(url.begin(), url.end(), http::is_target_char);
-}
-
 // Checks the issuers whose keys are found by OpenID discovery.
 void check_discoverable_issuers(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
   constexpr std::size_t kMaxIssuers = 64;
@@ -57,7 +52,8 @@ void check_jwt_keys(const RequireJwtConfig& jwt, const std::string& path, Diagno
     problems.add_error(path, "has two sources of keys; set either `keys` or `keys_url`");
   if (is_discovered) check_discoverable_issuers(jwt, path, problems);
   check_keys_by_id(jwt, path, problems);
-  if (!jwt.keys_url.empty() && !is_url_of_keys(jwt.keys_url) && !problems.has_error_at(path + ".keys_url"))
+  if (!jwt.keys_url.empty() && !parse_url_with_query(jwt.keys_url) &&
+      !problems.has_error_at(path + ".keys_url"))
     problems.add_invalid_value(path + ".keys_url", quote_for_error_message(jwt.keys_url),
                                "a URL that begins with https:// or http://");
   const auto is_https = [](const std::string& url) { return url.starts_with("https://"); };

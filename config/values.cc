@@ -5,6 +5,7 @@
 #include <cmath>
 #include <limits>
 
+#include "lib/http/chars.h"
 #include "lib/http/http1.h"
 #include "lib/http/target_uri.h"
 #include "lib/http/url_parts.h"
@@ -166,6 +167,13 @@ std::optional<std::string> parse(Url, std::string_view text) {
   const std::string_view host = authority.substr(0, host_end);
   if (!is_host(host) || !is_port_part(authority.substr(host_end)) || !is_path(path)) return std::nullopt;
   return scheme + "://" + lower(authority) + std::string(path);
+}
+
+std::optional<std::string> parse_url_with_query(std::string_view text) {
+  const std::size_t query = std::min(text.find('?'), text.size());
+  const std::optional<std::string> url = parse(Url{}, text.substr(0, query));
+  if (!url || !std::ranges::all_of(text, http::is_target_char)) return std::nullopt;
+  return *url + std::string(text.substr(query));
 }
 
 std::optional<HostPattern> parse_list_item(Hosts, std::string_view text) {

@@ -26,6 +26,8 @@ std::optional<std::string> parse(FilePath, std::string_view text);
 std::optional<SocketAddress> parse(Address, std::string_view text);
 std::optional<geo::Country> parse(CountryCode, std::string_view text);
 std::optional<std::string> parse(Url, std::string_view text);  // converts scheme and host to lower case
+// Parses a Url that may be followed by a query.
+std::optional<std::string> parse_url_with_query(std::string_view text);
 
 // The keyword for an unknown location in a list of countries, continents or AS numbers.
 inline constexpr std::string_view kUnknown = "unknown";

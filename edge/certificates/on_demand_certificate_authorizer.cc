@@ -44,7 +44,7 @@ void OnDemandCertificateAuthorizer::request_approval(const std::string& host,
   if (refused_.contains(host)) return refuse_certificate(host, Outcome::kRemembered);
   if (!is_within_rate_limit()) return refuse_certificate(host, Outcome::kBusy);
   pending_approvals_[host] =
-      app_.send("GET", on_demand.permission_url + "?domain=" + host, "",
+      app_.send("GET", on_demand.permission_url_for(host), "",
                 [this, host, remember_ms = on_demand.remember_ms](const acme::HttpResponseOrError& answer) {
                   on_approval_response(host, answer, remember_ms);
                 });

@@ -238,7 +238,7 @@ void RenewalController::start_renewal_job(const Host& first, const OrderAttempt&
       (record.chain.empty() && record.failures == 0))
     return start_order(*job);
   job->permission_request = permission_client_.send(
-      "GET", demand->permission_url + "?domain=" + record.name, "",
+      "GET", demand->permission_url_for(record.name), "",
       [this, &running = *job](const HttpResponseOrError& answer) {
         if (answer.status / 100 != 4 || answer.is_transient()) return start_order(running);
         on_order_failed(running, {"the app no longer allows this host: " + answer.error});

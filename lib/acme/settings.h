@@ -27,6 +27,10 @@ struct OnDemandSettings {
   std::size_t budget = 0;
   std::size_t hosts = 0;
   std::int64_t remember_ms = 0;
+
+  std::string permission_url_for(const std::string& host) const {
+    return permission_url + (permission_url.find('?') == std::string::npos ? "?domain=" : "&domain=") + host;
+  }
 };
 
 // The ways to publish the TXT records of DNS-01.

@@ -253,9 +253,9 @@ def test_a_transient_404_at_each_step_costs_no_order(lone, front):
 
 def test_a_customers_pause_outlasts_the_hour_of_the_budget_until_a_renewal_is_requested(lone, front, app):
     host, refusals = "paused.customer.test", []
-    app.say(f"/may?domain={host}", Say(200))
+    app.say(f"/may?token=s3cret&domain={host}", Say(200))
     front.trouble = lambda path, payload: path == "/order-plz" and not refusals.append(path) and problem(429, "rateLimited", "wait", {"Retry-After": 259_200})
-    lone.write(["*"], on_demand={"ask": f"{app.url}/may"}).begin()
+    lone.write(["*"], on_demand={"ask": f"{app.url}/may?token=s3cret"}).begin()
     assert lone.serial(host) is None
     file = lone.data / f"{host}.json"
     until(lambda: file.exists() and "rateLimited" in file.read_text())
@@ -264,7 +264,7 @@ def test_a_customers_pause_outlasts_the_hour_of_the_budget_until_a_renewal_is_re
     file.write_text(json.dumps({**record, "since_ms": record["since_ms"] - 2 * 86_400_000}))
     # The first scan for obsolete records precedes the first order.
     front.trouble = lambda path, payload: None
-    lone.write(["*", "a.example.test"], on_demand={"ask": f"{app.url}/may"}).begin().until_valid("a.example.test")
+    lone.write(["*", "a.example.test"], on_demand={"ask": f"{app.url}/may?token=s3cret"}).begin().until_valid("a.example.test")
     assert lone.serial(host) is None and len(refusals) == 1 and host not in front.issued
     assert lone.renew(host).returncode == 0
     lone.until_valid(host)
