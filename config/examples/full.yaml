@@ -9,22 +9,22 @@ listen:
   - address: 127.0.0.1:8080
     # TLS for this listener. Without this block the listener speaks plain HTTP.
     # tls:
-    #   # PEM file with the default certificate and its chain, the server's certificate first.
-    #   # Clients get it if they name no host, or one that no other certificate covers. See
-    #   # serve/https.md.
+    #   # File with the default certificate and its chain, in any order. Clients get it if they name
+    #   # no host, or one that no other certificate covers. See serve/https.md.
     #   # certificate: cert.pem
-    #   # PEM file with the private key of `certificate`.
+    #   # File with the private key of `certificate`.
     #   # key: key.pem
     #   # Further certificates. The host that a client names in the handshake (SNI) chooses among
     #   # them.
     #   # certificates:
-    #   #     # PEM file with a certificate and its chain, the server's certificate first.
+    #   #     # File with a certificate and its chain, in any order. See serve/https.md for the
+    #   #     # formats.
     #   #   - certificate: shop.pem
-    #   #     # PEM file with the private key of `certificate`.
+    #   #     # File with the private key of `certificate`.
     #   #     key: shop.key
-    #   # Folder with further certificates: `NAME.pem` or `NAME.crt`, with the key in `NAME.key` or
-    #   # in the same file, and subfolders with `fullchain.pem` and `privkey.pem`, or `tls.crt` and
-    #   # `tls.key`. A reload reads it again.
+    #   # Folder with further certificates, as certbot, acme.sh, Caddy, lego or Kubernetes write it.
+    #   # The edge watches the folder, and serves the newest valid certificate of each host. See
+    #   # serve/https.md.
     #   # folder: certificates
     #   # The oldest TLS version that the listener accepts.
     #   min_version: "1.2"
@@ -47,6 +47,9 @@ listen:
     # (version 1 or 2), which names the client. Their connections without one are closed. All other
     # addresses are clients. See serve/https.md.
     # proxy_protocol: [10.0.0.0/24]
+    # Whether a connection from `proxy_protocol` may lack the header. Its own address is then the
+    # client's. Set it if Kubernetes routes connections from pods around the load balancer.
+    proxy_protocol_optional: false
     # Whether every request on this listener counts as https, because a load balancer ends TLS and
     # does not say so. Only that load balancer may be able to connect. See serve/https.md.
     tls_terminated: false
@@ -89,8 +92,8 @@ listen:
 #   # pass_challenges: [app.example.test]
 #   # Certificates at the first handshake, for hosts that a site matches by `*` or by a wildcard.
 #   # on_demand:
-#   #   # URL that gets a GET with `?domain=HOST` before each order. Status 200 allows the
-#   #   # certificate, and 4xx refuses it.
+#   #   # URL that gets a GET before each order, with `domain=HOST` added to its query. Status 200
+#   #   # allows the certificate, and 4xx refuses it.
 #   #   ask: http://127.0.0.1:3000/may-have-certificate
 #   #   # New hosts per hour, for the whole fleet.
 #   #   budget: 50
@@ -106,7 +109,7 @@ listen:
 #   # Time that a TXT record of DNS-01 has to appear at the domain's name servers.
 #   dns_timeout: 10m
 #   # Pause after an order has failed at every authority. The pause doubles with each failure, up to
-#   # 64 times this.
+#   # a day.
 #   retry: 2m
 #   # Time that an authority has to answer one request.
 #   timeout: 30s
@@ -204,7 +207,8 @@ cache:
   #   # Which objects are written when they do not fit into memory. `all`: every object.
   #   # `second-hit`: objects that arrive for the second time. `frequency`: objects that are
   #   # requested more often than others. `size-aware`: like `frequency`, but relative to the
-  #   # object's size.
+  #   # object's size. A body that is too large for memory counts as requested twice if clients
+  #   # share its fetch, or if it leaves a quarter of the tier free.
   #   admission: frequency
   #   # Bytes per second that the edge copies from memory to the disk in the background, so that the
   #   # cache is warm after a crash too. Evicted objects go first, and half of `write_budget` stays
@@ -242,21 +246,22 @@ cache:
   #   stall_timeout: 30s
 # Limits of the work for sites with `compress`. See serve/compression.md.
 compression:
-  # Largest stored body that the edge compresses. Clients get a larger one uncompressed.
+  # Largest stored body that the edge keeps compressed. It compresses a larger one for each request,
+  # unless the origin compresses it.
   max_body: 8MiB
   # Most threads that compress stored responses at the same time. They start when they are needed.
   # One more thread compresses hot responses again. 0: as many as there are workers.
   threads: 0
-  # Stored responses that may wait for these threads. Further ones go to clients uncompressed.
+  # Stored responses that may wait for these threads. Further ones are compressed as a stream.
   queue: 256
   # How long a request waits for the rest of a body that is being stored, and then for its
-  # compressed form. After that the body is compressed for this request alone, or sent uncompressed.
+  # compressed form. After that the body is compressed as a stream.
   wait: 1s
   # In place of `wait` for the request that fetches a body of unknown length, because the origin may
   # send the beginning of a page early.
   flush_wait: 20ms
   # Responses that each worker may compress while they stream, at the same time. Each takes up to
-  # 2MiB. Further ones go to clients uncompressed.
+  # 2MiB. Further ones go to clients uncompressed. As many again may be decompressed.
   streams: 128
   # Hits at one worker after which a compressed form is made again with the best level. 0: never.
   hot_after: 100
@@ -540,11 +545,11 @@ sites:
     # Admits clients by their TLS certificates. See serve/https.md. In a fleet, add it only when
     # every edge runs a release that knows it.
     client_certificate:
-      # PEM file with the authorities that sign clients' certificates. With it, the edge asks the
-      # site's clients for a certificate in the TLS handshake. A rule cannot set it.
+      # PEM or DER file with the authorities that sign clients' certificates. With it, the edge asks
+      # the site's clients for a certificate in the TLS handshake. A rule cannot set it.
       # ca: clients-ca.pem
-      # PEM file with a current revocation list of each authority that signs clients' certificates.
-      # A reload reads it again. A rule cannot set it.
+      # PEM or DER file with a current revocation list of each authority that signs clients'
+      # certificates. The edge reads it again when it has changed. A rule cannot set it.
       # crl: clients-crl.pem
       # Whether the edge also serves clients without an accepted certificate. Off: they get 403. A
       # rule turns it off for some paths.
@@ -733,7 +738,7 @@ sites:
       # Lifetimes by status for responses that do not set one, as `{ 404: 10s, 301: 1h }`. Use it to
       # cache errors for a moment (negative caching). Neither these lifetimes nor heuristic ones
       # apply to a response that sets a cookie, or to a request with credentials or with cookies
-      # other than `cookies.ignore`.
+      # other than `cookies.ignore`. The lifetime of 200 also applies to ranges (206).
       # default_ttl: { 404: 10s, 301: 1h }
       # How cookies in requests affect the cache.
       # cookies:
@@ -990,8 +995,8 @@ sites:
     #     cache:
     #       enabled: false
     # Whether the edge compresses text for clients, with brotli, zstd or gzip. The origin is then
-    # asked for uncompressed responses. See serve/compression.md. In a fleet, add it only when every
-    # edge runs a release that knows it.
+    # asked for uncompressed pages and scripts. See serve/compression.md. In a fleet, add it only
+    # when every edge runs a release that knows it.
     compress: false
     # Media types that `compress` covers besides the built-in ones, such as
     # `[application/x-protobuf, "model/*"]`. A type with `!` in front is never compressed.
@@ -1030,19 +1035,21 @@ sites:
     #   # The request needs a JSON Web Token.
     #   # jwt:
     #   #   # File with the keys: a JSON Web Key Set, or public keys in PEM and secrets as lines of
-    #   #   # hex digits. The edge reads the file again when it has changed. Set this or `keys_url`.
+    #   #   # hex digits. The edge reads the file again when it has changed.
     #   #   # keys: issuer-keys.json
-    #   #   # URL of a JSON Web Key Set. The edge fetches the set ahead of requests.
+    #   #   # URL of a JSON Web Key Set, in place of `keys`. With `{kid}` after the host, the URL of
+    #   #   # each key in PEM.
     #   #   # keys_url: https://login.example.test/.well-known/jwks.json
-    #   #   # Authorities (PEM) that are trusted for `keys_url`. Empty: the system's.
+    #   #   # Authorities (PEM) that are trusted for fetching keys. Empty: the system's.
     #   #   # ca: issuer-ca.pem
-    #   #   # How often the edge fetches `keys_url`.
+    #   #   # How often the edge fetches a key set.
     #   #   refresh: 5m
     #   #   # The value that the claim `iss` must have, or a list of such values. Without `keys` and
     #   #   # `keys_url` the edge finds each issuer's keys by OpenID discovery.
     #   #   issuer: https://login.example.test/
     #   #   # The value that the claim `aud` must have or contain, or a list of such values. In a
-    #   #   # token without `aud`, the claim `client_id` or `azp` counts.
+    #   #   # token without `aud`, the claim `client_id` or `azp` counts. Empty: tokens for every
+    #   #   # app are accepted.
     #   #   # audience: shop-api
     #   #   # The value that `signer` in the token's header must have: the ARN of your AWS
     #   #   # Application Load Balancer.
