@@ -6,6 +6,7 @@
 #include "config/check_parts.h"
 #include "config/secret_references.h"
 #include "config/values.h"
+#include "lib/base/bounded_file.h"
 
 namespace meridian::config {
 namespace {
@@ -54,11 +55,18 @@ void check_acme(const AcmeConfig& acme, FileLocation files, Diagnostics& problem
 
 void check_dns_hook(const std::string& program, const std::string& path, Diagnostics& problems) {
   std::error_code error;
-  if (program.empty() ||
-      (std::filesystem::is_regular_file(program, error) && ::access(program.c_str(), X_OK) == 0))
-    return;
-  problems.add_invalid_value(path, quote_for_error_message(program),
-                             "the path of an executable file, without arguments");
+  if (program.empty()) return;
+  if (!std::filesystem::is_regular_file(program, error) || ::access(program.c_str(), X_OK) != 0)
+    return problems.add_invalid_value(path, quote_for_error_message(program),
+                                      "the path of an executable file, without arguments");
+  constexpr std::size_t kMaxFirstLineBytes = 256;
+  const std::string start = read_file_prefix(program, kMaxFirstLineBytes, /*may_wait=*/false).value_or("");
+  const std::string_view line = std::string_view(start).substr(0, start.find('\n'));
+  if (line.starts_with("\xEF\xBB\xBF#!") || (line.starts_with("#!") && line.ends_with('\r')))
+    problems.add_error(
+        path,
+        "cannot run, because the script has a byte order mark or CRLF line ends; convert it with `dos2unix " +
+            program + "`");
 }
 
 void check_edge_acme_config(const EdgeConfig& config, Diagnostics& problems) {

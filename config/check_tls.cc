@@ -15,10 +15,13 @@ bool has_tls_listener(const EdgeConfig& config) {
                      [](const ListenConfig& listen) { return listen.tls.has_value(); });
 }
 
-bool trusts_proxies(const EdgeConfig& config, const SiteConfig& site) {
+// Returns true if the edge can learn that a proxy in front of it has terminated TLS.
+bool has_terminating_proxy(const EdgeConfig& config, const SiteConfig& site) {
   return !site.forwarding.trusted_proxies.empty() ||
-         std::any_of(config.listen.begin(), config.listen.end(),
-                     [](const ListenConfig& listen) { return !listen.trusted_proxies.empty(); });
+         std::any_of(config.listen.begin(), config.listen.end(), [](const ListenConfig& listen) {
+           return !listen.trusted_proxies.empty() || !listen.proxy_protocol.empty() ||
+                  listen.is_tls_terminated;
+         });
 }
 
 void check_hsts(const HttpsConfig& https, const std::string& path, Diagnostics& problems) {
@@ -73,9 +76,10 @@ void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std:
   if (files == FileLocation::kOtherMachine || config.has_fleet_sites || has_tls_listener(config)) return;
   if (!site.client_certificate.ca_file.empty())
     problems.add_error(path + ".client_certificate.ca", "needs a listener with `tls`");
-  if (site.https.only && site.https.port == 0 && !trusts_proxies(config, site)) {
+  if (site.https.only && site.https.port == 0 && !has_terminating_proxy(config, site)) {
     problems.add_error(path + ".https.only",
-                       "needs a listener with `tls`, or `trusted_proxies` for a proxy that ends TLS");
+                       "needs a listener with `tls`, or with `trusted_proxies`, `proxy_protocol` or "
+                       "`tls_terminated` for a proxy that ends TLS");
   }
 }
 

@@ -56,6 +56,12 @@ void warn_of_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnosti
         path,
         "has no `audience`, so tokens that the issuer made for any other app are accepted; set it "
         "to the name of your API, or to your client ID");
+  const auto is_pattern = [](const std::string& issuer) {
+    return issuer.find_first_of("*{") != std::string::npos;
+  };
+  if (std::ranges::any_of(jwt.issuers, is_pattern))
+    problems.add_error(path + ".issuer",
+                       "is compared exactly and has no patterns; list the issuer of each tenant");
   if (jwt.keys_url.find("{kid}") != std::string::npos && jwt.refresh_ms != RequireJwtConfig().refresh_ms)
     problems.add_error(path + ".refresh",
                        "has no effect with `{kid}`: each key is fetched when a token names it");

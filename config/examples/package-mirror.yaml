@@ -1,5 +1,7 @@
 # A cache for a Debian repository and an npm registry. Lifetimes that the origins send take precedence. See docs/serve/video.md.
 listen: [ { address: 127.0.0.1:8080 } ]
+# Files above a tenth of `cache.ram` are stored only on SSD. Create the folder, and enable this line:
+# cache: { ssd: { path: /var/lib/meridian/cache, size: 100GiB } }
 sites:
   - hosts: [apt.example.test]
     origins: [ { url: "http://127.0.0.1:8000" } ]

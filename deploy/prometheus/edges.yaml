@@ -269,7 +269,9 @@ groups:
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiannamesoutofdate'
           panel: '/d/meridian-region?viewPanel=41{{ with $labels.edge }}&var-edge={{ . }}{{ end }}'
       - alert: MeridianAccessKeysUnusable
-        expr: meridian_edge_access_sources_failing > 0
+        expr: |
+          meridian_edge_access_sources_failing > 0
+          unless on () meridian:problem_start_timestamp_seconds{kind="access-keys-unusable"}
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -525,6 +527,15 @@ groups:
           runbook: docs/runbooks/edges.md#meridianssdunused
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianssdunused'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianAccessKeysUnusable
+        expr: meridian:problem_start_timestamp_seconds{kind="access-keys-unusable"}
+        labels: { kind: access-keys-unusable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An edge has no keys or users to check credentials with{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Repair the file, or check the issuer and the site's `require`. The edge retries by itself."
+          runbook: docs/runbooks/edges.md#meridianaccesskeysunusable
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianaccesskeysunusable'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianConfigRefused
         expr: meridian:problem_start_timestamp_seconds{kind="config-refused"}
         labels: { kind: config-refused, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
@@ -632,7 +643,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       # Kinds of a later release.
       - alert: MeridianProblem
-        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
+        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
         labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"

@@ -16,9 +16,8 @@ Failure failure_at_url(const std::string& url, const Error& error) {
 
 }  // namespace
 
-void IssuerDiscovery::fetch_key_set(bool rediscovers, KeyDocumentFetcher::Done done) {
+void IssuerDiscovery::fetch_key_set(KeyDocumentFetcher::Done done) {
   done_ = std::move(done);
-  if (!rediscovers && !keys_url_.empty() && !has_keys_url_failed_) return fetch_known_url();
   const std::string url =
       std::string(issuer_without_final_slash(issuer_)).append("/.well-known/openid-configuration");
   fetcher_.fetch(url, {}, [this, url](const Result<std::string>& text) { on_openid_document(url, text); });
@@ -47,7 +46,6 @@ void IssuerDiscovery::on_document(const std::string& url, const Result<std::stri
 
 void IssuerDiscovery::fetch_known_url() {
   fetcher_.fetch(keys_url_, issuer_, [this](const Result<std::string>& text) {
-    has_keys_url_failed_ = !text;
     if (text) return done_(text);
     done_(failure_at_url("its `jwks_uri`", text.error()));
   });

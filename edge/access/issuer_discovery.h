@@ -15,8 +15,8 @@ class IssuerDiscovery {
   IssuerDiscovery(KeyDocumentFetcher& fetcher, std::string issuer)
       : fetcher_(fetcher), issuer_(std::move(issuer)) {}
 
-  // Reuses the known URL of the key set unless `rediscovers` is set or that URL has failed.
-  void fetch_key_set(bool rediscovers, KeyDocumentFetcher::Done done);
+  // Repeats the discovery each time, because a new key may come with a new URL.
+  void fetch_key_set(KeyDocumentFetcher::Done done);
 
  private:
   void on_openid_document(const std::string& url, const Result<std::string>& text);
@@ -26,7 +26,6 @@ class IssuerDiscovery {
   KeyDocumentFetcher& fetcher_;
   const std::string issuer_;
   std::string keys_url_;
-  bool has_keys_url_failed_ = false;
   KeyDocumentFetcher::Done done_;
 };
 

@@ -92,17 +92,14 @@ void KeySourceWatcher::fetch_if_due() {
 }
 
 void KeySourceWatcher::fetch_key_set_if_due(AuthKeySource& source) {
-  const bool is_refresh = schedule_.is_refresh_due(loop_.now_ms());
-  if (!is_refresh && !(source.wait_list().is_fetch_wanted() && schedule_.try_fetch_on_demand(loop_.now_ms())))
+  if (!schedule_.is_refresh_due(loop_.now_ms()) &&
+      !(source.wait_list().is_fetch_wanted() && schedule_.try_fetch_on_demand(loop_.now_ms())))
     return;
   source.wait_list().begin_fetch();
   const auto done = [this](const Result<std::string>& text) { on_key_set_fetched(text); };
   if (source.location().kind == AuthKeySource::Kind::kUrl)
     return fetcher_.fetch(source.location().name, {}, done);
-  // Fetches on demand postpone the refresh, so the age of the discovery document is tracked separately.
-  const bool rediscovers = is_refresh || loop_.now_ms() >= rediscover_ms_;
-  if (rediscovers) rediscover_ms_ = loop_.now_ms() + source.location().refresh_ms;
-  discovery_.fetch_key_set(rediscovers, done);
+  discovery_.fetch_key_set(done);
 }
 
 void KeySourceWatcher::on_key_set_fetched(const Result<std::string>& text) {

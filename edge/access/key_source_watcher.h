@@ -74,7 +74,6 @@ class KeySourceWatcher {
   KeyFetchSchedule schedule_;
   KeyDocumentFetcher fetcher_;
   IssuerDiscovery discovery_;
-  std::int64_t rediscover_ms_ = 0;
   CancellationSource cancellation_;
   std::string logged_error_;
   std::uint64_t stored_version_ = 0;  // version of the content last written to disk

@@ -92,8 +92,8 @@ Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config
 }
 
 void CertificateThread::apply_config(const config::EdgeConfig& config) {
-  crl_expiry_ = CrlExpiryMonitor(config);
-  for (const std::string& warning : crl_expiry_.warnings(system_clock().wall_ms())) logger_.warning(warning);
+  crls_ = CrlMonitor(config);
+  for (const std::string& warning : crls_.warnings(system_clock().wall_ms())) logger_.warning(warning);
   has_acme_ = config.acme && has_listener(config, true);
   if (has_acme_ && running_ == nullptr)
     logger_.warning(
@@ -141,7 +141,7 @@ bool CertificateThread::has_directory_changed(const config::EdgeConfig& config) 
 }
 
 void CertificateThread::report_metrics(stats::MetricSink& to) const {
-  crl_expiry_.report_metrics(to, system_clock().wall_ms());
+  crls_.report_metrics(to, system_clock().wall_ms());
   if (!has_acme_ || running_ == nullptr) return;
   certificates_.report_metrics(to, system_clock().wall_ms());
   to.report_value(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.issued.load()), {"issued"});

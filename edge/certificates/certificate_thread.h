@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "config/edge_config.h"
-#include "edge/certificates/crl_expiry_monitor.h"
+#include "edge/certificates/crl_monitor.h"
 #include "edge/certificates/on_demand_certificate_authorizer.h"
 #include "edge/control/control_thread.h"
 #include "lib/acme/renewal_controller.h"
@@ -55,7 +55,7 @@ class CertificateThread {
 
   const Logger logger_;
   ManagedCertificates certificates_;
-  CrlExpiryMonitor crl_expiry_;
+  CrlMonitor crls_;
   acme::OrderCounts counts_;
   std::string own_folder_;  // certificate directory of an edge without a control plane
   bool has_acme_ = false;

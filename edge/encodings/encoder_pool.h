@@ -32,6 +32,10 @@ class EncoderPool {
   using Encoder = std::shared_ptr<coding::StreamEncoder>;
   // Returns an encoder, or nullptr if `most` encoders are already in use.
   Encoder acquire(coding::Coding coding, std::size_t most);
+  // Returns the part of `most` encoders that bodies without a foreseeable end may use. Such a body can hold
+  // its encoder for hours, so the rest is reserved for pages and files.
+  static std::size_t share_of_open_streams(std::size_t most) { return (most + 1) / 2; }
+  std::size_t in_use() const { return in_use_; }
   // Returns an encoder to the pool. It may still be busy, which is safe because the thread processes pieces
   // in order.
   void release(coding::Coding coding, Encoder encoder);

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "edge/encodings/origin_coding.h"
 #include "edge/fill/cache_admission.h"
 #include "edge/sites/purge_url_mapper.h"
 #include "edge/store/stored_object.h"
 #include "lib/coding/coding.h"
 #include "lib/http/invalidation.h"
+#include "lib/http/range.h"
 #include "lib/http/reuse.h"
 
 namespace meridian::edge {
@@ -41,6 +43,24 @@ bool may_choose_origin_coding(const FetchContext& scope) {
          scope.site().config.deltas.empty();
 }
 
+// Returns true if the edge may find no encoder for a response, so that the origin should compress it.
+bool are_encoders_scarce(const FetchContext& scope) {
+  const std::size_t most = scope.view->table->config().compression.streams;
+  return scope.context.encoders().in_use() >= EncoderPool::share_of_open_streams(most);
+}
+
+// Returns true if a 416 may answer a client that resumes a body which the edge has decompressed for it. Its
+// offset then counts plain bytes, and lies beyond the end of the origin's compressed body.
+bool may_resume_decompressed_body(const http::FieldList& request, const http::FieldList& response) {
+  const auto ranges = http::parse_range(request.value(http::FieldId::kRange), {.count = 1});
+  const auto actual = http::parse_content_range(response.value(http::FieldId::kContentRange));
+  if (!ranges || ranges->empty() || !actual || accepts_origin_coding(request, coding::Coding::kGzip))
+    return false;
+  const http::RangeSpec& range = ranges->front();
+  return !range.is_suffix && range.last == UINT64_MAX &&
+         range.first > actual->complete_length.value_or(UINT64_MAX);
+}
+
 Error content_range_error() {
   return {ErrorCode::kInvalid, ErrorSource::kOrigin, false,
           "the origin sent a Content-Range that contradicts the request or the length of the body"};
@@ -71,7 +91,8 @@ void OriginFetch::start(ClientRequest&& request, FetchRequester* requester) {
   if (request_.uses_pinned_connection()) hints_.reset();
   revalidation_.discard_if_purged();
   if (may_choose_origin_coding(scope_))
-    scope_.plan.forwards_accept_encoding = scope_.context.origin_coding_hints().contains(scope_.plan.key);
+    scope_.plan.forwards_accept_encoding = scope_.context.origin_coding_hints().contains(scope_.plan.key) ||
+                                           (!scope_.plan.stale && are_encoders_scarce(scope_));
   fetch_ = request_.send(make_conditions(), *this);
 }
 
@@ -97,6 +118,23 @@ bool OriginFetch::try_refetch_compressed(const http::ResponseHead& head,
   range_check_ = {};
   fetch_.reset();
   fetch_ = request_.send_to_origin(make_conditions(), *this);
+  return true;
+}
+
+// Repeats the request without Range after a 416 that download tools would take for "the file is complete". If
+// the whole body is not compressed, the edge answers with 416 itself. Returns false if the response stays.
+bool OriginFetch::try_refetch_whole_body(const http::ResponseHead& head) {
+  FetchPlan& plan = scope_.plan;
+  if (head.status != 416 || !plan.validate || plan.client_validates || plan.range_override ||
+      request_.head().method != http::Method::kGet || request_.has_body() ||
+      !may_resume_decompressed_body(request_.head().fields, head.fields))
+    return false;
+  plan.range_override.emplace();
+  range_check_ = {};
+  const bool is_from_peer = std::exchange(scope_.peer, nullptr) != nullptr;
+  fetch_.reset();
+  fetch_ = is_from_peer ? request_.send(make_conditions(), *this)
+                        : request_.send_to_origin(make_conditions(), *this);
   return true;
 }
 
@@ -167,7 +205,7 @@ void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std:
     scope_.fill->mark_as_peer_cache_hit();
   if (scope_.peer == nullptr) counters.observe(stats::kOriginFirstByte, request_.elapsed_us());
   if (revalidation_.is_conditional() && head.status == 304) return handle_not_modified(head);
-  if (try_refetch_compressed(head, length)) return;
+  if (try_refetch_compressed(head, length) || try_refetch_whole_body(head)) return;
   if (scope_.plan.stale &&
       http::may_serve_stale_for_status(head.status, stored_freshness(scope_.plan.stale->meta())))
     record_revalidation_failure();

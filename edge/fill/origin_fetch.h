@@ -87,6 +87,7 @@ class OriginFetch final : public RunningFetch,
 
   std::string make_conditions();
   bool try_refetch_compressed(const http::ResponseHead& head, std::optional<std::uint64_t> length);
+  bool try_refetch_whole_body(const http::ResponseHead& head);
   void report_timings();
   bool validate_content_range(const http::ResponseHead& head, std::optional<std::uint64_t> length);
   void handle_not_modified(const http::ResponseHead& head);

@@ -194,6 +194,7 @@ upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead&
 
 std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send(std::string_view conditions,
                                                              upstream::FetchHandler& handler) {
+  peer_fetch_ = nullptr;
   http::RequestHead head;
   const upstream::UpstreamRequest upstream_request = build_origin_request(head, conditions);
   if (!scope_.view->peers) return scope_.site_state().group->start_fetch(upstream_request, handler);

@@ -9,7 +9,7 @@
 #include "config/certificate_expiry.h"
 #include "config/check.h"
 #include "config/site_overrides.h"
-#include "edge/certificates/crl_expiry_monitor.h"
+#include "edge/certificates/crl_monitor.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/text_encoding.h"
 #include "lib/net/missing_chain_check.h"
@@ -244,7 +244,7 @@ Result<std::vector<std::string>> load_and_check_certificates(const std::shared_p
                                                              std::int64_t now_ms) {
   const config::EdgeConfig& config = sites->config();
   if (const auto secret = read_ticket_secret(config); !secret) return Failure(secret.error());
-  std::vector<std::string> warnings = CrlExpiryMonitor(config).warnings(now_ms);
+  std::vector<std::string> warnings = CrlMonitor(config).warnings(now_ms);
   std::set<std::string> names;
   for (const config::ListenConfig& listen : config.listen) {
     if (!listen.tls) continue;

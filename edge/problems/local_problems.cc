@@ -62,6 +62,19 @@ void detect_old_geo_files(const std::vector<geo::DatabaseReloader::WatchedFile>&
   }
 }
 
+// A source that still has keys from before refuses no client, so only its metric and the log report it.
+void detect_unusable_keys(const std::vector<std::shared_ptr<AuthKeySource>>& sources, DetectedProblems& to) {
+  for (const std::shared_ptr<AuthKeySource>& source : sources) {
+    const std::string error = source->version() == 0 ? source->last_error() : "";
+    if (error.empty()) continue;
+    to.push_back({.kind = wire::ProblemKind::kAccessKeysUnusable,
+                  .subject = source->location().name,
+                  .cause = "requests that need credentials get 503: " + error,
+                  .confirm_ms = 3000,
+                  .quotes_latest_error = true});
+  }
+}
+
 void detect_refused_config(const FleetConfigStatus& fleet, const std::string& file,
                            const std::string& reload_error, DetectedProblems& to) {
   if (fleet.refused) {

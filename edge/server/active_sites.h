@@ -50,6 +50,7 @@ class ActiveSites {
   std::set<std::uint32_t> region_restricted_site_ids() const;
   // Returns the credentials for peer connections, or nullptr unless the edge joins a cluster.
   const std::shared_ptr<PeerCredentials>& credentials() const { return credentials_; }
+  std::vector<std::shared_ptr<AuthKeySource>> key_sources() { return keys_.key_registry().sources_in_use(); }
   DnsFailureTracker& dns_failures() { return dns_failures_; }
   const DnsFailureTracker& dns_failures() const { return dns_failures_; }
   RegionOutageTracker& region_outages() { return region_outages_; }

@@ -50,6 +50,7 @@ void ProblemMonitor::run_round() {
     detect_dead_memcached(*pool, now_ms, found);
   if (const auto* const ssd = sources_.cache.ssd()) detect_unusable_ssd(*ssd, ssd_path_, found);
   detect_old_geo_files(sources_.geo.files(), loop_.wall_ms(), found);
+  detect_unusable_keys(sources_.sites.key_sources(), found);
   detect_refused_config(sources_.fleet_config.status(), site_table().config().source, reload_error_, found);
   if (sources_.secrets != nullptr) detect_refused_secrets(sources_.secrets->refused_changes(), found);
   problems_.update(std::move(found));

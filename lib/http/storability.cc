@@ -116,15 +116,17 @@ bool may_be_personal(const StoreContext& c) {
          has_credential_like_header(c.input.request.fields);
 }
 
-// Returns true for server-sent events, which must not be cached and replayed to later clients.
-bool has_event_stream_type(const StoreContext& c) {
-  const std::string_view type = c.fields().value(FieldId::kContentType);
-  return equals_ignoring_case(trim(type.substr(0, type.find(';'))), "text/event-stream");
+// Returns true for server-sent events and camera streams, which must not be replayed to later clients.
+bool has_live_stream_type(const StoreContext& c) {
+  const std::string_view value = c.fields().value(FieldId::kContentType);
+  const std::string_view type = trim(value.substr(0, value.find(';')));
+  return equals_ignoring_case(type, "text/event-stream") ||
+         equals_ignoring_case(type, "multipart/x-mixed-replace");
 }
 
 // Returns true if the site's policy assumes that this response is public when it has no cache directives.
 bool is_assumed_public(const StoreContext& c) {
-  if (has_event_stream_type(c)) return false;
+  if (has_live_stream_type(c)) return false;
   const FreshnessPolicy& policy = c.policy.freshness;
   const bool is_usual = c.control().is_public || is_heuristically_cacheable(c.status());
   return has_default_lifetime(policy, c.status()) || (policy.heuristics && is_usual);

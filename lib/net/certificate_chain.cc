@@ -55,6 +55,30 @@ void move_leaf_to_front(std::vector<ChainLink>& links, std::string_view key_pem)
   });
 }
 
+// Returns the end of the validity as digits that sort by time.
+std::string sortable_expiry(const DerCertificate& fields) {
+  const std::vector<DerValue> times = der_values(fields.validity.content);
+  if (times.empty()) return {};
+  const std::string_view end = times.back().content;
+  // RFC 5280 section 4.1.2.5.1: UTCTime has two digits for the years from 1950 to 2049.
+  return std::string(times.back().tag != V_ASN1_UTCTIME ? "" : end < "50" ? "20" : "19").append(end);
+}
+
+// Removes each CA certificate whose renewal, with the same names and key, is in the chain too.
+void remove_renewed_issuers(std::vector<ChainLink>& links) {
+  const std::vector<ChainLink> all = links;
+  std::erase_if(links, [&all](const ChainLink& link) {
+    const DerCertificate& old = link.fields;
+    return link.der != all.front().der &&
+           std::any_of(all.begin() + 1, all.end(), [&old](const ChainLink& other) {
+             const DerCertificate& renewed = other.fields;
+             return renewed.subject.whole == old.subject.whole && renewed.issuer.whole == old.issuer.whole &&
+                    renewed.public_key.whole == old.public_key.whole &&
+                    sortable_expiry(renewed) > sortable_expiry(old);
+           });
+  });
+}
+
 }  // namespace
 
 std::vector<std::string> order_certificate_chain(const std::vector<std::string>& certificates,
@@ -68,6 +92,7 @@ std::vector<std::string> order_certificate_chain(const std::vector<std::string>&
       links.push_back({der, DerCertificate(der)});
   }
   move_leaf_to_front(links, key_pem);
+  remove_renewed_issuers(links);
   std::vector<std::string> ordered;
   // Certificates outside the path keep their order, because a client may need one for another path.
   for (auto link = links.begin(); link != links.end(); ++link) {

@@ -7,7 +7,8 @@
 namespace meridian {
 
 // Orders DER certificates as TLS sends them: the leaf first, and each issuer after the certificate that it
-// signed. Removes duplicates. If there are several leaves, keeps only the last one that matches `key_pem`.
+// signed. Removes duplicates and renewed CA certificates. If there are several leaves, keeps only the last
+// one that matches `key_pem`.
 std::vector<std::string> order_certificate_chain(const std::vector<std::string>& certificates,
                                                  std::string_view key_pem);
 

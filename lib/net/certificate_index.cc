@@ -11,9 +11,10 @@ namespace meridian {
 namespace {
 
 // Among copies of one certificate, the longest chain ranks highest.
-auto certificate_recency(const ServerCertificate& certificate) {
+auto certificate_rank(const ServerCertificate& certificate) {
   const CertificateSummary& summary = certificate.summary();
-  return std::tuple(summary.validity.not_before_ms, summary.validity.not_after_ms, summary.chain_length);
+  return std::tuple(!summary.is_unfit_for_browsers, summary.issued_ms, summary.validity.not_after_ms,
+                    summary.chain_length);
 }
 
 }  // namespace
@@ -43,7 +44,7 @@ CertificateIndex::CertificateIndex(const std::vector<CertificateFiles>& files,
         std::stable_partition(certificates.begin(), certificates.end(),
                               [this](const auto& each) { return !from_folders_.contains(each.get()); });
     std::stable_sort(of_folders, certificates.end(), [](const auto& a, const auto& b) {
-      return certificate_recency(*a) > certificate_recency(*b);
+      return certificate_rank(*a) > certificate_rank(*b);
     });
   }
 }

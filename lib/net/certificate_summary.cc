@@ -39,6 +39,19 @@ std::vector<std::string> der_common_name(const DerValue& subject) {
   return {std::move(common)};
 }
 
+bool is_unfit_for_browsers(const DerCertificate& leaf) {
+  constexpr std::string_view kUntrustedIssuers[] = {"(STAGING)", "Fake LE ", "Caddy Local Authority",
+                                                    "mkcert "};
+  constexpr std::string_view kExtendedKeyUsage = "\x55\x1d\x25",
+                             kServerAuth = "\x2b\x06\x01\x05\x05\x07\x03\x01";
+  const auto is_issuer = [&leaf](std::string_view name) {
+    return leaf.issuer.whole.find(name) != std::string_view::npos;
+  };
+  const std::string_view usages = leaf.find_extension(kExtendedKeyUsage);
+  return leaf.issuer.whole == leaf.subject.whole || std::ranges::any_of(kUntrustedIssuers, is_issuer) ||
+         (!usages.empty() && usages.find(kServerAuth) == std::string_view::npos);
+}
+
 // Adds one DER certificate (RFC 5280 section 4.1) to the summary. Returns false if it is malformed.
 bool add_to_summary(std::string_view der, bool is_first, CertificateSummary& to) {
   const DerCertificate fields(der);
@@ -50,6 +63,8 @@ bool add_to_summary(std::string_view der, bool is_first, CertificateSummary& to)
   to.validity.not_after_ms = std::min(to.validity.not_after_ms, *until_ms);
   ++to.chain_length;
   if (!is_first) return true;
+  to.issued_ms = *from_ms;
+  to.is_unfit_for_browsers = is_unfit_for_browsers(fields);
   const std::vector<DerValue> key = der_values(fields.public_key.content);
   if (const auto algorithm = key.empty() ? key : der_values(key.front().content); !algorithm.empty())
     to.key_algorithm = algorithm.front().content;

@@ -16,6 +16,9 @@ struct CertificateSummary {
   ValidityPeriod validity;    // the period in which every certificate of the chain is valid
   std::string key_algorithm;  // the leaf's, as the content of a DER object identifier
   std::size_t chain_length = 0;
+  std::int64_t issued_ms = 0;  // the start of the leaf's own validity
+  // True if the leaf is self-signed, from a well-known staging or local CA, or not meant for servers.
+  bool is_unfit_for_browsers = false;
 };
 
 // Summarizes a PEM chain without decoding its keys, which is the slow part of OpenSSL's parser. Skips other

@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 
+#include <algorithm>
 #include <array>
 
 #include "lib/base/digest.h"
@@ -30,6 +31,13 @@ std::vector<std::string> client_certificate_names(const X509* certificate) {
   return names;
 }
 
+bool is_listed_as_revoked(X509* certificate, const std::vector<CrlPtr>& lists) {
+  return std::any_of(lists.begin(), lists.end(), [certificate](const CrlPtr& list) {
+    X509_REVOKED* entry = nullptr;
+    return X509_CRL_get0_by_cert(list.get(), &entry, certificate) == 1;
+  });
+}
+
 }  // namespace
 
 struct ClientCaStore::Trust {
@@ -48,6 +56,11 @@ Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::stri
   std::string prints;
   Result<std::vector<X509Ptr>> cas = load_ca_file(ca_file);
   if (!cas) return Failure(cas.error());
+  const Result<std::vector<CrlPtr>> lists =
+      crl_file.empty() ? std::vector<CrlPtr>() : load_crl_file(crl_file);
+  if (!lists) return Failure(lists.error());
+  // OpenSSL checks no trust anchor against a CRL, so a revoked intermediate must not become one.
+  std::erase_if(*cas, [&lists](const X509Ptr& ca) { return is_listed_as_revoked(ca.get(), *lists); });
   made->trust_->authorities = *std::move(cas);
   for (const X509Ptr& ca : made->trust_->authorities) {
     prints += certificate_fingerprint(ca.get());
@@ -57,8 +70,6 @@ Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::stri
   // Allow an intermediate CA to be a trust anchor without its root.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   if (!crl_file.empty()) {
-    const Result<std::vector<CrlPtr>> lists = load_crl_file(crl_file);
-    if (!lists) return Failure(lists.error());
     for (const CrlPtr& list : *lists) {
       std::array<unsigned char, 32> print{};
       if (X509_CRL_digest(list.get(), EVP_sha256(), print.data(), nullptr) != 1 ||
@@ -91,10 +102,7 @@ PresentedClientCertificate::PresentedClientCertificate(const ssl_st* connection,
                                                           : VerifyResult::kInvalid;
   until_ms_ = verification_expiry_ms(SSL_get_session(connection));
   names_ = client_certificate_names(certificate);
-  if (const BioPtr text = make_memory_bio()) {
-    X509_NAME_print_ex(text.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253);
-    subject_ = bio_contents(text.get());
-  }
+  subject_ = printable_name(X509_get_subject_name(certificate));
   unsigned char* der = nullptr;
   const int size = i2d_X509(certificate, &der);
   if (size > 0) der_base64_ = to_base64({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});

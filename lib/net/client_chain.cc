@@ -24,11 +24,18 @@ std::string_view session_app_data(SSL_SESSION* session) {
   return {static_cast<const char*>(data), size};
 }
 
-// Verification callback that accepts a trust anchor without a CRL. The operator configured the anchor, so it
-// needs no revocation check.
+// Returns true if a CRL is missing or cannot be verified. OpenSSL cannot verify the CRL that covers an
+// intermediate trust anchor, because the chain ends below that CRL's issuer.
+bool is_unusable_crl_error(int error) {
+  return error == X509_V_ERR_UNABLE_TO_GET_CRL || error == X509_V_ERR_UNABLE_TO_GET_CRL_ISSUER ||
+         error == X509_V_ERR_CRL_SIGNATURE_FAILURE || error == X509_V_ERR_KEYUSAGE_NO_CRL_SIGN;
+}
+
+// Verification callback that accepts a trust anchor without a usable CRL. ClientCaStore has checked the
+// anchor.
 int allow_anchor_without_crl(int is_ok, X509_STORE_CTX* context) {
   const int depth = X509_STORE_CTX_get_error_depth(context);
-  if (is_ok == 1 || X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_CRL || depth == 0 ||
+  if (is_ok == 1 || !is_unusable_crl_error(X509_STORE_CTX_get_error(context)) || depth == 0 ||
       depth != sk_X509_num(X509_STORE_CTX_get0_chain(context)) - 1)
     return is_ok;
   X509_STORE_CTX_set_error(context, X509_V_OK);

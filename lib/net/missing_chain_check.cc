@@ -41,13 +41,6 @@ bool is_issued_by_system_root(X509* certificate) {
   return is_root;
 }
 
-std::string printable_issuer_name(const X509* certificate) {
-  const BioPtr text = make_memory_bio();
-  if (text == nullptr) return {};
-  X509_NAME_print_ex(text.get(), X509_get_issuer_name(certificate), 0, XN_FLAG_RFC2253);
-  return bio_contents(text.get());
-}
-
 // Text cannot be appended to a binary file.
 std::string missing_chain_remedy(const std::string& file, const std::string& leaf_der,
                                  const std::string& issuer_file) {
@@ -87,7 +80,7 @@ MissingChainCheck::Finding MissingChainCheck::check(const std::string& certifica
   if (is_new) known->second = is_issued_by_system_root(leaf.get());
   if (known->second) return {};
   return {"the chain in " + certificate_file + " is incomplete: the certificate of the issuer \"" +
-              printable_issuer_name(leaf.get()) + "\" is missing",
+              printable_name(X509_get_issuer_name(leaf.get())) + "\" is missing",
           missing_chain_remedy(certificate_file, files->chain.front(), issuer_file)};
 }
 

@@ -140,6 +140,13 @@ std::string subject_common_name(const X509_NAME* name) {
   return text.find('\0') == std::string::npos ? text : std::string();
 }
 
+std::string printable_name(const X509_NAME* name) {
+  const BioPtr text = make_memory_bio();
+  if (text == nullptr) return {};
+  X509_NAME_print_ex(text.get(), name, 0, XN_FLAG_RFC2253);
+  return bio_contents(text.get());
+}
+
 std::string certificate_serial_hex(const X509* certificate) {
   const BigNumberPtr number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
   char* const digits = number == nullptr ? nullptr : BN_bn2hex(number.get());

@@ -75,6 +75,8 @@ X509NamePtr make_subject(std::string_view common_name);
 bool set_subject_common_name(X509* certificate, std::string_view common_name);
 // Returns the subject's common name, or "" unless there is exactly one and it is valid UTF-8.
 std::string subject_common_name(const X509_NAME* name);
+// Returns the name in RFC 4514 format, in printable ASCII.
+std::string printable_name(const X509_NAME* name);
 // Returns the serial number in lower-case hex, without leading zeros.
 std::string certificate_serial_hex(const X509* certificate);
 // certificate_fingerprint() returns the SHA-256 of a whole certificate, and public_key_digest() that of a

@@ -134,6 +134,21 @@ bool word_matches(std::string_view words, std::string_view pattern) {
   return false;
 }
 
+// Returns true if each word of `patterns` matches one of `words`.
+bool all_words_match(std::string_view words, std::string_view patterns) {
+  const std::size_t space = patterns.find(' ');
+  return word_matches(words, patterns.substr(0, space)) &&
+         (space == std::string_view::npos || all_words_match(words, patterns.substr(space + 1)));
+}
+
+// A condition without a value, such as `email_verified`, must not admit a claim that denies it.
+bool is_affirmative(const wire::Json& claim) {
+  if (claim.is_kind(JsonKind::kBool)) return claim.as_bool();
+  if (claim.is_kind(JsonKind::kArray)) return !claim.items().empty();
+  // Cognito and Apple send some flags as strings.
+  return !claim.is_kind(JsonKind::kString) || claim.text() != "false";
+}
+
 // Returns true if the string can be sent unchanged as a header value. Header values are trimmed, and "admin "
 // must not arrive as "admin".
 bool fits_header(const wire::Json& value) {
@@ -185,13 +200,13 @@ bool claim_contains(const wire::Json* claim, std::string_view value) {
 bool claims_satisfy(const wire::Json& claims, std::string_view condition) {
   const std::string_view name = condition.substr(0, condition.find('='));
   const wire::Json* const claim = find_claim(claims, name);
-  if (claim == nullptr || name.size() == condition.size()) return claim != nullptr;
+  if (claim == nullptr || name.size() == condition.size()) return claim != nullptr && is_affirmative(*claim);
   const std::string_view pattern = condition.substr(name.size() + 1);
   if (claim->is_kind(JsonKind::kArray)) {
     return std::any_of(claim->items().begin(), claim->items().end(),
                        [pattern](const wire::Json& each) { return value_matches(each, pattern); });
   }
-  return name == "scope" || name == "scp" ? word_matches(claim->text(), pattern)
+  return name == "scope" || name == "scp" ? all_words_match(claim->text(), pattern)
                                           : value_matches(*claim, pattern);
 }
 

@@ -52,9 +52,21 @@ Result<Keys> check_key_count(Keys keys) {
   return keys;
 }
 
+// Reads Google's older format, in which Firebase publishes keys: an object that maps key IDs to certificates.
+Keys read_certificate_map(const wire::Json& map) {
+  Keys keys;
+  for (std::size_t i = 0; i < map.member_names().size(); ++i) {
+    if (Result<NamedKey> key = parse_published_pem(map.items()[i].text(), map.member_names()[i]))
+      keys.push_back(*std::move(key));
+  }
+  return keys;
+}
+
 Result<Keys> read_set(std::string_view text, bool is_published) {
   const Result<wire::Json> set = wire::Json::parse(text);
   const wire::Json* const list = set ? set->find("keys") : nullptr;
+  if (Keys keys = set && list == nullptr ? read_certificate_map(*set) : Keys(); !keys.empty())
+    return check_key_count(std::move(keys));
   if (list == nullptr || !list->is_kind(wire::Json::Kind::kArray))
     return bad_file("the text is not a JSON Web Key Set: an object with the array \"keys\"");
   Keys keys;
@@ -85,7 +97,10 @@ Result<NamedKey> read_entry(std::string_view entry) {
   }
   const std::string_view digits = entry.substr(0, entry.find_last_not_of(kSpace) + 1);
   std::optional<std::string> bytes = from_hex(digits);
-  if (!bytes) return bad_file("found neither a key in PEM nor a secret in hex digits");
+  if (!bytes)
+    return bad_file(
+        "found neither a key in PEM nor a secret in hex digits; encode a secret with `xxd -p -c 256`, or "
+        "convert a DER key with `openssl pkey -pubin -inform DER`");
   Result<SignatureKey> secret = SignatureKey::from_secret(*std::move(bytes));
   if (!secret) return Failure(secret.error());
   NamedKey named{*std::move(secret)};

@@ -81,7 +81,7 @@ def test_a_key_set_is_fetched_ahead_and_again_for_an_unknown_key(edge, app, scri
     assert served.process.stop() == 0
     served = edge(app, site, "access: { data: key-sets }")
     served.process.wait_for_error("status 500; the keys fetched before stay in use")
-    assert (ask("EdDSA", "ed"), ask("ES256", "ec")) == (200, (401, "token-unknown-key"))
+    assert (ask("EdDSA", "ed"), ask("ES256", "ec")) == (200, (503, "keys-unavailable"))
 
 
 def test_an_issuer_that_is_down_at_the_start_lets_nobody_in(edge, app, scripted):  # noqa: F811

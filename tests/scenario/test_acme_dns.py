@@ -114,6 +114,12 @@ def test_the_hook_gets_the_target_of_a_cname_and_its_error_is_shown(lone, pebble
     assert "present b.challenges.provider.test." in hook.calls()
 
 
+def test_a_hook_from_windows_is_refused_with_its_remedy(lone, hook, start):
+    hook.path.write_bytes(b"#!/bin/sh\r\nexit 0\r\n")
+    refused = start("meridian-edge", "--config", lone.write(["*.d.provider.test"], dns_hook=str(hook.path)).file, "--check")
+    assert refused.wait() == 1 and "convert it with `dos2unix" in "".join(refused.stderr)
+
+
 def test_a_hook_that_hangs_is_killed(lone, hook):
     hook.path.write_text('#!/bin/sh\n[ "$1" = cleanup ] || exec tail -f /dev/null\n')
     lone.write(["*.c.provider.test"], retry="1h", dns_hook=str(hook.path), dns_timeout="1s").begin()

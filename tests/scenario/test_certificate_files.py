@@ -120,6 +120,33 @@ def test_the_newest_valid_certificate_of_a_folder_is_served(tmp_path, root, issu
         assert "e-future" in warning and served.metric("meridian_edge_certificate_left_seconds") > 86_400
 
 
+def test_a_short_renewal_beats_a_long_certificate_and_a_newer_one_from_staging(tmp_path, root, issuing, shop):
+    now, staging, leaves = datetime.datetime.now(datetime.timezone.utc), Authority(tmp_path / "ca", "(STAGING)"), {}
+    for name, ca, days in [("long", issuing, (-100, 200)), ("renewal", issuing, (-5, 85)), ("staging", staging, (-1, 89))]:
+        leaves[name] = Leaf(ca, name, ca.issue_between(name, *(now + datetime.timedelta(each) for each in days), "DNS:a.test"))
+        write(tmp_path / "live", {f"{name}/fullchain.pem": leaves[name].chain, f"{name}/privkey.pem": leaves[name].key})
+    with SecureEdge(tmp_path, {"folder": tmp_path / "live"}, [site(["a.test"], shop)]) as served:
+        assert verified(served, "a.test", root) == leaves["renewal"].der
+
+
+def test_an_intermediate_is_dropped_if_the_chain_has_its_renewal(tmp_path, root, issuing, shop):
+    leaf = Leaf(issuing, "a.test")
+    ending = openssl("x509", "-in", issuing.pem, "-CA", root.pem, "-CAkey", root.folder / "root.key", "-days", "0")
+    write(tmp_path, {"c": leaf.pem + ending + leaf.issuer, "k": leaf.key})
+    with SecureEdge(tmp_path, {"certificate": tmp_path / "c", "key": tmp_path / "k"}, [site(["a.test"], shop)]) as served:
+        assert verified(served, "a.test", root) == leaf.der and served.metric("meridian_edge_certificate_left_seconds") > 3600
+
+
+def test_the_check_and_doctor_warn_about_missing_and_misplaced_revocation_lists(tmp_path, root, issuing, shop):
+    leaf = Leaf(issuing, "a.test")
+    write(tmp_path, {"c": leaf.chain, "k": leaf.key, "with-list": root.pem.read_bytes() + root.revoke().read_bytes()})
+    for keys, said in [({"ca": tmp_path / "with-list"}, "have no effect; name the file in `client_certificate.crl` too"),
+                       ({"ca": root.pem, "crl": issuing.revoke()}, 'has no revocation list from the CA "CN=root"')]:
+        with SecureEdge(tmp_path, {"certificate": tmp_path / "c", "key": tmp_path / "k"}, [site(["a.test"], shop, client_certificate=keys)]) as served:
+            doctor = subprocess.run([binary("meridian"), "doctor", "--file", served.config], capture_output=True, text=True)
+            assert said in check(served.config).stderr and said in " ".join(doctor.stdout.split())
+
+
 def test_unusable_files_are_named_with_their_remedy(tmp_path, issuing, shop):
     leaf = Leaf(issuing, "a.test")
     encrypted = ["-in", leaf.key_file, "-aes256", "-passout", "pass:secret"]

@@ -141,6 +141,25 @@ def test_chains_on_both_sides(office, tmp_path):
                 assert visitor.ask("/page").status == status
 
 
+def test_root_and_intermediate_in_one_file_with_the_lists_of_both(office, tmp_path):
+    root = Authority(tmp_path, "root")
+    branch = Authority(tmp_path, "branch", parent=root)
+    client, gone = branch.issue("client", "/CN=client"), branch.issue("gone", "/CN=gone")
+    both, lists = tmp_path / "both.pem", tmp_path / "lists.pem"
+    both.write_text(root.pem.read_text() + branch.pem.read_text())
+    lists.write_text(root.revoke().read_text() + branch.revoke(gone[0]).read_text())
+
+    def status(certificate):
+        with served.visit("api.test", browser(certificate)) as visitor:
+            return visitor.ask("/page").status
+
+    with SecureEdge(tmp_path, files(root.issue("server")), [site(["api.test"], office.app, client_certificate={"ca": both, "crl": lists})]) as served:
+        assert (status(client), status(gone)) == (200, 403)
+        lists.write_text(root.revoke(branch.pem).read_text() + branch.revoke().read_text())
+        served.reload()
+        assert status(client) == 403
+
+
 def test_new_lists_for_a_chain_reach_resumed_sessions(office, tmp_path):
     root = Authority(tmp_path, "root")
     branch = Authority(tmp_path, "branch", parent=root)

@@ -43,6 +43,8 @@ def with_ranges(fields, body):
             return Say(200, fields, body)(connection, asked)
         first, _, last = asked["Range"].removeprefix("bytes=").partition("-")
         first, last = int(first), min(int(last or len(body)), len(body) - 1)
+        if first >= len(body):
+            return Say(416, [("Content-Range", f"bytes */{len(body)}")])(connection, asked)
         return Say(206, [*fields, ("Content-Range", f"bytes {first}-{last}/{len(body)}")], body[first:last + 1])(connection, asked)
 
     return answer
@@ -239,6 +241,32 @@ def test_range_of_a_compressed_object_becomes_the_whole_body_for_a_client_withou
             assert (got.status, got.body) == (200, BODY)
 
 
+@pytest.mark.parametrize("fields", [[FRESH], []], ids=["stored", "not stored"])
+def test_download_that_resumes_beyond_the_compressed_size_gets_the_whole_body(stage, fields):
+    coded = gzip.compress(BODY)
+    beyond = [("Range", f"bytes={len(coded) + 1}-")]
+    got = stage.get(stage.say(bucket(coded, *fields)), beyond)
+    assert (got.status, got.body) == (200, BODY)
+    got = stage.get(stage.say(with_ranges([("ETag", '"v1"'), *fields], coded)), beyond)
+    assert (got.status, got["Content-Range"]) == (416, f"bytes */{len(coded)}")
+
+
+def test_open_streams_leave_encoders_for_pages_and_let_the_app_compress(edge, app):
+    served = edge(app, site="compress: true", top="compression: { streams: 2 }")
+    gate = Gate(b"HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n{}\n\r\n", b"0\r\n\r\n")
+    app.say("*", gate)
+    app.say("/page", Say(200, [("Content-Type", "text/html"), ("Cache-Control", "private")], BODY))
+    with served.client() as first, served.client() as second:
+        codings = []
+        for number, client in enumerate((first, second)):
+            client.request(f"/stream-{number}", fields=accept("gzip"))
+            codings.append(client.read_response(head_only=True)["Content-Encoding"])
+        got = served.get("/page", accept("gzip"))
+        gate.open()
+    assert codings == ["gzip", ""] and (got["Content-Encoding"], plain(got)) == ("gzip", BODY)
+    assert app.asked_for("/page")[0]["Accept-Encoding"] == "gzip"
+
+
 @pytest.mark.parametrize("extension, response, request_fields", [
     (".tar.gz", [], []), ("", [("Cache-Control", "no-transform")], []), ("", [], [("Cache-Control", "no-transform")]),
     ("", [], [("Authorization", "AWS4-HMAC-SHA256 Credential=a, SignedHeaders=host, Signature=b")])])
@@ -284,6 +312,15 @@ def test_client_s_edge_changes_the_coding_of_what_its_peer_stores(start, tmp_pat
         got = fleet[name].get(large, accept("br"))
         assert (got["Content-Encoding"], plain(got)) == ("br", LARGE)
     assert len(app.asked_for(stored)) == len(app.asked_for(large)) == 1
+
+
+def test_download_resumes_beyond_the_compressed_size_through_a_peer(start, tmp_path, app):
+    fleet, coded = Fleet(start, tmp_path, app, [2]).begin(), gzip.compress(BODY)
+    path, = key_of(fleet, app, "r1-e1", "r1-e2", count=1)
+    app.say(path, bucket(coded, FRESH))
+    for name in ("r1-e2", "r1-e1"):
+        got = fleet[name].get(path, [("Range", f"bytes={len(coded) + 1}-")])
+        assert (got.status, got.body) == (200, BODY)
 
 
 # --- conditions and signatures

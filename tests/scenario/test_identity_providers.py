@@ -12,6 +12,7 @@ import pytest
 from access_fixtures import bearer, keys, signer, verdict  # noqa: F401  (fixtures)
 from certificates import Authority
 from conftest import until
+from edge_client import Client
 from edge_fixtures import app, edge, scripted, write_config  # noqa: F401  (fixtures)
 from scripted_origin import Gate, Say, ScriptedOrigin
 
@@ -88,7 +89,7 @@ def test_discovered_keys_verify_only_tokens_of_their_own_issuer(edge, app, provi
     assert ask(served, one.token("foreign")) == ask(served, two.token("ec-1")) == (401, "token-unknown-key")
     assert ask(served, unlisted.token("ec")) == (401, "token-issuer")
     assert ask(served, one.token("ec", header={"jku": unlisted.url + "/keys", "x5u": unlisted.url})) == (401, "token-unknown-key")
-    assert unlisted.server.connections == 0 and len(one.server.asked_for(OPENID)) == 1
+    assert unlisted.server.connections == 0
 
 
 def test_discovery_document_of_another_issuer_is_rejected_and_logged(edge, app, provider):  # noqa: F811
@@ -97,6 +98,14 @@ def test_discovery_document_of_another_issuer_is_rejected_and_logged(edge, app, 
     served = edge(app, issuer.require())
     served.process.wait_for_error(f'`issuer` must be exactly as in this document, which has "{issuer.url}/"')
     assert ask(served, issuer.token("ec")) == (503, "keys-unavailable") and issuer.fetches() == 0
+
+    def problems():
+        with Client(served.admin) as admin:
+            return [(each["kind"], each["severity"], each["subject"]) for each in json.loads(admin.ask("/readyz").body)["problems"]]
+
+    until(lambda: problems() == [("access-keys-unusable", "critical", issuer.url)])
+    issuer.server.say(OPENID, document(issuer=issuer.url, jwks_uri=issuer.url + "/keys"))
+    until(lambda: ask(served, issuer.token("ec")) == 200 and problems() == [])
 
 
 def test_https_issuer_cannot_refer_to_keys_over_http(edge, app, provider, tmp_path):  # noqa: F811
@@ -114,10 +123,10 @@ def test_https_issuer_cannot_refer_to_keys_over_http(edge, app, provider, tmp_pa
         served = edge(app, issuer.require(f"audience: api, ca: {authority.pem}"))
         assert ask(served, issuer.token("ec")) == 200
         issuer.server.say("/keys", Say(302, {"Location": plain.url + "/keys"}))
-        assert ask(served, issuer.token("foreign")) == (401, "token-unknown-key")
+        assert ask(served, issuer.token("foreign")) == (503, "keys-unavailable")
         served.process.wait_for_error("which is not https; the keys fetched before stay in use")
         issuer.server.say(OPENID, document(issuer=issuer.url, jwks_uri=plain.url + "/keys"))
-        assert ask(served, issuer.token("foreign")) == (401, "token-unknown-key")
+        assert ask(served, issuer.token("foreign")) == (503, "keys-unavailable")
         assert len(issuer.server.asked_for(OPENID)) >= 2 and plain.server.connections == 0
     finally:
         issuer.server.close()
@@ -166,6 +175,24 @@ def test_new_key_under_the_old_id_is_fetched(edge, app, provider, keys, signer):
     assert ask(served, issuer.token("ec")) == 200
     issuer.server.say("/keys", document(keys=[signer("jwk", pem=keys["foreign"]) | {"kid": "ec"}]))
     assert ask(served, issuer.token("ec", "foreign")) == 200
+
+
+def test_new_key_at_a_new_url_in_the_format_of_firebase_is_fetched(edge, app, provider, keys):  # noqa: F811
+    issuer = provider("ec")
+    served = edge(app, issuer.require())
+    assert ask(served, issuer.token("ec")) == 200
+    certificate = subprocess.run(["openssl", "req", "-x509", "-key", keys.file("rsa"), "-subj", "/CN=signer"], capture_output=True, text=True, check=True)
+    issuer.server.say("/certificates", document(rsa=certificate.stdout))
+    issuer.server.say(OPENID, document(issuer=issuer.url, jwks_uri=issuer.url + "/certificates"))
+    assert ask(served, issuer.token("rsa")) == 200
+
+
+def test_claim_without_a_value_must_be_affirmative_and_all_named_scopes_are_needed(edge, app, provider):  # noqa: F811
+    issuer, good = provider("ec"), {"verified": True, "scope": "write admin read"}
+    served = edge(app, issuer.require('audience: api, claims: [verified, "scope=read write"]'))
+    assert ask(served, issuer.token("ec", **good)) == 200
+    for change in ({"verified": False}, {"verified": "false"}, {"verified": []}, {"scope": "read"}):
+        assert ask(served, issuer.token("ec", **good | change)) == (403, "token-claim"), change
 
 
 def test_invalid_tokens_cause_few_fetches(edge, app, provider):  # noqa: F811

@@ -9,7 +9,7 @@ import socket
 import pytest
 
 from certificates import Authority
-from conftest import Process, until
+from conftest import Process, binary, until
 from edge_client import Client
 from scripted_origin import Say, ScriptedOrigin
 from secure_edge import SecureEdge, browser, files, site
@@ -75,13 +75,13 @@ def test_https_only_behind_a_balancer_that_terminates_tls(tmp_path):
     app.say("/", Say(200, {"Alt-Svc": 'h3=":8443"'}))
     certificate, key = Authority(tmp_path).issue("site")
     (tmp_path / "both.pem").write_text(certificate.read_text() + key.read_text())
-    sites = [site(["*"], app, https={"only": True, "hsts": "5m"})]
+    sites = [site(["*"], app, https={"only": True, "hsts": "5m"}, forwarding={"trusted_proxies": ["127.0.0.8"]})]
 
     def check_is_https(got):
         assert (got.status, got["Strict-Transport-Security"], got["Alt-Svc"]) == (200, "max-age=300", "")
         assert app.asked_for("/")[-1]["X-Forwarded-Proto"] == "https"
 
-    listen = {"proxy_protocol": [BALANCER[0]], "trusted_proxies": ["127.0.0.8"]}
+    listen = {"proxy_protocol": [BALANCER[0]]}
     with (contextlib.closing(app), SecureEdge(tmp_path, files((certificate, key)), sites, listen=listen) as edge,
           socket.create_server(("127.0.0.1", 0)) as secure, socket.create_server(("127.0.0.1", 0)) as plain):
         (tmp_path / "haproxy.cfg").write_text("\n".join([
@@ -100,7 +100,7 @@ def test_https_only_behind_a_balancer_that_terminates_tls(tmp_path):
         with Client(edge.plain, source=("127.0.0.8", 0)) as proxy, Client(edge.plain) as stranger:
             check_is_https(proxy.ask("/", fields={"X-Forwarded-Proto": "wss"}))
             assert proxy.ask("/", fields={"X-Forwarded-Proto": "ws"}).status == 308
-            assert stranger.ask("/", fields={"X-Forwarded-Proto": "wss"}).status == 403
+            assert stranger.ask("/", fields={"X-Forwarded-Proto": "WSS"}).status == 403
 
         edge.settings["listen"][1]["tls_terminated"] = True
         edge.reload()
@@ -111,6 +111,14 @@ def test_https_only_behind_a_balancer_that_terminates_tls(tmp_path):
 
         until(lambda: answer().status != 308)
         check_is_https(answer())
+
+
+@pytest.mark.parametrize("setting", [{"proxy_protocol": [BALANCER[0]]}, {"tls_terminated": True}])
+def test_https_only_needs_no_tls_listener_behind_a_balancer(tmp_path, setting):
+    file = tmp_path / "edge.yaml"
+    sites = [{"hosts": ["*"], "origins": [{"url": "http://127.0.0.1:9"}], "https": {"only": True}}]
+    file.write_text(json.dumps({"listen": [{"address": "127.0.0.1:0", **setting}], "sites": sites}))
+    assert Process([binary("meridian-edge"), "--config", file, "--check"]).wait() == 0
 
 
 def test_all_others_are_clients(served):

@@ -248,7 +248,7 @@ def test_14_2_a_stale_whole_is_validated_whole(stage):
 
 def test_15_5_17_a_416_of_the_origin_is_not_stored(stage):
     path = stage.say(Say(416, {**HOUR, "Content-Range": "bytes */10"}), Say(200, HOUR, BODY))
-    assert stage.get(path, {"Range": "bytes=20-"}).status == 416
+    assert stage.get(path, {"Range": "bytes=20-29"}).status == 416
     assert stage.get(path).body == BODY
 
 

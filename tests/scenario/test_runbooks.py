@@ -22,6 +22,8 @@ places: [ { networks: [127.0.0.0/8], country: DE } ]
 """
 # What a span of code in a runbook begins with when it is to be typed.
 TYPED = re.compile(r"(?:sudo )?(?:meridian(?:-\w+)?|curl|systemctl|journalctl|df|top|vmstat|date|getent) ")
+# This fleet has no CA. test_acme.py runs these commands.
+TESTED_WITH_ACME = {"meridian certificates renew HOST"}
 
 
 class Fleet:
@@ -84,6 +86,8 @@ def test_commands_of_runbooks(fleet, page, etcd):  # noqa: F811
     for alert, text in sections(page):
         before.get(alert, lambda: None)()
         for command in filter(TYPED.match, spans(text)):
+            if command in TESTED_WITH_ACME:
+                continue
             typed += 1
             try:
                 assert fleet.reader.type_in(command, must_print=True).strip(), "no answer"

@@ -206,3 +206,10 @@ def test_credential_that_only_a_rule_removes_stays_one_elsewhere(edge, app):
     for path, is_hit in ("/public/file", True), ("/private/file", False):
         served.get(path, {"Authorization": "Bearer ann"})
         assert served.get(path, {"Authorization": "Bearer bob"}).hit == is_hit
+
+
+@pytest.mark.parametrize("kind", ["text/event-stream", "multipart/x-mixed-replace; boundary=frame"])
+def test_default_ttl_does_not_replay_a_live_stream(edge, app, kind):
+    app.say("/camera", Say(200, {"Content-Type": kind}, "early"), Say(200, {"Content-Type": kind}, "late"))
+    served = edge(app, site=DEFAULT_TTL)
+    assert [served.get("/camera").body for _ in range(2)] == [b"early", b"late"]

@@ -10,6 +10,7 @@
 #include "control-plane/cli/doctor/file_checks.h"
 #include "lib/net/certificate_index.h"
 #include "lib/net/missing_chain_check.h"
+#include "lib/net/revocation_lists.h"
 #include "lib/net/tls.h"
 #include "lib/net/tls_files.h"
 
@@ -184,6 +185,23 @@ void report_unusable_file(const TrustedCaFile& file,
   }
 }
 
+void check_revocation_lists(const config::SiteConfig& site, DiagnosticFindings& to) {
+  const std::string& file = site.client_certificate.crl_file;
+  const std::string key = "client_certificate.crl (site " + site.name + ")";
+  report_unusable_file({key, file}, read_crl_file, to);
+  if (const std::string gap = crl_coverage_warning(site.client_certificate.ca_file, file); !gap.empty())
+    to.add_warning(gap, "The edge admits or rejects the wrong clients.", "Correct `" + key + "`.");
+  const std::optional<ValidityPeriod> validity = file.empty() ? std::nullopt : earliest_expiring_crl(file);
+  const std::int64_t now_ms = system_clock().wall_ms();
+  const std::string trouble = validity ? config::certificate_validity_warning(*validity, now_ms) : "";
+  if (!validity || trouble.empty()) return;
+  const std::string what = "a revocation list in " + file + " " + trouble;
+  const std::string means = "Without a current list, the edge rejects all clients of that CA.";
+  const std::string next = "Write a new list to the file.";
+  if (validity->not_after_ms > now_ms) return to.add_warning(what, means, next);
+  to.add_error(what, means, next);
+}
+
 }  // namespace
 
 void check_certificate_expiry(const DiagnosticContext& subject, DiagnosticFindings& to) {
@@ -192,9 +210,14 @@ void check_certificate_expiry(const DiagnosticContext& subject, DiagnosticFindin
   collect(subject, own_certificates, trusted);
   for (const OwnCertificate& each : own_certificates) {
     const std::vector<CertificateInfo> chain = chain_in(each.certificate_file, each.key_file);
-    if (!chain.empty() && !each.is_superseded)
-      report_validity(each.key, each.certificate_file, common_validity(chain),
-                      "Once the certificate has expired, connections that rely on it fail.", subject, to);
+    if (chain.empty() || each.is_superseded) continue;
+    const ValidityPeriod validity = common_validity(chain);
+    report_validity(each.key, each.certificate_file, validity,
+                    validity.not_after_ms < chain.front().not_after_ms
+                        ? "The date is that of a CA certificate in the file. Clients that need it fail once "
+                          "it has expired; if none does, remove it."
+                        : "Once the certificate has expired, connections that rely on it fail.",
+                    subject, to);
   }
   for (const TrustedCaFile& each : trusted) {
     const std::vector<CertificateInfo> ca_certificates =
@@ -230,10 +253,10 @@ void check_certificate_keys(const DiagnosticContext& subject, DiagnosticFindings
   }
   for (const TrustedCaFile& each : trusted) report_unusable_file(each, read_ca_file, to);
   if (!subject.edge) return;
-  std::set<std::string> seen;
+  std::set<std::pair<std::string, std::string>> seen = {{"", ""}};
   for (const config::SiteConfig& site : subject.edge->sites) {
-    if (const std::string& file = site.client_certificate.crl_file; seen.insert(file).second)
-      report_unusable_file({"client_certificate.crl (site " + site.name + ")", file}, read_crl_file, to);
+    if (seen.emplace(site.client_certificate.ca_file, site.client_certificate.crl_file).second)
+      check_revocation_lists(site, to);
   }
 }
 

@@ -157,7 +157,8 @@ std::vector<RunningProgram> running_programs() {
     const auto known = std::find_if(std::begin(kPrograms), std::end(kPrograms), [&](std::string_view each) {
       return !name.empty() && each.substr(0, kNameBytes) == name;
     });
-    if (known == std::end(kPrograms)) continue;
+    // A process that has exited keeps its name, but no command line, until its parent reaps it.
+    if (known == std::end(kPrograms) || read_command_line(process).empty()) continue;
     RunningProgram& program = found.emplace_back();
     program.process = process;
     program.name = *known;

@@ -116,11 +116,17 @@ Step AccessCheck::wait_for_key(MissingKey key, AccessDenialReason refusal) {
   if (!key_wait_)
     key_wait_ =
         std::make_unique<KeyWait>(context_.loop(), [this] { runner_.resume(check_signatures_and_tokens()); });
+  const std::shared_ptr<AuthKeySource> source = key.source;
   const KeyWait::Status status =
       key_wait_->wait_for(std::move(key), client_network_hash(caller_.client_socket_address()));
   if (status == KeyWait::Status::kWaiting) return Step::kWait;
   // The token may be valid, and a 401 would make the client discard it.
-  return deny_access(status == KeyWait::Status::kOverBudget ? AccessDenialReason::kKeysUnavailable : refusal);
+  const bool is_issuer_down = refusal == AccessDenialReason::kTokenUnknownKey &&
+                              source->location().kind != AuthKeySource::Kind::kUrlPerKey &&
+                              !source->last_error().empty();
+  return deny_access(status == KeyWait::Status::kOverBudget || is_issuer_down
+                         ? AccessDenialReason::kKeysUnavailable
+                         : refusal);
 }
 
 AccessCheckInput AccessCheck::make_access_check_input() {

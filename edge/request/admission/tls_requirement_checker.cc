@@ -26,7 +26,8 @@ bool is_acme_challenge(std::string_view target) {
 // Returns true if X-Forwarded-Proto or Forwarded claims that the client used HTTPS.
 bool claims_https(const http::FieldList& fields) {
   const std::string_view proto = fields.value(http::FieldId::kXForwardedProto);
-  return proto.starts_with("https") || proto.starts_with("wss") ||
+  return http::equals_ignoring_case(proto.substr(0, 5), "https") ||
+         http::equals_ignoring_case(proto.substr(0, 3), "wss") ||
          fields.value(http::FieldId::kForwarded).find("proto=https") != std::string_view::npos;
 }
 

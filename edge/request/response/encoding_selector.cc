@@ -32,11 +32,11 @@ bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
 // cached body. Readers of a cacheable fill share one compressor if its known length fits the memory budget.
 std::shared_ptr<StreamingCompressor> get_streaming_variant(LoopContext& context,
                                                            const config::EdgeConfig& config, const Fill* fill,
-                                                           Coding coding) {
+                                                           Coding coding, std::size_t max_encoders) {
   SharedCompressorMap& shared = context.shared_compressors();
   if (const auto found = shared.find({fill, coding}); found != shared.end())
     return found->second->shared_from_this();
-  EncoderPool::Encoder encoder = context.encoders().acquire(coding, config.compression.streams);
+  EncoderPool::Encoder encoder = context.encoders().acquire(coding, max_encoders);
   if (!encoder) return nullptr;
   auto variant = std::make_shared<StreamingCompressor>(context.encoders(), coding, std::move(encoder));
   if (fill != nullptr && fill->head().stored && fill->head().length) {
@@ -265,8 +265,11 @@ Step EncodingSelector::stream_compressed() {
   std::shared_ptr<StreamingCompressor> variant;
   if (request_state_.head().method != http::Method::kHead) {
     if (source_.no_body) return send_uncompressed();
+    const bool may_stay_open =
+        !source_.length && !head_.fields().value(http::FieldId::kContentType).starts_with("text/html");
+    const std::size_t most = compression_config().streams;
     variant = get_streaming_variant(context_, request_state_.edge_config(), object_ ? nullptr : fill_.get(),
-                                    coding);
+                                    coding, may_stay_open ? EncoderPool::share_of_open_streams(most) : most);
     if (!variant) {
       record_skip_reason(stats::Limit::kCompressionStreams);
       return send_uncompressed();

@@ -71,7 +71,8 @@ TEST(KeyFiles, MistakesNameTheirPlaceAndShowNoSecret) {
   const auto error_of = [](std::string_view text) { return signing::parse_key_file(text).error().context; };
   EXPECT_EQ(error_of("# none\n"), "there is no key for signatures");
   EXPECT_EQ(error_of("\n\nabcd\n"), "line 3: a secret needs at least 16 bytes (32 hex digits)");
-  EXPECT_EQ(error_of("my secret"), "line 1: found neither a key in PEM nor a secret in hex digits");
+  EXPECT_TRUE(error_of("my secret")
+                  .starts_with("line 1: found neither a key in PEM nor a secret in hex digits; encode"));
   EXPECT_EQ(error_of("-----BEGIN PUBLIC KEY-----\nAAAA"), "line 1: the key is malformed, or has a password");
   EXPECT_EQ(error_of(R"({"keys":[{"kty":"RSA","n":"_____w","e":"AQAB"}]})"),
             "keys[0]: an RSA key needs at least 2048 bits");

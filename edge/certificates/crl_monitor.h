@@ -11,14 +11,14 @@
 
 namespace meridian::edge {
 
-// Expiry times of the CRLs for client certificates, read when a configuration is applied. An expired CRL
-// locks out all clients of its CA.
-class CrlExpiryMonitor {
+// The state of the CRLs for client certificates, read when a configuration is applied. An expired or missing
+// CRL locks out all clients of its CA.
+class CrlMonitor {
  public:
-  CrlExpiryMonitor() = default;
-  explicit CrlExpiryMonitor(const config::EdgeConfig& config);
+  CrlMonitor() = default;
+  explicit CrlMonitor(const config::EdgeConfig& config);
 
-  // warnings() and report_metrics() report only CRLs that expire soon
+  // warnings() and report_metrics() report an expiry only if it is near
   // (config::certificate_validity_warning()). Reporting all CRLs would keep the certificate expiry alert
   // firing, because many CRLs have a lifetime below its threshold.
   std::vector<std::string> warnings(std::int64_t now_ms) const;
@@ -26,6 +26,7 @@ class CrlExpiryMonitor {
 
  private:
   std::map<std::string, ValidityPeriod> by_file_;
+  std::vector<std::string> coverage_warnings_;
 };
 
 }  // namespace meridian::edge
