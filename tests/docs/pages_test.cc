@@ -78,7 +78,8 @@ class ExamplesTest : public testing::Test {
   }
   ~ExamplesTest() override { std::filesystem::remove_all(folder_); }
   Result<config::EdgeConfig> load(std::string_view text) {
-    return config::parse_edge_config(text, folder_ + "/edge.yaml");
+    std::ofstream(folder_ + "/edge.yaml") << text;
+    return config::load_edge_config(folder_ + "/edge.yaml");
   }
 
   std::string folder_;

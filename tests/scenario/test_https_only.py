@@ -73,6 +73,7 @@ def test_behind_a_proxy_that_ends_tls(served):
     got = plain(served, "/page", "far.test", PROXY, fields={"X-Forwarded-Proto": "https"})
     assert (got.status, got[HSTS]) == (200, "max-age=63072000; includeSubDomains; preload")
     assert plain(served, "/page", "far.test", PROXY, fields={"X-Forwarded-Proto": "http"}).status == 308
+    assert plain(served, "/page", "far.test", PROXY, fields={"X-Forwarded-Proto": "https, https"}).status == 200
     with served.refusal("https-untrusted-proxy"):
         assert plain(served, "/page", "far.test", fields={"X-Forwarded-Proto": "https"}).status == 403, "a redirect would loop"
 
@@ -94,12 +95,13 @@ def test_every_answer_over_tls_has_hsts(served):
 
 
 def test_a_101_and_the_error_of_a_grpc_call_have_hsts(served, shop):
-    shop.say("/socket", Say(101, {"Connection": "Upgrade", "Upgrade": "websocket", HSTS: "max-age=1"}))
+    shop.say("/socket", Say(101, {"Connection": "Upgrade", "Upgrade": "websocket", HSTS: "max-age=1", "Alt-Svc": 'h3=":1"'}))
     with served.visit("shop.test", browser()) as client:
         switched = client.ask("/socket", fields={"Connection": "Upgrade", "Upgrade": "websocket"})
     with Client2(served.address, "shop.test", ca=served.ca) as client:
         refused = client.ask("/denied", "POST", {"Content-Type": "application/grpc"})
     assert (switched.status, refused["grpc-status"], switched[HSTS], refused[HSTS]) == (101, "7", "max-age=31536000", "max-age=31536000")
+    assert "Alt-Svc" not in switched
 
 
 @pytest.mark.parametrize("tls, keys, said", [

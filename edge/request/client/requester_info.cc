@@ -19,6 +19,18 @@ constexpr std::size_t kMaxIdBytes = 128;
 // Returns true if `text` is acceptable as a request ID.
 bool is_request_id(std::string_view text) { return text.size() <= kMaxIdBytes && http::is_token(text); }
 
+// Each proxy of a chain may append its own scheme to X-Forwarded-Proto. The list counts only if they all
+// agree.
+bool lists_only_schemes(std::string_view list, std::string_view scheme, std::string_view websocket_scheme) {
+  bool has_only_these = false;
+  http::for_each_list_member(list, [&](std::string_view each) {
+    has_only_these =
+        http::equals_ignoring_case(each, scheme) || http::equals_ignoring_case(each, websocket_scheme);
+    return has_only_these;
+  });
+  return has_only_these;
+}
+
 }  // namespace
 
 void RequesterInfo::set_peer_request_header(wire::PeerRequestHeader edge) {
@@ -124,9 +136,8 @@ std::string_view RequesterInfo::scheme() const {
   if (fields.has(http::FieldId::kXForwardedProto) && is_trusted()) {
     const std::string_view proto = fields.value(http::FieldId::kXForwardedProto);
     // Traefik and others send `wss` and `ws` for WebSocket handshakes.
-    if (http::equals_ignoring_case(proto, "https") || http::equals_ignoring_case(proto, "wss"))
-      return "https";
-    if (http::equals_ignoring_case(proto, "http") || http::equals_ignoring_case(proto, "ws")) return "http";
+    if (lists_only_schemes(proto, "https", "wss")) return "https";
+    if (lists_only_schemes(proto, "http", "ws")) return "http";
   }
   return request_state_.exchange->is_client_secure() ? "https" : "http";
 }

@@ -364,7 +364,8 @@ void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::uniq
   upgrade_.origin = std::move(origin);
   upgrade_.early = std::move(early);
   upgrade_.block.clear();
-  http::append_end_to_end_fields(response.fields, {}, {}, upgrade_.block);
+  const std::string hidden[] = {"Alt-Svc"};  // as in every other response; see WorkerSite::hidden_fields
+  http::append_end_to_end_fields(response.fields, {}, hidden, upgrade_.block);
   http::append_field(upgrade_.block, "Connection", "upgrade");
   http::append_field(upgrade_.block, "Upgrade", response.fields.value(http::FieldId::kUpgrade));
   runner_.resume(Step::kTunnel);

@@ -310,9 +310,9 @@ TEST_F(StalledSources, AFillWaitsForASlowReaderOfABodyThatWasCompressedOnTheFly)
   is_chunked = true;
   start();
   fill_bytes += kUsedUp;
-  const auto slow = stalled("/film");
+  const auto slow = stalled("/film", "Accept-Encoding: zstd\r\n");
   const auto fast = client();
-  fast->ask("/film");
+  fast->ask("/film", "Accept-Encoding: zstd\r\n");
   ASSERT_TRUE(drive([&] { return fast->body().size() > FanoutBuffer::kWindow; }));
   turns(2000);
   EXPECT_TRUE(gets_chunks(*slow));
