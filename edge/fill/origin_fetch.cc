@@ -125,7 +125,7 @@ bool OriginFetch::try_refetch_compressed(const http::ResponseHead& head,
 // the whole body is not compressed, the edge answers with 416 itself. Returns false if the response stays.
 bool OriginFetch::try_refetch_whole_body(const http::ResponseHead& head) {
   FetchPlan& plan = scope_.plan;
-  if (head.status != 416 || !plan.validate || plan.client_validates || plan.range_override ||
+  if (head.status != 416 || plan.range_override || request_.is_signed() ||
       request_.head().method != http::Method::kGet || request_.has_body() ||
       !may_resume_decompressed_body(request_.head().fields, head.fields))
     return false;

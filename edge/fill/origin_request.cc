@@ -120,11 +120,12 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
   if (plan.validate && !plan.client_validates) {
     without.add(http::FieldId::kIfNoneMatch);
     without.add(http::FieldId::kIfModifiedSince);
-    // Drop the client's range if the edge sends its own range, or refreshes or revalidates a whole response.
-    if (plan.range_override || (plan.stale && !plan.validate_range)) {
-      without.add(http::FieldId::kRange);
-      without.add(http::FieldId::kIfRange);
-    }
+  }
+  // Drop the client's range if the edge chooses the range, or refreshes or revalidates a whole response.
+  if (plan.range_override ||
+      (plan.validate && !plan.client_validates && plan.stale && !plan.validate_range)) {
+    without.add(http::FieldId::kRange);
+    without.add(http::FieldId::kIfRange);
   }
   // The site ignores clients' cache directives, but a peer edge would obey them, so remove them.
   if (receiver == Receiver::kEdge && !site.cache.honour_client) {

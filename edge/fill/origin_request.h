@@ -43,6 +43,7 @@ class OriginRequest {
   // the cached responses that an unsafe request, such as POST, invalidates.
   http::RequestHead head_with_cache_key_host() const;
   bool has_body() const { return request_.has_body; }
+  bool is_signed() const { return request_.is_signed; }
   // Returns true if the request uses an origin connection that its client has authenticated.
   bool uses_pinned_connection() const { return request_.pinned != nullptr; }
   // Returns true if this edge acts as a relay for the request.

@@ -130,11 +130,12 @@ def test_a_short_renewal_beats_a_long_certificate_and_a_newer_one_from_staging(t
 
 
 def test_an_intermediate_is_dropped_if_the_chain_has_its_renewal(tmp_path, root, issuing, shop):
-    leaf = Leaf(issuing, "a.test")
-    ending = openssl("x509", "-in", issuing.pem, "-CA", root.pem, "-CAkey", root.folder / "root.key", "-days", "0")
+    leaf = Leaf(issuing, "a.test", issuing.issue("lasting", addresses="DNS:a.test", days=3))
+    ending = openssl("req", "-x509", "-key", issuing.folder / "issuing.key", "-subj", "/CN=issuing", "-days", "1",
+                     "-CA", root.pem, "-CAkey", root.folder / "root.key")
     write(tmp_path, {"c": leaf.pem + ending + leaf.issuer, "k": leaf.key})
     with SecureEdge(tmp_path, {"certificate": tmp_path / "c", "key": tmp_path / "k"}, [site(["a.test"], shop)]) as served:
-        assert verified(served, "a.test", root) == leaf.der and served.metric("meridian_edge_certificate_left_seconds") > 3600
+        assert verified(served, "a.test", root) == leaf.der and served.metric("meridian_edge_certificate_left_seconds") > 86_400
 
 
 def test_the_check_and_doctor_warn_about_missing_and_misplaced_revocation_lists(tmp_path, root, issuing, shop):

@@ -245,10 +245,13 @@ def test_range_of_a_compressed_object_becomes_the_whole_body_for_a_client_withou
 def test_download_that_resumes_beyond_the_compressed_size_gets_the_whole_body(stage, fields):
     coded = gzip.compress(BODY)
     beyond = [("Range", f"bytes={len(coded) + 1}-")]
-    got = stage.get(stage.say(bucket(coded, *fields)), beyond)
-    assert (got.status, got.body) == (200, BODY)
-    got = stage.get(stage.say(with_ranges([("ETag", '"v1"'), *fields], coded)), beyond)
-    assert (got.status, got["Content-Range"]) == (416, f"bytes */{len(coded)}")
+    compressed, uncompressed = stage.say(bucket(coded, *fields)), stage.say(with_ranges([("ETag", '"v1"'), *fields], coded))
+    # The first round is a miss, and the second a hit or a request for a URL that is known to be uncacheable.
+    for _ in range(2):
+        got = stage.get(compressed, beyond)
+        assert (got.status, got.body) == (200, BODY)
+        got = stage.get(uncompressed, beyond)
+        assert (got.status, got["Content-Range"]) == (416, f"bytes */{len(coded)}")
 
 
 def test_open_streams_leave_encoders_for_pages_and_let_the_app_compress(edge, app):
