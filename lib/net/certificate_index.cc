@@ -87,7 +87,7 @@ bool CertificateIndex::is_superseded(const ServerCertificate& certificate, std::
   const CertificateSummary& own = certificate.summary();
   const bool has_expired = own.validity.not_after_ms <= now_ms;
   const auto is_replaced_for = [&](const std::string& name) {
-    for (const auto& other : by_name_.find(name)->second) {
+    for (const auto& other : find(name)) {
       if (other.get() == &certificate && !has_expired) return false;
       const CertificateSummary& summary = other->summary();
       // A certificate with another key type serves other clients until it expires.

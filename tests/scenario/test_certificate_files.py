@@ -129,6 +129,13 @@ def test_a_short_renewal_beats_a_long_certificate_and_a_newer_one_from_staging(t
         assert verified(served, "a.test", root) == leaves["renewal"].der
 
 
+def test_an_expired_certificate_that_a_wildcard_replaces_causes_no_warning(tmp_path, issuing, shop):
+    for name, host, days in [("old", "www.a.test", -1), ("new", "*.a.test", 1)]:
+        leaf = Leaf(issuing, name, issuing.issue(name, addresses=f"DNS:{host}", days=days))
+        write(tmp_path / "live", {f"{name}/fullchain.pem": leaf.chain, f"{name}/privkey.pem": leaf.key})
+    assert check_with(tmp_path, {"folder": tmp_path / "live"}, [site(["www.a.test"], shop)]).stderr == ""
+
+
 def test_an_intermediate_is_dropped_if_the_chain_has_its_renewal(tmp_path, root, issuing, shop):
     leaf = Leaf(issuing, "a.test", issuing.issue("lasting", addresses="DNS:a.test", days=3))
     ending = openssl("req", "-x509", "-key", issuing.folder / "issuing.key", "-subj", "/CN=issuing", "-days", "1",
