@@ -36,7 +36,8 @@ def issued(authority):
     made = {name: authority.issue(name, addresses=addresses) for name, addresses in names.items()}
     made["a-rsa"] = authority.issue("a-rsa", addresses="DNS:a.test", rsa=True)
     made["exact"] = authority.issue("exact", addresses="DNS:x.w.test", rsa=True)
-    made["expired"] = authority.issue("expired", addresses="DNS:old.w.test", days=-1)
+    # The wildcard replaces it for one name only, so the edge still warns about it.
+    made["expired"] = authority.issue("expired", addresses="DNS:old.w.test,DNS:lapsed.test", days=-1)
     return made
 
 

@@ -119,7 +119,8 @@ TEST(SsdTier, WorkersReadAndWriteAtTheSameTime) {
       auto loop = EventLoop::create();
       SsdReader reader(**tier, **loop);
       std::mt19937_64 random(worker);
-      for (std::uint64_t version = 1; version < 600; ++version) {
+      // On a busy machine the tier's writer lags, so more rounds are needed for the same number of hits.
+      for (std::uint64_t version = 1; version < (found_count > 1000 ? 600U : 100'000U); ++version) {
         const std::string key = test::url_of(random() % 100);
         if (random() % 10 == 0) (*tier)->remove(key);
         (*tier)->put(test::object_of(key, version, random() % (random() % 8 == 0 ? 120'000 : 20'000)));
