@@ -90,28 +90,6 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   if (token->empty()) problems.add_error("admin.token_file", "the file has no token in its first line");
 }
 
-void check_origins(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
-                   Diagnostics& problems) {
-  DuplicateChecker urls(problems);
-  bool all_backup = !site.origins.empty();
-  for (std::size_t i = 0; i < site.origins.size(); ++i) {
-    const OriginConfig& origin = site.origins[i];
-    const std::string origin_path = config_path_with_index(path + ".origins", i);
-    all_backup = all_backup && origin.backup;
-    if (origin.url.empty()) continue;
-    urls.check_unique(origin.url, origin_path + ".url", "origin");
-    for (const ListenConfig& listen : config.listen) {
-      if (listen.address.is_valid() && http::split_url(origin.url).authority == listen.address.to_string()) {
-        problems.add_error(origin_path + ".url",
-                           "is the address of this edge itself, so every request would return to it; use the "
-                           "origin's address");
-      }
-    }
-  }
-  if (all_backup)
-    problems.add_error(path + ".origins", "all origins are backups; allowed: at least one that is not");
-}
-
 void check_upstream_tls(const UpstreamTlsConfig& tls, const std::string& path, FileLocation files,
                         Diagnostics& problems) {
   if (tls.certificate_file.empty() != tls.key_file.empty()) {
@@ -149,9 +127,31 @@ bool may_carry_requests(std::string_view protocol) {
 
 }  // namespace
 
+void check_origins(const EdgeConfig& config, const std::vector<OriginConfig>& origins,
+                   const std::string& path, Diagnostics& problems) {
+  DuplicateChecker urls(problems);
+  bool all_backup = !origins.empty();
+  for (std::size_t i = 0; i < origins.size(); ++i) {
+    const OriginConfig& origin = origins[i];
+    const std::string origin_path = config_path_with_index(path + ".origins", i);
+    all_backup = all_backup && origin.backup;
+    if (origin.url.empty()) continue;
+    urls.check_unique(origin.url, origin_path + ".url", "origin");
+    for (const ListenConfig& listen : config.listen) {
+      if (listen.address.is_valid() && http::split_url(origin.url).authority == listen.address.to_string()) {
+        problems.add_error(origin_path + ".url",
+                           "is the address of this edge itself, so every request would return to it; use the "
+                           "origin's address");
+      }
+    }
+  }
+  if (all_backup)
+    problems.add_error(path + ".origins", "all origins are backups; allowed: at least one that is not");
+}
+
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
-                std::size_t stars, Diagnostics& problems) {
-  check_origins(config, site, path, problems);
+                Diagnostics& problems) {
+  check_origins(config, site.origins, path, problems);
   check_site_tls(config, site, path, files, problems);
   check_upstream_tls(site.upstream.tls, path + ".upstream.tls", files, problems);
   for (std::size_t j = 0; j < site.methods.size(); ++j) {
@@ -185,7 +185,7 @@ void check_site(const EdgeConfig& config, const SiteConfig& site, const std::str
   if (!site.error_pages.directory.empty() && files == FileLocation::kThisMachine) {
     check_folder_exists(site.error_pages.directory, path + ".error_pages.directory", problems);
   }
-  check_headers_and_redirect(site, path, stars, problems);
+  check_delta_pattern(site, path, problems);
 }
 
 namespace {
@@ -250,7 +250,8 @@ void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) 
                                    quote_for_error_message(wire::truncate_utf8(site.name, site.name.size())),
                                    "text in UTF-8; save the file in this encoding");
       }
-      check_site(config, site, path, files, 0, problems);
+      check_site(config, site, path, files, problems);
+      check_actions(config, site, nullptr, path, files, problems);
       check_rate_limits(site, path, problems);
       validate_site_outside_check(site, path, problems);
       // Check the rules only if there are no errors so far. Otherwise each error of the site would be

@@ -46,6 +46,7 @@ std::string_view contradicting_key(const SiteConfig& site, const RuleConditionCo
   if (when.scheme != SchemeCondition::kAny && when.scheme == unless.scheme) return "scheme";
   if (is_fully_excluded(when.hosts.empty() ? site.hosts : when.hosts, unless.hosts, covers_hosts))
     return "host";
+  if (is_fully_excluded(when.paths, unless.paths, same)) return "path";
   if (is_fully_excluded(when.networks, unless.networks, covers_addresses)) return "network";
   if (is_fully_excluded(when.methods, unless.methods, same)) return "method";
   if (is_fully_excluded(when.headers, unless.headers, same)) return "header";

@@ -9,6 +9,7 @@
 #include "config/check.h"
 #include "config/diagnostics.h"
 #include "config/edge_config.h"
+#include "config/rules/value_template.h"
 
 // Declares the individual validation functions that the checks in config/check.h call.
 namespace meridian::config {
@@ -56,21 +57,35 @@ enum class FileLocation : std::uint8_t { kThisMachine, kOtherMachine };
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
 // Validates a site, either as configured or with one rule applied.
 //
-// `stars` is the smallest number of "*" wildcards in any of the rule's path patterns, or 0 without a rule. A
-// redirect target refers to the matched texts as {1}, {2} and so on, and may go up to {`stars`}.
-//
 // An unchanged site is not validated again, so site_check_context() must cover what this reads of `config`.
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
-                std::size_t stars, Diagnostics& problems);
+                Diagnostics& problems);
+void check_origins(const EdgeConfig& config, const std::vector<OriginConfig>& origins,
+                   const std::string& path, Diagnostics& problems);
 // Checks the site's `https` and `client_certificate` settings.
 void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
                     FileLocation files, Diagnostics& problems);
 void check_rule_tls(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                     Diagnostics& problems);
 void check_region_redirect(const SiteConfig& site, const std::string& path, Diagnostics& problems);
-// Checks the site's header rewrites and redirects.
-void check_headers_and_redirect(const SiteConfig& site, const std::string& path, std::size_t stars,
-                                Diagnostics& problems);
+void check_delta_pattern(const SiteConfig& site, const std::string& path, Diagnostics& problems);
+// Checks the edits, redirects, fixed responses, rewrites and response rules that `rule` sets, or the site
+// itself if `rule` is nullptr.
+void check_actions(const EdgeConfig& config, const SiteConfig& site, const RuleConfig* rule,
+                   const std::string& path, FileLocation files, Diagnostics& problems);
+// Reports the invalid regular expressions in a list of "name=pattern" entries.
+void check_value_patterns(const std::vector<std::string>& entries, const std::string& path,
+                          Diagnostics& problems);
+// In these four, `captures` holds the path patterns of the rule that has the template.
+void check_header_edits(const HeaderValues::Value& headers, bool is_request, const CapturePatterns& captures,
+                        const std::string& path, Diagnostics& problems);
+void check_redirect_target(std::string_view to, const CapturePatterns& captures, const std::string& path,
+                           Diagnostics& problems);
+void check_fixed_response(const RespondConfig& respond, const CapturePatterns& captures,
+                          const std::string& path, Diagnostics& problems);
+enum class RewriteUse : std::uint8_t { kFirstAttempt, kFurtherAttempt };
+void check_rewrite_target(std::string_view rewrite, RewriteUse use, const CapturePatterns& captures,
+                          const std::string& path, Diagnostics& problems);
 // Checks the site configuration that results from applying each of its rules.
 void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
                  FileLocation files, Diagnostics& problems);

@@ -4,6 +4,7 @@
 #include "config/values.h"
 #include "lib/http/chars.h"
 #include "lib/http/message.h"
+#include "lib/http/regex.h"
 
 namespace meridian::config {
 namespace {
@@ -103,6 +104,9 @@ void check_access_requirement(const RequireConfig& require, const std::string& p
   if (std::find(require.except.begin(), require.except.end(), "*") != require.except.end() ||
       std::find(require.except.begin(), require.except.end(), "/*") != require.except.end())
     problems.add_error(path + ".except", "excepts every path, so that nothing is required");
+  if (std::ranges::any_of(require.except, http::is_regex_pattern))
+    problems.add_error(path + ".except",
+                       "cannot have a regular expression; put `require` in a rule with `unless.path`");
   if (require.jwt) check_jwt(*require.jwt, path + ".jwt", problems);
   if (require.login && !require.login->user_header.empty())
     check_identity_header(require.login->user_header, path + ".login.user_header", problems);

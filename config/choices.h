@@ -22,8 +22,10 @@ constexpr auto names_of(EarlyHintsAudience) {
   return std::array<std::string_view, 3>{"none", "browsers", "all"};
 }
 
-enum class HostHeader : std::uint8_t { kClient, kOrigin };
-constexpr auto names_of(HostHeader) { return std::array<std::string_view, 2>{"client", "origin"}; }
+enum class ExpectedOutcome : std::uint8_t { kAny, kCache, kPass, kLocal, kProtected };
+constexpr auto names_of(ExpectedOutcome) {
+  return std::array<std::string_view, 5>{"any", "cache", "pass", "local", "protected"};
+}
 
 constexpr auto names_of(http::SetCookiePolicy) {
   return std::array<std::string_view, 4>{"explicit", "public", "never", "strip"};

@@ -107,6 +107,9 @@ struct ResolverConfig {
 struct OriginBudgetConfig {
 #include "config/params/origin_budget.def"
 };
+struct S3Config {
+#include "config/params/s3.def"
+};
 struct OriginConfig {
 #include "config/params/origin.def"
 };
@@ -194,6 +197,9 @@ struct RequireJwtConfig {
 struct RequireLoginConfig {
 #include "config/params/require_login.def"
 };
+struct RequireForwardConfig {
+#include "config/params/require_forward.def"
+};
 struct RequireConfig {
 #include "config/params/require.def"
 };
@@ -202,6 +208,27 @@ struct AccessConfig {
 };
 struct RedirectConfig {
 #include "config/params/redirect.def"
+};
+struct RespondConfig {
+#include "config/params/respond.def"
+};
+struct CorsConfig {
+#include "config/params/cors.def"
+};
+struct ResponseConditionConfig {
+#include "config/params/response_condition.def"
+};
+struct NextAttemptConfig {
+#include "config/params/next_attempt.def"
+};
+struct ResponseRuleConfig {
+#include "config/params/response_rule.def"
+};
+struct ExpectationConfig {
+#include "config/params/expectation.def"
+};
+struct SiteTestConfig {
+#include "config/params/site_test.def"
 };
 struct RuleConditionConfig {
 #include "config/params/rule_condition.def"

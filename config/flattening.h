@@ -21,10 +21,14 @@ using FlatConfig = std::map<std::string, std::string>;
 // FlatteningVisitor.
 FlatConfig flatten_site_settings(const SiteOverrides& settings, std::set<std::string>* implied = nullptr);
 
+// Flattens a rule's condition for a digest that edges compare. Omits unset keys that older releases lack.
+FlatConfig flatten_condition(const RuleConditionConfig& condition);
+
 namespace detail {
 
 inline std::string config_value_to_text(const std::string& value) { return value; }
 inline std::string config_value_to_text(const HostPattern& value) { return show(value); }
+inline std::string config_value_to_text(const StatusRange& value) { return show(value); }
 inline std::string config_value_to_text(const Cidr& value) { return value.to_string(); }
 inline std::string config_value_to_text(const HeaderValue& value) { return value.name + ": " + value.value; }
 inline std::string config_value_to_text(const StatusTtl& value) {

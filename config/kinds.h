@@ -29,6 +29,20 @@ struct StatusTtl {
   bool operator==(const StatusTtl&) const = default;
 };
 
+// The Host header that an origin receives.
+struct HostHeader {
+  enum class Source : std::uint8_t { kClient, kOrigin, kName } source = Source::kClient;
+  std::string name = {};  // set only for kName
+  bool operator==(const HostHeader&) const = default;
+};
+
+// One status code, or a class such as 5xx.
+struct StatusRange {
+  int first = 0;
+  int last = 0;
+  bool operator==(const StatusRange&) const = default;
+};
+
 // A server written as "host:port" or "host:port/weight".
 struct WeightedServer {
   std::string host;
@@ -76,6 +90,15 @@ struct Flag {  // a boolean: true, false, on, off, yes or no
 struct Text {
   using Value = std::string;
 };
+struct LongText {  // text that may have several lines
+  using Value = std::string;
+};
+struct HostChoice {  // client, origin, or a host name with an optional port
+  using Value = HostHeader;
+};
+struct StatusPatterns {  // one or more statuses or classes, such as 404 or [403, 5xx]
+  using Value = std::vector<StatusRange>;
+};
 struct Token {  // an RFC 9110 token, such as a header name or a pseudonym
   using Value = std::string;
 };
@@ -89,6 +112,9 @@ struct Address {  // a socket address, such as 127.0.0.1:8080, [::1]:8080 or :80
   using Value = SocketAddress;
 };
 struct Url {  // http://host[:port] or https://host[:port], optionally with a base path
+  using Value = std::string;
+};
+struct OriginLocation {  // a Url, or unix:/path/of/socket
   using Value = std::string;
 };
 struct Hosts {

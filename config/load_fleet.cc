@@ -26,7 +26,8 @@ namespace {
 // Reports an error if `file` is a relative path. The fleet configuration has no base directory, because every
 // program reads it on its own machine.
 void check_path(const std::string& file, const std::string& path, Diagnostics& problems) {
-  const bool is_secret = !secret_of_placeholder(file).empty() && !path.ends_with(".directory");
+  const bool is_secret = !secret_of_placeholder(file).empty() && !path.ends_with(".directory") &&
+                         !path.ends_with(".redirect_map");
   if (!file.empty() && file.front() != '/' && !is_secret && !problems.has_error_at(path))
     problems.add_error(path, "found " + quote_for_error_message(file) +
                                  "; allowed: an absolute path (each edge reads the file on its own disk)");
@@ -34,6 +35,7 @@ void check_path(const std::string& file, const std::string& path, Diagnostics& p
 
 void check_site_paths(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
   check_path(site.error_pages.directory, path + ".error_pages.directory", problems);
+  check_path(site.redirect_map_file, path + ".redirect_map", problems);
   check_path(site.client_certificate.ca_file, path + ".client_certificate.ca", problems);
   check_path(site.client_certificate.crl_file, path + ".client_certificate.crl", problems);
   check_path(site.upstream.tls.ca_file, path + ".upstream.tls.ca", problems);

@@ -78,17 +78,27 @@ void check_addresses(const std::vector<OriginConfig>& origins, const OutboundAdd
   }
 }
 
+void check_site_addresses(const SiteConfig& site, const OutboundAddressRules& rules, const std::string& path,
+                          Diagnostics& problems) {
+  check_addresses(site.origins, rules, path, problems);
+  for (std::size_t i = 0; i < site.on_response.size(); ++i) {
+    if (const std::optional<NextAttemptConfig>& next = site.on_response[i].next)
+      check_addresses(next->origins, rules, config_path_with_index(path + ".on_response", i) + ".next",
+                      problems);
+  }
+}
+
 }  // namespace
 
 void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                             Diagnostics& problems) {
   for (std::size_t i = 0; i < sites.size(); ++i) {
     const std::string path = config_path_with_index("sites", i);
-    check_addresses(sites[i].origins, rules, path, problems);
+    check_site_addresses(sites[i], rules, path, problems);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j) {
-      const std::vector<OriginConfig>& origins = sites[i].rules[j].settings->values.origins;
-      if (!origins.empty())
-        check_addresses(origins, rules, config_path_with_index(path + ".rules", j), problems);
+      const SiteConfig& values = sites[i].rules[j].settings->values;
+      if (!values.origins.empty() || !values.on_response.empty())
+        check_site_addresses(values, rules, config_path_with_index(path + ".rules", j), problems);
     }
   }
 }

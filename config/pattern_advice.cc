@@ -11,6 +11,7 @@
 #include "lib/http/chars.h"
 #include "lib/http/http1.h"
 #include "lib/http/percent_decoding.h"
+#include "lib/http/regex.h"
 
 namespace meridian::config {
 namespace {
@@ -326,9 +327,19 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Cond
   return {};
 }
 
+std::string advice_on_path_regex(std::string_view pattern) {
+  if (std::ranges::any_of(pattern, [](char c) { return static_cast<unsigned char>(c) >= 0x80; }))
+    return advise(pattern, "has a character that is not ASCII",
+                  "write it percent-encoded, as it is in the path");
+  if (contains_any(pattern, {"\\?"}))
+    return advise(pattern, "is compared with the path, which has no query", "use `when.query`");
+  return {};
+}
+
 }  // namespace
 
 std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose purpose) {
+  if (http::is_regex_pattern(pattern)) return advice_on_path_regex(pattern);
   if (std::string advice = advice_on_characters(pattern); !advice.empty()) return advice;
   if (starts_with_host(pattern))
     return advise(pattern, "begins with a host",
@@ -344,12 +355,13 @@ std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose purpo
 
 std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose purpose) {
   pattern = http::trim(pattern);
+  if (http::is_regex_pattern(pattern)) {
+    const Result<http::Regex> regex = http::Regex::from_pattern(pattern);
+    return regex ? "" : "the regular expression is not valid: " + regex.error().context;
+  }
   std::string remedy = write_paths_or(translate_invalid_path(pattern, purpose), purpose, "");
-  if (remedy.empty())
-    return has_regex_operator(pattern) ? "`*` is the only wildcard, and regular expressions are not supported"
-                                       : "";
-  if (purpose != PathPatternPurpose::kAccessControl &&
-      (pattern.starts_with("~*") || contains_any(pattern, {"(?i)"})))
+  if (remedy.empty()) return has_regex_operator(pattern) ? "a regular expression needs `~` in front" : "";
+  if (purpose != PathPatternPurpose::kAccessControl && contains_any(pattern, {"(?i)"}))
     remedy += ", which is case-sensitive in this place";
   return remedy;
 }
@@ -357,6 +369,9 @@ std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpos
 std::string lint_condition_entry(std::string_view entry, ConditionEntryKind kind) {
   if (std::string advice = advice_on_characters(entry); !advice.empty()) return advice;
   const std::string_view name = entry.substr(0, entry.find('='));
+  if (name != entry && kind != ConditionEntryKind::kClaim &&
+      http::is_regex_pattern(entry.substr(name.size() + 1)))
+    return advice_on_name(entry, name, kind);
   if (name != entry && !name.ends_with('!')) {
     // If the name contains a misplaced colon, skip the advice on the value and let advice_on_name() report
     // the colon below. In "Cookie: a=b; c=d", the real mistake is writing ":" instead of "=".

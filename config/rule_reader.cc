@@ -105,7 +105,7 @@ void YamlMappingReader::settings(std::shared_ptr<const SiteOverrides>& to, std::
   PresentKeys present(mapping_, "", settings->keys);
   visit(present, settings->values);
   std::sort(settings->keys.begin(), settings->keys.end());
-  for (const std::string_view key : {"name", "hosts", "rules"}) {
+  for (const std::string_view key : {"name", "hosts", "rules", "tests"}) {
     if (settings->overrides_key(key))
       state_.problems.add_error(full_key_path(key), "cannot be set here, but only for the site itself");
   }

@@ -81,8 +81,11 @@ class Target final : public SettingsVisitor<Target> {
  private:
   static void merge(const HeaderValues::Value& from, HeaderValues::Value& to) {
     for (const HeaderValue& header : from) {
-      std::erase_if(
-          to, [&](const HeaderValue& old) { return http::equals_ignoring_case(old.name, header.name); });
+      // Added lines ("+Name") accumulate.
+      std::erase_if(to, [&](const HeaderValue& old) {
+        return http::equals_ignoring_case(old.name, header.name) &&
+               (!header.name.starts_with('+') || old.value == header.value);
+      });
       to.push_back(header);
     }
   }
@@ -90,6 +93,27 @@ class Target final : public SettingsVisitor<Target> {
   const std::vector<const void*>& from_;
   std::size_t next_ = 0;
 };
+
+bool has_country_placeholder(const SiteConfig& site) {
+  const auto in_text = [](const std::string& text) {
+    return text.find("{country}") != std::string::npos || text.find("{country|") != std::string::npos;
+  };
+  const auto in_headers = [&](const HeaderValues::Value& headers) {
+    return std::ranges::any_of(headers, in_text, &HeaderValue::value);
+  };
+  return in_text(site.rewrite) || in_headers(site.request_headers) || in_headers(site.response_headers) ||
+         (site.redirect && in_text(site.redirect->to)) ||
+         (site.respond && (in_text(site.respond->body) || in_headers(site.respond->headers))) ||
+         std::ranges::any_of(site.on_response, in_headers, &ResponseRuleConfig::response_headers);
+}
+
+// Of a redirect and a fixed response, the later one applies. The same holds for the two kinds of rewrite.
+void cancel_replaced_actions(const SiteOverrides& settings, SiteConfig& to) {
+  if (settings.values.respond) to.redirect.reset();
+  if (settings.values.redirect) to.respond.reset();
+  if (!settings.values.redirect && settings.overrides_key("redirect")) to.redirect_map_file.clear();
+  if (!settings.values.strip_prefix.empty()) to.rewrite.clear();
+}
 
 }  // namespace
 
@@ -101,13 +125,27 @@ FlatConfig flatten_site_settings(const SiteOverrides& settings, std::set<std::st
       return key == set || (key.starts_with(set) && key[set.size()] == '.');
     });
   });
+  const auto mark_if_off = [&](const char* key, bool is_set) {
+    if (!is_set && settings.overrides_key(key)) values[key] = "off";
+  };
+  mark_if_off("redirect", settings.values.redirect.has_value());
+  mark_if_off("respond", settings.values.respond.has_value());
+  mark_if_off("cors", settings.values.cors.has_value());
+  if (settings.values.on_response.empty() && settings.overrides_key("on_response"))
+    values["on_response"] = "[]";
   return values;
 }
 
 bool has_conditions(const RuleConditionConfig& condition) {
-  return condition.scheme != SchemeCondition::kAny || !condition.hosts.empty() ||
+  return !condition.paths.empty() || condition.scheme != SchemeCondition::kAny || !condition.hosts.empty() ||
          !condition.methods.empty() || !condition.headers.empty() || !condition.cookies.empty() ||
          !condition.query.empty() || !condition.networks.empty() || needs_client_location(condition);
+}
+
+FlatConfig flatten_condition(const RuleConditionConfig& condition) {
+  FlatConfig keys = flatten_config(condition);
+  if (condition.paths.empty()) keys.erase("path");
+  return keys;
 }
 
 bool needs_client_location(const RuleConditionConfig& condition) {
@@ -116,7 +154,8 @@ bool needs_client_location(const RuleConditionConfig& condition) {
 
 bool needs_client_location(const SiteConfig& site) {
   const auto by_itself = [](const SiteConfig& values) {
-    return values.client_geo || (values.require && !values.require->countries.empty());
+    return values.client_geo || has_country_placeholder(values) ||
+           (values.require && !values.require->countries.empty());
   };
   return by_itself(site) || has_region_redirects(site) ||
          std::any_of(site.rules.begin(), site.rules.end(), [&](const RuleConfig& rule) {
@@ -145,6 +184,7 @@ bool SiteOverrides::overrides_key(std::string_view key) const {
 }
 
 void apply_site_overrides(const SiteOverrides& settings, SiteConfig& to) {
+  cancel_replaced_actions(settings, to);
   Source source(settings);
   visit(source, const_cast<SiteConfig&>(settings.values));  // Source only reads
   Target target(settings, source.members());

@@ -104,6 +104,10 @@ void visit(Visitor& visitor, OriginBudgetConfig& to) {
 #include "config/params/origin_budget.def"
 }
 template <class Visitor>
+void visit(Visitor& visitor, S3Config& to) {
+#include "config/params/s3.def"
+}
+template <class Visitor>
 void visit(Visitor& visitor, OriginConfig& to) {
 #include "config/params/origin.def"
 }
@@ -200,6 +204,10 @@ void visit(Visitor& visitor, RequireLoginConfig& to) {
 #include "config/params/require_login.def"
 }
 template <class Visitor>
+void visit(Visitor& visitor, RequireForwardConfig& to) {
+#include "config/params/require_forward.def"
+}
+template <class Visitor>
 void visit(Visitor& visitor, RequireConfig& to) {
 #include "config/params/require.def"
 }
@@ -212,6 +220,34 @@ void visit(Visitor& visitor, RedirectConfig& to) {
 #include "config/params/redirect.def"
 }
 template <class Visitor>
+void visit(Visitor& visitor, RespondConfig& to) {
+#include "config/params/respond.def"
+}
+template <class Visitor>
+void visit(Visitor& visitor, CorsConfig& to) {
+#include "config/params/cors.def"
+}
+template <class Visitor>
+void visit(Visitor& visitor, ResponseConditionConfig& to) {
+#include "config/params/response_condition.def"
+}
+template <class Visitor>
+void visit(Visitor& visitor, NextAttemptConfig& to) {
+#include "config/params/next_attempt.def"
+}
+template <class Visitor>
+void visit(Visitor& visitor, ResponseRuleConfig& to) {
+#include "config/params/response_rule.def"
+}
+template <class Visitor>
+void visit(Visitor& visitor, ExpectationConfig& to) {
+#include "config/params/expectation.def"
+}
+template <class Visitor>
+void visit(Visitor& visitor, SiteTestConfig& to) {
+#include "config/params/site_test.def"
+}
+template <class Visitor>
 void visit(Visitor& visitor, RuleConditionConfig& to) {
 #include "config/params/rule_condition.def"
 }
@@ -220,11 +256,11 @@ void visit(Visitor& visitor, RuleConfig& to) {
 #include "config/params/rule.def"
   visitor.settings(to.settings,
                    "The settings for requests to which the rule applies: any key of a site except `name`, "
-                   "`hosts` and `rules`.");
+                   "`hosts`, `rules` and `tests`.");
 }
 template <class Visitor>
 void visit(Visitor& visitor, SiteDefaultsConfig& to) {
-  visitor.settings(to.settings, "Any key of a site except `name`, `hosts` and `rules`.");
+  visitor.settings(to.settings, "Any key of a site except `name`, `hosts`, `rules` and `tests`.");
 }
 template <class Visitor>
 void visit(Visitor& visitor, SiteConfig& to) {

@@ -7,6 +7,7 @@
 
 #include "lib/http/chars.h"
 #include "lib/http/http1.h"
+#include "lib/http/regex.h"
 #include "lib/http/target_uri.h"
 #include "lib/http/url_parts.h"
 
@@ -225,6 +226,8 @@ std::optional<std::string> parse_list_item(Texts, std::string_view text) {
   return text.empty() || has_control_characters(text) ? std::nullopt : std::optional(std::string(text));
 }
 std::optional<std::string> parse_list_item(PathPatterns, std::string_view text) {
+  if (http::is_regex_pattern(text))
+    return http::Regex::from_pattern(text) ? parse(Text{}, text) : std::nullopt;
   const bool is_path = text.starts_with('/');
   if (!is_path && !text.starts_with('*')) return std::nullopt;
   if (text.find('?') != std::string_view::npos) return std::nullopt;
@@ -311,7 +314,7 @@ std::string_view describe_value_syntax(Tokens) {
 std::string_view describe_value_syntax(Texts) { return "a list of non-empty strings"; }
 std::string_view describe_value_syntax(OneOrMoreTexts) { return "a non-empty string, or a list of them"; }
 std::string_view describe_value_syntax(PathPatterns) {
-  return "a path pattern such as /blog/* or *.css, without a query, or a list of them";
+  return "a path pattern such as /blog/*, *.css or ~^/v[0-9]+/, without a query, or a list of them";
 }
 std::string_view describe_value_syntax(HeaderValues) {
   return "header names with values, such as { X-Frame-Options: DENY, Server: \"\" }";

@@ -26,6 +26,9 @@ std::optional<std::string> parse(FilePath, std::string_view text);
 std::optional<SocketAddress> parse(Address, std::string_view text);
 std::optional<geo::Country> parse(CountryCode, std::string_view text);
 std::optional<std::string> parse(Url, std::string_view text);  // converts scheme and host to lower case
+std::optional<std::string> parse(OriginLocation, std::string_view text);
+std::optional<std::string> parse(LongText, std::string_view text);
+std::optional<HostHeader> parse(HostChoice, std::string_view text);
 // Parses a Url that may be followed by a query.
 std::optional<std::string> parse_url_with_query(std::string_view text);
 
@@ -43,10 +46,11 @@ std::optional<std::string> parse_list_item(Continents, std::string_view text);
 std::optional<std::uint32_t> parse_list_item(Systems, std::string_view text);
 std::optional<std::string> parse_list_item(Tokens, std::string_view text);
 std::optional<std::string> parse_list_item(Texts, std::string_view text);
-// Parses a path pattern and normalizes it like the path of a cache key.
+// Parses a path pattern, and normalizes a wildcard pattern like the path of a cache key.
 std::optional<std::string> parse_list_item(PathPatterns, std::string_view text);
 std::optional<std::string> parse_list_item(LimitKeys, std::string_view text);
 std::optional<WeightedServer> parse_list_item(Servers, std::string_view text);
+std::optional<StatusRange> parse_list_item(StatusPatterns, std::string_view text);
 // Parses the status code that is the key of a `status: ttl` entry.
 std::optional<int> parse_status_code(std::string_view text);
 
@@ -80,6 +84,10 @@ std::string_view describe_value_syntax(PathPatterns);
 std::string_view describe_value_syntax(HeaderValues);
 std::string_view describe_value_syntax(Servers);
 std::string_view describe_value_syntax(StatusTtls);
+std::string_view describe_value_syntax(OriginLocation);
+std::string_view describe_value_syntax(LongText);
+std::string_view describe_value_syntax(HostChoice);
+std::string_view describe_value_syntax(StatusPatterns);
 
 std::string show(Bytes, std::uint64_t value);
 std::string show(Milliseconds, std::int64_t value);
@@ -88,6 +96,8 @@ std::string show(Count, unsigned value);
 std::string show(Share, double value);
 std::string show(Rate, const Rate::Value& value);  // returns "" if no rate is set
 std::string show(Flag, bool value);
+std::string show(HostChoice, const HostHeader& host);
+std::string show(const StatusRange& range);
 std::string show(const HostPattern& host);
 std::string show(const WeightedServer& server);  // omits the weight
 

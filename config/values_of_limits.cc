@@ -26,14 +26,17 @@ std::string show(Rate, const Rate::Value& value) {
 
 std::optional<std::string> parse_list_item(LimitKeys, std::string_view text) {
   const std::string_view name = text.substr(text.find(':') + 1);
-  const bool is_named = !name.empty() && ((text.starts_with("header:") && parse(Token{}, name)) ||
-                                          (text.starts_with("claim:") && parse(Text{}, name)));
+  const bool is_named =
+      !name.empty() &&
+      ((text.starts_with("header:") && parse(Token{}, name)) ||
+       ((text.starts_with("claim:") || text.starts_with("cookie:") || text.starts_with("query:")) &&
+        parse(Text{}, name)));
   if (!is_named && text != "client" && text != "path" && text != "site") return std::nullopt;
   return std::string(text);
 }
 
 std::string_view describe_value_syntax(LimitKeys) {
-  return "client, path, site, header:NAME or claim:NAME, or a list of these";
+  return "client, path, site, header:NAME, cookie:NAME, query:NAME or claim:NAME, or a list of these";
 }
 
 }  // namespace meridian::config

@@ -74,10 +74,11 @@ void warn_of_settings(const SiteConfig& site, const std::string& path, Diagnosti
   warn_of_each(site.client_certificate.names, path + ".client_certificate.names", lint_wildcard_pattern,
                problems);
   warn_of_each(site.cache.query_drop, path + ".cache.query_drop", lint_wildcard_pattern, problems);
-  warn_of_entries(site.cache.cookies.personal, ConditionEntryKind::kCookie, path + ".cache.cookies.personal",
-                  problems);
-  warn_of_entries(site.cache.cookies.ignore, ConditionEntryKind::kCookie, path + ".cache.cookies.ignore",
-                  problems);
+  const auto lint_cookie = [](std::string_view entry) {
+    return lint_condition_entry(entry.substr(entry.starts_with('!') ? 1 : 0), ConditionEntryKind::kCookie);
+  };
+  warn_of_each(site.cache.cookies.personal, path + ".cache.cookies.personal", lint_cookie, problems);
+  warn_of_each(site.cache.cookies.ignore, path + ".cache.cookies.ignore", lint_cookie, problems);
   const auto is_authorization = [](const HeaderValue& header) {
     return http::equals_ignoring_case(header.name, "Authorization");
   };

@@ -165,6 +165,11 @@ void YamlMappingReader::report_unknown_keys() {
 
 void YamlMappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtls kind,
                               const ValueConstraints& allowed, std::string_view) {
+  const YAML::Node single = find_value(key);
+  if (const auto ttl_s = single.IsScalar() ? parse(Seconds{}, single.Scalar()) : std::nullopt) {
+    known_.push_back(key);
+    return to.assign(1, {200, ttl_s.value_or(0)});
+  }
   const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
   const std::string path = full_key_path(key);

@@ -96,6 +96,11 @@ class YamlMappingReader {
   void param(std::string_view key, HeaderValues::Value& to, HeaderValues kind,
              const ValueConstraints& allowed, std::string_view);
 
+  void param(std::string_view key, StatusPatterns::Value& to, StatusPatterns kind,
+             const ValueConstraints& allowed, std::string_view) {
+    read_scalar_or_list(key, to, kind, allowed);
+  }
+
   template <class Struct>
   void block(std::string_view key, Struct& to, std::string_view) {
     const YAML::Node node = consume_key(key, false, [] { return std::string(kMapping); });
@@ -105,9 +110,12 @@ class YamlMappingReader {
   void optional_block(std::string_view key, std::optional<Struct>& to, std::string_view) {
     const YAML::Node node = consume_key(key, false, [] { return std::string(kMapping); });
     if (!node.IsDefined()) return;
+    if constexpr (kCanBeTurnedOff<Struct>) {
+      if (node.IsScalar() && parse(Flag{}, node.Scalar()) == false) return to.reset();
+    }
     if constexpr (requires { parse_shorthand(key, state_.folder, *to); }) {
       if (node.IsScalar() && parse_shorthand(node.Scalar(), state_.folder, to.emplace())) return;
-      if (!std::is_same_v<Struct, RedirectConfig> && is_secret_reference(node)) {
+      if (kShorthandIsFile<Struct> && is_secret_reference(node)) {
         const std::string name = read_secret_reference(node, full_key_path(key), state_);
         return static_cast<void>(parse_shorthand(secret_placeholder(name), "", to.emplace()));
       }
@@ -124,8 +132,8 @@ class YamlMappingReader {
     const YAML::Node node = consume_key(key, min_count > 0 && to.empty(), allowed);
     if (!node.IsDefined()) return;
     const std::string path = full_key_path(key);
-    if constexpr (std::is_same_v<Struct, LimitConfig>) {
-      // A single rate limit may be written without an enclosing list.
+    if constexpr (std::is_same_v<Struct, LimitConfig> || std::is_same_v<Struct, ResponseRuleConfig>) {
+      // A single rate limit or response rule may be written without an enclosing list.
       if (node.IsMap()) {
         to.assign(1, {});
         state_.problems.record_position(path + "[0]", to_file_position(node));

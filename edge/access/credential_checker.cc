@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "edge/access/query_and_cookies.h"
 #include "edge/access/token_validation.h"
 #include "lib/base/check.h"
 #include "lib/base/digest.h"
 #include "lib/base/hash.h"
 #include "lib/http/chars.h"
 #include "lib/http/percent_decoding.h"
+#include "lib/http/query_and_cookies.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
 #include "lib/signing/encodings.h"
@@ -181,7 +181,7 @@ CredentialChecker::Refusal CredentialChecker::check_url_signature(const AccessRe
   const std::string_view token_name = requirement.config.signature->token_name;
   signing::SignedUrlParts url{input.scheme, input.authority, input.head.path};
   SentSignature sent;
-  for_each_query_parameter(
+  http::for_each_query_parameter(
       url.target, [&](auto name, auto value, auto) { sent.add_parameter(name, value, "", token_name); });
   if (sent.is_present()) {
     if (sent.has_repetition) return AccessDenialReason::kSignatureMalformed;
@@ -191,11 +191,11 @@ CredentialChecker::Refusal CredentialChecker::check_url_signature(const AccessRe
       names.insert(names.end(), signing::kCloudFrontNames.begin(), signing::kCloudFrontNames.end());
     else
       names.push_back(token_name);
-    copy_without_query_parameters(url.target, std::span(names).subspan(others), target_);
+    http::copy_without_query_parameters(url.target, std::span(names).subspan(others), target_);
     url.target = target_;
   } else {
     sent = {};
-    for_each_cookie(input.head.fields, [&](auto name, auto value, auto) {
+    http::for_each_cookie(input.head.fields, [&](auto name, auto value, auto) {
       sent.add_parameter(name, value, signing::kCloudFrontCookie, token_name);
     });
     if (!sent.is_present()) return AccessDenialReason::kSignatureMissing;
@@ -234,8 +234,8 @@ std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig
       if (token.empty() && name == wanted) token = value;
     };
   };
-  if (!jwt.query.empty()) for_each_query_parameter(head.path, first_named(jwt.query));
-  if (!jwt.cookie.empty()) for_each_cookie(head.fields, first_named(jwt.cookie));
+  if (!jwt.query.empty()) http::for_each_query_parameter(head.path, first_named(jwt.query));
+  if (!jwt.cookie.empty()) http::for_each_cookie(head.fields, first_named(jwt.cookie));
   if (!jwt.query.empty() && !jwt.passes_token) admitted_request_.parameters.emplace_back(jwt.query);
   if (!jwt.cookie.empty() && !jwt.passes_token) admitted_request_.cookies.emplace_back(jwt.cookie);
   return token;

@@ -34,7 +34,8 @@ std::vector<AuthKeySource::Location> jwt_key_locations(
 
 }  // namespace
 
-bool AccessRequirement::is_path_exempt(std::string_view path, const UrlPathInterpretations& readings) const {
+bool AccessRequirement::is_path_exempt(std::string_view path,
+                                       const http::UrlPathInterpretations& readings) const {
   return matches_one_of(config.except, path) &&
          std::all_of(readings.interpreted_paths().begin(), readings.interpreted_paths().end(),
                      [this](std::string_view reading) { return matches_one_of(exempt_patterns, reading); });
@@ -62,7 +63,7 @@ Result<AccessRequirement> make_access_requirement(
     *to = *std::move(source);
   }
   for (const std::string& pattern : config.except) {
-    for (std::string& reading : normalize_path_pattern(pattern))
+    for (std::string& reading : http::normalize_path_pattern(pattern))
       made.exempt_patterns.push_back(std::move(reading));
   }
   return made;

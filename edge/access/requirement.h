@@ -7,8 +7,8 @@
 
 #include "config/edge_config.h"
 #include "edge/access/auth_key_source.h"
-#include "edge/access/path_interpretations.h"
 #include "lib/base/result.h"
+#include "lib/http/path_interpretations.h"
 
 namespace meridian::edge {
 
@@ -25,7 +25,7 @@ struct AccessRequirement {
 
   // Returns true if the path is exempt from this requirement. Both the literal path and every way in which an
   // origin may normalize it must match an `except` pattern.
-  bool is_path_exempt(std::string_view path, const UrlPathInterpretations& readings) const;
+  bool is_path_exempt(std::string_view path, const http::UrlPathInterpretations& readings) const;
 };
 
 // Opens the key sources of a `require` setting. `allowed_addresses` restricts the addresses that keys are

@@ -4,10 +4,10 @@
 #include <memory>
 #include <utility>
 
-#include "edge/access/query_and_cookies.h"
 #include "lib/http/bearer.h"
 #include "lib/http/chars.h"
 #include "lib/http/percent_decoding.h"
+#include "lib/http/query_and_cookies.h"
 
 namespace meridian::edge {
 namespace {
@@ -83,8 +83,8 @@ bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHea
       has_other = has_other || (value != token && http::percent_decode(name) == wanted);
     };
   };
-  if (!jwt.query.empty()) for_each_query_parameter(head.path, compare_named(jwt.query));
-  if (!jwt.cookie.empty()) for_each_cookie(head.fields, compare_named(jwt.cookie));
+  if (!jwt.query.empty()) http::for_each_query_parameter(head.path, compare_named(jwt.query));
+  if (!jwt.cookie.empty()) http::for_each_cookie(head.fields, compare_named(jwt.cookie));
   return has_other;
 }
 

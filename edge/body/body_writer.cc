@@ -14,7 +14,8 @@ constexpr std::size_t kCommittedBytes = std::size_t{32} << 10U;
 
 }  // namespace
 
-BodyWriter::Progress BodyWriter::write_until_blocked() {
+template <bool kIsPaced>
+BodyWriter::Progress BodyWriter::write(std::size_t* allowance) {
   if (state_ != State::kWriting || is_paused_) return Progress::kWaiting;
   const std::size_t max_piece_bytes = length_ ? SIZE_MAX : ClientQueueLimits::kChunkedBytes;
   ClientQueueLimits limits = source_->client_queue_limits();
@@ -22,8 +23,10 @@ BodyWriter::Progress BodyWriter::write_until_blocked() {
     const std::size_t limit_bytes = std::min(limits.read_bytes, max_piece_bytes);
     const bool has_capacity = exchange_->queued_bytes() <= limit_bytes;
     const ByteSpan wanted = range_cursor_.remaining_range();
-    BodyReadResult piece = source_->read(
-        {wanted.begin, wanted.end, has_capacity ? max_piece_bytes : 0, range_cursor_.is_last_part()});
+    std::size_t max_bytes = has_capacity ? max_piece_bytes : 0;
+    if constexpr (kIsPaced) max_bytes = std::min(max_bytes, *allowance);
+    BodyReadResult piece = source_->read({wanted.begin, wanted.end, max_bytes, range_cursor_.is_last_part()});
+    if constexpr (kIsPaced) *allowance -= std::min(*allowance, piece.bytes.size);
     if (piece.status == BodyReadResult::Status::kPending)
       return has_capacity ? Progress::kWaiting : wait_for_queue_to_drain(limit_bytes);
     const bool is_caught_up = piece.is_caught_up;
@@ -37,6 +40,9 @@ BodyWriter::Progress BodyWriter::write_until_blocked() {
   state_ = State::kComplete;
   return Progress::kComplete;
 }
+
+template BodyWriter::Progress BodyWriter::write<false>(std::size_t*);
+template BodyWriter::Progress BodyWriter::write<true>(std::size_t*);
 
 // Queues one piece of the body for the client. Returns false if the response was aborted.
 [[gnu::always_inline]] inline bool BodyWriter::write_piece(BodyReadResult&& piece) {

@@ -34,7 +34,10 @@ class BodyWriter {
     kWaiting,   // blocked on the client or the source
     kAborted,   // the response was aborted; see error()
   };
-  Progress write_until_blocked();
+  Progress write_until_blocked() { return write<false>(nullptr); }
+  // Like write_until_blocked(), but takes the bytes of the body from `allowance`, and also stops when that is
+  // 0.
+  Progress write_within(std::size_t& allowance) { return write<true>(&allowance); }
   // Releases memory for a client that has read nothing for `duration_ms`. This may discard queued bytes, even
   // after kComplete; write_until_blocked() resends them after on_drained(). Returns false if the response was
   // aborted.
@@ -51,6 +54,8 @@ class BodyWriter {
 
  private:
   enum class State : std::uint8_t { kIdle, kWriting, kComplete, kAborted };
+  template <bool kIsPaced>
+  Progress write(std::size_t* allowance);
   bool write_piece(BodyReadResult&& piece);
   bool handle_end_of_body();
   Progress wait_for_queue_to_drain(std::size_t limit_bytes);

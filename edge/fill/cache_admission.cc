@@ -111,6 +111,11 @@ bool CacheAdmission::admit_cacheable_response(const http::ResponseHead& head,
   const bool is_for_all = rules_.may_share_response(decision.times);
   record_shareability(is_for_all, fill_head);
   http::NotStoredReason reason = decision.reason;
+  if (fill_head.stored && !scope_.site().actions.variant_digest.empty() && is_one_off_variant(key)) {
+    fill_head.stored = false;
+    fill_head.reason = http::reason_token(http::NotStoredReason::kVariantsFull);
+    scope_.record_not_stored_reason(http::NotStoredReason::kVariantsFull);
+  }
   if (fill_head.stored) {
     if (!fill_head.vary.empty()) register_variant(fill_head, decision.partial);
     writer_.begin_storing(std::move(key), decision.partial);
@@ -130,6 +135,14 @@ bool CacheAdmission::admit_cacheable_response(const http::ResponseHead& head,
   // If the range contains no whole slice, the waiting requests fetch the slice, which is then stored.
   if (fill_head.sliced && !fill_head.stored) return false;
   return writer_.try_share_with_waiting_requests();
+}
+
+// Returns true if storing the variant would evict another one, and it has not been fetched recently. Clients
+// can invent the values that rules make variants of.
+bool CacheAdmission::is_one_off_variant(const std::string& key) const {
+  return would_evict_variant(scope_.context.store(), scope_.plan.vary_index_key(), key,
+                             scope_.site().config.cache.vary_max_variants) &&
+         !scope_.context.refused_variants().check_and_record(hash_cache_key(key));
 }
 
 void CacheAdmission::build_fill_head(const http::ResponseHead& head,

@@ -34,6 +34,7 @@ class CacheAdmission {
   bool admit_cacheable_response(const http::ResponseHead& head, const http::StorabilityDecision& decision,
                                 bool may_slice, FillHead& fill_head);
   std::string select_variant(const http::ResponseHead& head, FillHead& fill_head) const;
+  bool is_one_off_variant(const std::string& key) const;
   void register_variant(const FillHead& fill_head, bool is_partial);
   void record_shareability(bool shareable, const FillHead& fill_head);
   void store_hit_for_miss_marker(const FillHead& fill_head, http::NotStoredReason reason);

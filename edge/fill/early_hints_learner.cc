@@ -117,6 +117,7 @@ void EarlyHintsLearner::learn_from_response(const http::FieldList& request, cons
   EdgeOnlyFields own =
       scope_.edge_fields ? *scope_.edge_fields : rules_.extract_edge_only_fields(head.fields, {});
   hints->tags = std::move(own.tags);
+  hints->aliases = std::move(own.aliases);
   // A peer edge may omit the purge tags of a response that is not stored, so mark the tag list as incomplete
   // in that case.
   hints->more_tags = own.more_tags || (scope_.peer != nullptr && !may_share);

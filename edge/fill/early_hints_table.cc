@@ -10,7 +10,8 @@ namespace meridian::edge {
 // Returns true if any purge may match the page, including soft purges and purges evicted from the index. A
 // false positive is cheap: the page is served as usual, only without Early Hints.
 bool PageEarlyHints::is_purged(const PurgeIndex& purges) const {
-  return !purges.check_object_against_purges({key, hash_cache_key(key), site, {tags, more_tags}}, age)
+  return !purges
+              .check_object_against_purges({key, hash_cache_key(key), site, {tags, more_tags}, aliases}, age)
               .is_unpurged();
 }
 
@@ -18,7 +19,8 @@ std::size_t PageEarlyHints::footprint_bytes() const {
   // Estimated overhead of the list node, the map node and the allocator.
   constexpr std::size_t kNodeBytes = 192;
   constexpr std::size_t kTextBytes = sizeof(std::string) + 24;
-  std::size_t bytes = sizeof *this + kNodeBytes + name.capacity() + key.capacity() + tags.capacity();
+  std::size_t bytes =
+      sizeof *this + kNodeBytes + name.capacity() + key.capacity() + tags.capacity() + aliases.capacity();
   for (const std::string& link : latest_links) bytes += kTextBytes + link.size();
   for (const std::string& link : public_links) bytes += kTextBytes + link.size();
   return bytes;

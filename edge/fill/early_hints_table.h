@@ -26,6 +26,7 @@ struct PageEarlyHints {
   std::uint32_t site = 0;
   std::string tags;  // the page's purge tags, encoded as TagHashes
   bool more_tags = false;
+  std::string aliases;  // see PurgeableObjectInfo::aliases
   PurgeLogPosition age;
 
   std::int64_t learnt_s = 0;  // time at which the latest response arrived

@@ -8,6 +8,12 @@
 
 namespace meridian::edge {
 
+PurgeableObjectInfo describe_fetched_object(const Site& site, std::string_view key, std::uint64_t hash,
+                                            const EdgeOnlyFields* fields) {
+  if (fields != nullptr) return {key, hash, site.id, fields->tag_hashes(), fields->aliases};
+  return {key, hash, site.id, TagHashes::matching_any_tag(), {}, site.may_make_aliases};
+}
+
 FetchContext::FetchContext(LoopContext& loop_context, std::shared_ptr<const SiteView> site_view,
                            std::size_t site_at, FetchPlan&& fetch_plan, std::shared_ptr<Fill> its_fill)
     : context(loop_context),
@@ -27,9 +33,9 @@ bool FetchContext::is_still_storable() const {
 }
 
 bool FetchContext::was_purged_meanwhile() const {
-  const TagHashes tags = edge_fields ? edge_fields->tag_hashes() : TagHashes::matching_any_tag();
-  return context.purges().newest_matching_purge_seq({plan.key, plan.hash, site().id, tags},
-                                                    fill->start_purge_seq()) != 0;
+  const PurgeableObjectInfo subject =
+      describe_fetched_object(site(), plan.key, plan.hash, edge_fields ? &*edge_fields : nullptr);
+  return context.purges().newest_matching_purge_seq(subject, fill->start_purge_seq()) != 0;
 }
 
 PurgeLogPosition FetchContext::purge_log_position() const {

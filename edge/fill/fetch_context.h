@@ -71,6 +71,11 @@ struct FetchPlan {
   }
 };
 
+// Describes the response of a fetch for a check against purges. `fields` is nullptr while the response has
+// not arrived. Every purge of a tag or an alias then matches.
+PurgeableObjectInfo describe_fetched_object(const Site& site, std::string_view key, std::uint64_t hash,
+                                            const EdgeOnlyFields* fields);
+
 // State shared by the components of one fetch: its worker, its plan, the source of the response, and whether
 // purges and invalidations still allow storing the response.
 struct FetchContext {

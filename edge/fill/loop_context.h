@@ -15,6 +15,7 @@
 #include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/fill_table.h"
 #include "edge/fill/origin_coding_hints.h"
+#include "edge/fill/recent_hash_filter.h"
 #include "edge/fill/running_fetches.h"
 #include "edge/fill/streaming_compressor.h"
 #include "edge/limits/shed_level.h"
@@ -134,6 +135,8 @@ class LoopContext {
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
   EncoderPool& encoders() { return encoders_; }
   OriginCodingHints& origin_coding_hints() { return origin_coding_hints_; }
+  // Returns the variants that were not stored because their URL had too many.
+  RecentHashFilter& refused_variants() { return refused_variants_; }
   SharedCompressorMap& shared_compressors() { return shared_variants_; }
   HotEncodedVariantDetector& hot_variant_counter() { return hot_variants_; }
 
@@ -177,6 +180,7 @@ class LoopContext {
   std::string scratch_;
   EncoderPool encoders_{loop_};
   OriginCodingHints origin_coding_hints_;
+  RecentHashFilter refused_variants_;
   SharedCompressorMap shared_variants_;
   HotEncodedVariantDetector hot_variants_;
   const std::int64_t start_time_s_ = now_s();

@@ -104,6 +104,15 @@ std::string OriginFetch::make_conditions() {
   return lines;
 }
 
+// Discards the response, and sends the request again where the response came from.
+void OriginFetch::refetch() {
+  range_check_ = {};
+  const bool is_from_peer = std::exchange(scope_.peer, nullptr) != nullptr;
+  fetch_.reset();
+  fetch_ = is_from_peer ? request_.send(make_conditions(), *this)
+                        : request_.send_to_origin(make_conditions(), *this);
+}
+
 // Repeats the request with the client's Accept-Encoding if the origin should compress this response. Returns
 // false if the response stays. Only a cacheable response is dropped, because another one may be for one use.
 bool OriginFetch::try_refetch_compressed(const http::ResponseHead& head,
@@ -115,9 +124,7 @@ bool OriginFetch::try_refetch_compressed(const http::ResponseHead& head,
       !rules_.decide_storage(head).is_storable())
     return false;
   scope_.plan.forwards_accept_encoding = true;
-  range_check_ = {};
-  fetch_.reset();
-  fetch_ = request_.send_to_origin(make_conditions(), *this);
+  refetch();
   return true;
 }
 
@@ -130,11 +137,7 @@ bool OriginFetch::try_refetch_whole_body(const http::ResponseHead& head) {
       !may_resume_decompressed_body(request_.head().fields, head.fields))
     return false;
   plan.range_override.emplace();
-  range_check_ = {};
-  const bool is_from_peer = std::exchange(scope_.peer, nullptr) != nullptr;
-  fetch_.reset();
-  fetch_ = is_from_peer ? request_.send(make_conditions(), *this)
-                        : request_.send_to_origin(make_conditions(), *this);
+  refetch();
   return true;
 }
 
@@ -207,7 +210,8 @@ void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std:
   if (revalidation_.is_conditional() && head.status == 304) return handle_not_modified(head);
   if (try_refetch_compressed(head, length) || try_refetch_whole_body(head)) return;
   if (scope_.plan.stale &&
-      http::may_serve_stale_for_status(head.status, stored_freshness(scope_.plan.stale->meta())))
+      http::may_serve_stale_for_status(head.status, stored_freshness(scope_.plan.stale->meta()),
+                                       scope_.site().serves_stale_for_500))
     record_revalidation_failure();
   if (revalidation_.is_conditional()) counters.add(stats::kRevalidations, stats::Revalidation::kReplaced);
   if (scope_.plan.unsafe) invalidate_for(scope_, request_, head);

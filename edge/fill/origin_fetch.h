@@ -86,6 +86,7 @@ class OriginFetch final : public RunningFetch,
   void on_readers_changed() override;
 
   std::string make_conditions();
+  void refetch();
   bool try_refetch_compressed(const http::ResponseHead& head, std::optional<std::uint64_t> length);
   bool try_refetch_whole_body(const http::ResponseHead& head);
   void report_timings();

@@ -5,9 +5,12 @@
 
 #include "config/site_overrides.h"
 #include "edge/encodings/origin_coding.h"
+#include "edge/fill/failed_fetch.h"
+#include "edge/fill/further_attempt_fetch.h"
 #include "edge/fill/origin_request_fields.h"
 #include "edge/fill/rerouting_fetch.h"
 #include "edge/peers/shield_health_monitor.h"
+#include "edge/sites/purge_url_mapper.h"
 #include "edge/store/purge_check.h"
 #include "lib/http/cache_control.h"
 #include "lib/http/cookies.h"
@@ -55,7 +58,7 @@ void OriginRequest::make_destination_relative(std::optional<http::RequestHead>& 
   const http::Field* const destination = head.fields.find("Destination");
   if (destination == nullptr) return;
   const config::SiteConfig& site = scope_.site().config;
-  bool is_known_otherwise = site.host_header == config::HostHeader::kOrigin;
+  bool is_known_otherwise = site.host_header.source != config::HostHeader::Source::kClient;
   const std::string scheme = std::string(request_.scheme) + "://";
   for (const config::OriginConfig& origin : site.origins) {
     is_known_otherwise = is_known_otherwise || !origin.url.starts_with(scheme);
@@ -79,9 +82,11 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
   // A copy of the request head, made only if a header must be edited by name. Headers with an http::FieldId
   // can be omitted without a copy, through `without` below.
   std::optional<http::RequestHead> changed;
-  if (!to_edge && !site.request_headers.empty()) {
-    changed.emplace(*request_.head);
-    for (const config::HeaderValue& header : site.request_headers) changed->fields.remove(header.name);
+  const config::HeaderEdits& edits = scope_.site().actions.request_headers;
+  if (!edits.empty()) {
+    changed.emplace(*request_.head).fields.keep_if([&](const http::Field& field) {
+      return !edits.is_keyed(field.name) && (to_edge || !edits.removes(field.name));
+    });
   }
   const http::FieldId id_field = scope_.site().request_id_field;
   if (id_field == http::FieldId::kOther && !forwarding.request_id_header.empty()) {
@@ -134,7 +139,7 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
   }
   if (append_accept_encoding(scope_, request_, to_edge, lines)) without.add(http::FieldId::kAcceptEncoding);
   // Strip the cookies that the cache ignores, so that a shared response cannot depend on them.
-  const std::vector<std::string>& ignored = site.cache.cookies.ignore;
+  const std::vector<std::string>& ignored = scope_.site().removed_cookies;
   const bool filters_cookies = plan.validate && !ignored.empty() && head.fields.has(http::FieldId::kCookie);
   if (filters_cookies) without.add(http::FieldId::kCookie);
   http::append_origin_request_fields(head, policy, facts, without, lines);
@@ -147,12 +152,69 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
   // Add the headers that identify the client. A request with these headers bypasses all caches, so its
   // response is never shared.
   if (!request_.identity_lines.empty()) lines.append(request_.identity_lines);
-  if (!to_edge) {
-    for (const config::HeaderValue& header : site.request_headers) {
-      if (!header.value.empty()) http::append_field(lines, header.name, header.value);
-    }
-  }
+  if (scope_.site().has_request_actions) append_configured_headers(to_edge, lines);
   if (plan.tunnel) http::append_field(lines, "Upgrade", head.fields.value(http::FieldId::kUpgrade));
+}
+
+// The client's edge has put the keyed headers into the request head; see RequestActions. They are copied
+// here, so that the client's Connection header cannot remove them.
+void OriginRequest::append_configured_headers(bool to_edge, std::string& lines) const {
+  const config::HeaderEdits& edits = scope_.site().actions.request_headers;
+  const bool sends_target = to_edge && scope_.site().actions.rewrite.is_keyed();
+  for (const http::Field& field : request_.head->fields) {
+    if (edits.is_keyed(field.name) || (sends_target && field.id == http::FieldId::kMeridianTarget))
+      http::append_field(lines, field.name, field.value);
+  }
+  if (to_edge) return;
+  config::TemplateInput input;
+  if (edits.placeholders() != 0) fill_template_input(input);
+  for (const config::HeaderEdits::Edit& edit : edits.edits()) {
+    if (!edits.is_keyed(edit.name)) edit.append_line(input, lines);
+  }
+}
+
+bool OriginRequest::fill_template_input(config::TemplateInput& to) const {
+  to.request = request_.head;
+  to.client = request_.proxied_client.empty() ? request_.direct_client : request_.proxied_client;
+  to.request_id = request_.request_id;
+  to.wall_ms = scope_.context.loop().wall_ms();
+  return to.set_url(request_.scheme, request_.authority, client_target());
+}
+
+// Returns false if the rewritten target is not acceptable.
+bool OriginRequest::rewrite_target() {
+  const config::TargetRewrite& rewrite = scope_.site().actions.rewrite;
+  if (rewrite.empty() || client_target() == "*") return true;
+  if (rewrite.is_keyed()) {
+    rewritten_target_ = request_.head->fields.value(http::FieldId::kMeridianTarget);
+  } else if (config::TemplateInput input; fill_template_input(input)) {
+    rewritten_target_ = rewrite.apply(input, client_target()).value_or("");
+  }
+  if (!rewritten_target_.starts_with('/')) return false;
+  add_alias(rewritten_target_);
+  return true;
+}
+
+// Records the target in the form that a purge of it has.
+void OriginRequest::add_alias(std::string_view target) {
+  http::UrlCacheKey alias;
+  if (scope_.plan.key.empty() ||
+      http::make_cache_key(request_.scheme, request_.authority, target, {}, alias) != http::UriError::kNone)
+    return;
+  std::string key;
+  if (!PurgeUrlMapper(scope_.view->table).try_rewrite_query(alias.text, key)) key = std::move(alias.text);
+  if (key != scope_.plan.key) merge_aliases(key, aliases_);
+}
+
+void OriginRequest::begin_further_attempt(std::string_view target) {
+  peer_fetch_ = nullptr;
+  rerouting_ = nullptr;
+  if (!target.empty()) add_alias(target);
+}
+
+std::string_view OriginRequest::origin_authority(const config::HostHeader& choice) const {
+  if (choice.source != config::HostHeader::Source::kClient) return choice.name;
+  return scope_.plan.validate ? scope_.plan.authority() : request_.authority;
 }
 
 // Builds the request for the origin. A shareable response is requested with the host, path and query under
@@ -173,12 +235,11 @@ upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead&
   }
   head.method = request_.head->method;
   head.method_name = request_.head->method_name;
-  head.path = plan.validate ? plan.target() : request_.head->path;
+  head.path = origin_target();
   upstream::UpstreamRequest upstream_request;
   upstream_request.head = &head;
   upstream_request.block = lines;
-  if (scope_.site().config.host_header == config::HostHeader::kClient)
-    upstream_request.authority = plan.validate ? plan.authority() : request_.authority;
+  upstream_request.authority = origin_authority(scope_.site().config.host_header);
   upstream_request.has_body = request_.has_body;
   if (request_.has_body) upstream_request.body_length = request_.body_length;
   upstream_request.upgrade = plan.tunnel;
@@ -193,24 +254,36 @@ upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead&
   return upstream_request;
 }
 
-std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send(std::string_view conditions,
-                                                             upstream::FetchHandler& handler) {
+std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_with_actions(std::string_view conditions,
+                                                                          bool may_use_peers,
+                                                                          upstream::FetchHandler& handler) {
+  if (!rewrite_target()) {
+    return std::make_unique<FailedFetch>(scope_.context.loop(), config::unacceptable_rewrite_error(),
+                                         handler);
+  }
+  const http::Method method = request_.head->method;
+  const bool is_repeatable = (method == http::Method::kGet || method == http::Method::kHead) &&
+                             !request_.has_body && !scope_.plan.tunnel && !request_.pinned;
+  if (!is_repeatable || request_.caching_edge_id || !scope_.site().actions.on_response.has_further_attempts())
+    return send_once(conditions, may_use_peers, handler);
+  return std::make_unique<FurtherAttemptFetch>(
+      scope_, *this, conditions, handler,
+      [&](upstream::FetchHandler& attempt) { return send_once(conditions, may_use_peers, attempt); });
+}
+
+std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_once(std::string_view conditions,
+                                                                  bool may_use_peers,
+                                                                  upstream::FetchHandler& handler) {
   peer_fetch_ = nullptr;
+  rerouting_ = nullptr;
   http::RequestHead head;
   const upstream::UpstreamRequest upstream_request = build_origin_request(head, conditions);
   if (!scope_.view->peers) return scope_.site_state().group->start_fetch(upstream_request, handler);
   std::unique_ptr<upstream::UpstreamFetch> fetch;
-  if (request_.caching_edge_id || (!request_.skips_peers && may_use_peer_caches()))
+  if (may_use_peers && (request_.caching_edge_id || (!request_.skips_peers && may_use_peer_caches())))
     fetch = send_to_peers(upstream_request, conditions, handler);
   if (!fetch) fetch = start_origin_fetch(upstream_request, conditions, handler);
   return fetch;
-}
-
-std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_to_origin(std::string_view conditions,
-                                                                       upstream::FetchHandler& handler) {
-  peer_fetch_ = nullptr;
-  http::RequestHead head;
-  return start_origin_fetch(build_origin_request(head, conditions), conditions, handler);
 }
 
 // Starts the request to the origin, with fallback to relay edges. gRPC calls (HTTP/2) and NTLM or Negotiate
@@ -356,6 +429,7 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::UpstreamRequest
   append_request_headers(receiver, lines);
   lines.append(conditions);
   PeerRequestSpec peer_request(to_origin, std::move(lines));
+  peer_request.edge_path = client_target();
   peer_request.edge_authority = plan.validate ? plan.authority() : request_.authority;
   peer_request.key_hash = plan.hash;
   peer_request.origin_pause_ms = scope_.site().config.upstream.between_bytes_timeout_ms;
@@ -440,7 +514,8 @@ bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
     tags.set_incomplete();
   const std::uint64_t asked_seq = scope_.fill->start_purge_seq();
   const PurgeCheckResult purge_check = purges.check_object_against_purges(
-      {plan.key, plan.hash, scope_.site().id, tags.view()}, {fill.fill_seq, asked_seq});
+      {plan.key, plan.hash, scope_.site().id, tags.view(), parse_alias_headers(head.fields)},
+      {fill.fill_seq, asked_seq});
   if (purge_check.status == PurgeStatus::kSoftPurged)
     return purge_check.seq > asked_seq || fill.age_s >= fill.lifetime_s;
   // The status is kUnknown if this edge has evicted purges that might match. Still accept the response if

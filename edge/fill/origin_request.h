@@ -59,10 +59,17 @@ class OriginRequest {
 
   // Sends the request via other edges if there are any and the response may be shareable, and otherwise to
   // the origin. `conditions` holds extra header lines: the cache's validators or range.
-  std::unique_ptr<upstream::UpstreamFetch> send(std::string_view conditions, upstream::FetchHandler& handler);
+  std::unique_ptr<upstream::UpstreamFetch> send(std::string_view conditions,
+                                                upstream::FetchHandler& handler) {
+    return scope_.site().may_make_aliases ? send_with_actions(conditions, true, handler)
+                                          : send_once(conditions, true, handler);
+  }
   // Sends the request to the origin, bypassing the caches of other edges.
   std::unique_ptr<upstream::UpstreamFetch> send_to_origin(std::string_view conditions,
-                                                          upstream::FetchHandler& handler);
+                                                          upstream::FetchHandler& handler) {
+    return send_with_actions(conditions, false, handler);
+  }
+
   // Returns the time since the last send().
   std::int64_t elapsed_us() const { return scope_.context.loop().now_us() - sent_us_; }
   std::int64_t elapsed_ms() const { return scope_.context.loop().now_ms() - sent_us_ / 1000; }
@@ -71,6 +78,20 @@ class OriginRequest {
   const PeerFetch::PeerResponseInfo* peer_response() const {
     return peer_fetch_ == nullptr && rerouting_ == nullptr ? nullptr : find_peer_response();
   }
+
+  // Returns the other URLs under which the origin was asked for the object; see PurgeableObjectInfo::aliases.
+  const std::string& aliases() const { return aliases_; }
+
+  // These functions let FurtherAttemptFetch ask again. After begin_further_attempt(), peer_response() no
+  // longer refers to an earlier attempt. `target` is empty for another server than the site's origins.
+  void begin_further_attempt(std::string_view target);
+  // Returns false if the request's target is no valid path.
+  bool fill_template_input(config::TemplateInput& to) const;
+  std::string_view origin_target() const {
+    return rewritten_target_.empty() ? client_target() : rewritten_target_;
+  }
+  // Returns the Host for an origin, or "" for the host of its url.
+  std::string_view origin_authority(const config::HostHeader& choice) const;
 
   // These three functions let ReroutingFetch reach the origin directly or through an edge of another region
   // (a relay). The result of build_origin_request() points into `head` and the event loop's scratch buffer.
@@ -81,7 +102,17 @@ class OriginRequest {
 
  private:
   enum class Receiver : std::uint8_t { kOrigin, kEdge, kPassingRelay };
+  std::string_view client_target() const {
+    return scope_.plan.validate ? scope_.plan.target() : request_.head->path;
+  }
+  bool rewrite_target();
+  void add_alias(std::string_view target);
+  std::unique_ptr<upstream::UpstreamFetch> send_with_actions(std::string_view conditions, bool may_use_peers,
+                                                             upstream::FetchHandler& handler);
+  std::unique_ptr<upstream::UpstreamFetch> send_once(std::string_view conditions, bool may_use_peers,
+                                                     upstream::FetchHandler& handler);
   void append_request_headers(Receiver receiver, std::string& lines) const;
+  void append_configured_headers(bool to_edge, std::string& lines) const;
   void make_destination_relative(std::optional<http::RequestHead>& changed) const;
   std::unique_ptr<upstream::UpstreamFetch> start_origin_fetch(const upstream::UpstreamRequest& request,
                                                               std::string_view conditions,
@@ -104,6 +135,8 @@ class OriginRequest {
   // The copy of the client's request that `request_` points to after copy_client_request().
   std::optional<http::OwnedRequestHead> request_copy_;
   std::string request_id_copy_;
+  std::string rewritten_target_;  // empty if the site has no rewrite
+  std::string aliases_;
   PeerFetch* peer_fetch_ = nullptr;      // the running peer request, if the fetch goes to other edges
   ReroutingFetch* rerouting_ = nullptr;  // the running request to the origin, if it can use relays
   std::int64_t sent_us_ = 0;

@@ -45,8 +45,8 @@ std::size_t PeerPrefetch::find_prefetchable_site(const http::RequestHead& head, 
                                 key_) == http::UriError::kNone;
   };
   if (!make_key()) return SiteTable::kNone;
-  if (const RuleSet* const rules = view.sites[index]->site->rules.get()) {
-    RuleSet::Match match;
+  if (const config::RuleSet* const rules = view.sites[index]->site->rules.get()) {
+    config::RuleSet::Match match;
     const std::string_view path = key_.path();
     rules->match(path.substr(0, path.find('?')), std::string_view(), match);
     if (match.is_selective) return SiteTable::kNone;
@@ -56,7 +56,8 @@ std::size_t PeerPrefetch::find_prefetchable_site(const http::RequestHead& head, 
     if (!make_key()) return SiteTable::kNone;
   }
   const config::SiteConfig& site = view.sites[index]->site->config;
-  const bool is_cached = site.cache.enabled && site.deny == config::DenyStatus::kOff && !site.redirect;
+  const bool is_cached = site.cache.enabled && site.deny == config::DenyStatus::kOff && !site.redirect &&
+                         !site.respond && !site.origins.empty() && !view.sites[index]->site->selector;
   return is_cached && config::allows_all_regions(site) ? index : SiteTable::kNone;
 }
 

@@ -46,10 +46,16 @@ bool is_request_specific_reason(http::NotStoredReason reason) {
 
 http::StorabilityDecision ResponseCachingRules::decide_storage(const http::ResponseHead& head,
                                                                bool is_update) const {
+  const config::ResponseRuleList& on_response = scope_.site().actions.on_response;
+  config::ResponseRuleList::StorageEffect effect;
+  if (on_response.changes_storage()) effect = on_response.storage_effect(head, request_.head().fields);
   const http::StorabilityInput input{
-      request_.head(), head, request_.has_body(), scope_.context.now_s(), request_.elapsed_ms(), is_update};
+      request_.head(),       head,      request_.has_body(), scope_.context.now_s(),
+      request_.elapsed_ms(), is_update, effect.lifetime_s};
   http::StorabilityDecision decision = http::decide_storability(input, scope_.site_state().store_policy);
-  if (decision.is_storable()) decision.reason = scope_.range_not_stored_reason;
+  if (decision.is_storable())
+    decision.reason =
+        effect.may_store ? scope_.range_not_stored_reason : http::NotStoredReason::kResponseRule;
   if (decision.is_storable() && request_.uses_pinned_connection())
     decision.reason = http::NotStoredReason::kAuthorization;
   if (scope_.peer != nullptr) apply_peer_freshness(decision);
@@ -139,7 +145,10 @@ void ResponseCachingRules::rewrite_location(std::string& lines) const {
       if (&field != location) http::append_field(changed, field.name, field.value);
     }
     std::string target(head.scheme);
-    target.append("://").append(head.authority).append(rest->empty() ? "/" : *rest);
+    target.append("://")
+        .append(head.authority)
+        .append(scope_.site().actions.rewrite.stripped_prefix())
+        .append(rest->empty() ? "/" : *rest);
     http::append_field(changed, "Location", target);
     lines = std::move(changed);
     return;
@@ -153,13 +162,16 @@ EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldL
   EdgeOnlyFields to;
   append_edge_only_headers(response, to.lines);
   if (to.lines.empty()) to.lines = before.lines;
+  to.aliases = scope_.peer != nullptr ? parse_alias_headers(response) : request_.aliases();
+  const std::vector<std::string>& tag_headers = scope_.site().config.cache.tag_headers;
+  const auto lists_tags = [&](const http::Field& field) { return is_further_tag_field(field, tag_headers); };
   TagList tags(scope_.site().config.cache.tags_max);
   if (scope_.peer != nullptr) {
     to.purge_checked_seq = scope_.fill->start_purge_seq();
     if (response.has(http::FieldId::kMeridianTags) && !parse_tag_hash_header(response, tags))
       tags.set_incomplete();
   } else {
-    const bool has_plugin_tags = std::any_of(response.begin(), response.end(), is_plugin_tag_field);
+    const bool has_plugin_tags = std::any_of(response.begin(), response.end(), lists_tags);
     const bool replaces[] = {response.has(http::FieldId::kSurrogateKey) || has_plugin_tags,
                              response.has(http::FieldId::kCacheTag)};
     for (std::size_t i = 0; i < before.tags.size(); ++i) {
@@ -173,7 +185,7 @@ EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldL
       for (const http::Field& field : response) {
         if (field.id == http::FieldId::kSurrogateKey) tags.add(TagField::kSurrogateKey, field.value);
         if (field.id == http::FieldId::kCacheTag) tags.add(TagField::kCacheTag, field.value);
-        if (has_plugin_tags && is_plugin_tag_field(field)) add_plugin_tags(field.value, tags);
+        if (has_plugin_tags && lists_tags(field)) add_plugin_tags(field.value, tags);
       }
     }
   }

@@ -91,6 +91,7 @@ void SliceFetch::publish_head(bool for_all) {
   head.meta = object->meta();
   head.meta.fill_seq = scope_.purge_log_position().fill_seq;
   head.edge_fields.tags = scope_.edge_fields->tags;
+  head.edge_fields.aliases = scope_.edge_fields->aliases;
   head.edge_fields.more_tags = scope_.edge_fields->more_tags;
   head.is_cacheable = for_all;
   head.tier = scope_.response_source_tier();

@@ -5,6 +5,8 @@
 #include "config/flattening.h"
 #include "lib/base/digest.h"
 #include "lib/base/hash.h"
+#include "lib/http/percent_decoding.h"
+#include "lib/http/query_and_cookies.h"
 #include "lib/signing/jwt.h"
 
 namespace meridian::edge::limits {
@@ -72,6 +74,8 @@ RateLimit::RateLimit(const config::LimitConfig& config, std::string_view identit
     if (by == "client") parts_.push_back({KeySource::kClient, {}});
     if (by == "path") parts_.push_back({KeySource::kPath, {}});
     if (by.starts_with("header:")) parts_.push_back({KeySource::kHeader, name});
+    if (by.starts_with("cookie:")) parts_.push_back({KeySource::kCookie, name});
+    if (by.starts_with("query:")) parts_.push_back({KeySource::kParameter, name});
     if (by.starts_with("claim:")) {
       parts_.push_back({KeySource::kClaim, name});
       stage_ = Stage::kVerified;
@@ -102,6 +106,17 @@ std::uint64_t RateLimit::compute_key(const RequestAttributes& subject, std::stri
     // Use only the first header line; otherwise a client could get a new key by adding lines.
     const http::Field* const field = part.by == KeySource::kHeader ? subject.fields.find(part.name) : nullptr;
     if (field != nullptr) text = field->value;
+    // Applications differ in whether the first or the last of several values counts, so several count as
+    // none.
+    std::string decoded;
+    unsigned count = 0;
+    const auto find_value = [&](std::string_view name, std::string_view value, std::string_view) {
+      if (http::percent_decode(name, http::PlusSign::kSpace) != part.name) return;
+      decoded = ++count == 1 ? http::percent_decode(value, http::PlusSign::kSpace) : std::string();
+      text = decoded;
+    };
+    if (part.by == KeySource::kCookie) http::for_each_cookie(subject.fields, find_value);
+    if (part.by == KeySource::kParameter) http::for_each_query_parameter(subject.target, find_value);
     const wire::Json* const claim = part.by == KeySource::kClaim && subject.claims != nullptr
                                         ? signing::find_claim(*subject.claims, part.name)
                                         : nullptr;

@@ -28,8 +28,9 @@ class RateLimit {
   struct RequestAttributes {
     const SocketAddress& client;
     const http::FieldList& fields;
-    std::string_view path;     // normalised, without the query; required only if needs_path()
-    const wire::Json* claims;  // verified token claims; nullptr if there are none
+    std::string_view path;         // normalised, without the query; required only if needs_path()
+    const wire::Json* claims;      // verified token claims; nullptr if there are none
+    std::string_view target = {};  // path and query as the client sent them
   };
 
   // Returns the limit's ID. Limits with the same ID share their counters.
@@ -53,10 +54,10 @@ class RateLimit {
   void append_headers(const QuotaStatus& status, std::string& lines) const;
 
  private:
-  enum class KeySource : std::uint8_t { kClient, kHeader, kClaim, kPath };
+  enum class KeySource : std::uint8_t { kClient, kHeader, kCookie, kParameter, kClaim, kPath };
   struct KeyPart {
     KeySource by;
-    std::string name;  // name of the header or claim
+    std::string name;  // name of the header, cookie, parameter or claim
   };
   RateLimit(const config::LimitConfig& config, std::string_view identity);
 

@@ -28,10 +28,11 @@ using stats::HopEnd;
 PeerRequestSpec::PeerRequestSpec(const upstream::UpstreamRequest& to_origin, std::string lines)
     : method(to_origin.head->method),
       method_name(to_origin.head->method_name),
-      path(to_origin.head->path),
+      origin_path(to_origin.head->path),
       origin_authority(to_origin.authority),
       origin_lines(to_origin.block),
       origin_hash(to_origin.hash),
+      edge_path(origin_path),
       edge_lines(std::move(lines)),
       attempt_tracer(to_origin.tracer),
       has_body(to_origin.has_body),
@@ -107,7 +108,7 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::UpstreamReque
   http::RequestHead head;
   head.method = spec_.method;
   head.method_name = spec_.method_name;
-  head.path = spec_.path;
+  head.path = step.role == wire::PeerRequestRole::kNone ? spec_.origin_path : spec_.edge_path;
   request.head = &head;
   request.tracer = spec_.attempt_tracer;
   if (step.role != wire::PeerRequestRole::kNone) request.tier = wire::name_of(step.role);

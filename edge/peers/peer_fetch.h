@@ -25,11 +25,12 @@ struct PeerRequestSpec {
 
   http::Method method;
   std::string method_name;
-  std::string path;
+  std::string origin_path;
   std::string origin_authority;  // Host for the origin; empty to use the origin's own name
   std::string origin_lines;      // serialized headers for the origin
   std::uint64_t origin_hash;
   std::string edge_authority;
+  std::string edge_path;  // the client's path and query; the last edge rewrites them
   // Serialized headers to send when the request goes to another edge, without Meridian-Hop.
   std::string edge_lines;
   // The Meridian-Hop header; its `role` field (the stage on the path to the origin) is set for each edge

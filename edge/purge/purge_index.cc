@@ -106,11 +106,22 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const Purgeabl
     }
     if (tags.is_incomplete() && visit(Kind::kAnyTag, kNameless)) return true;
   }
-  if (!is_for(Kind::kPrefix)) return false;
+  const bool has_prefixes = is_for(Kind::kPrefix);
+  for (std::string_view rest = subject.aliases; !rest.empty();) {
+    const std::string_view alias = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(alias.size() + 1, rest.size()));
+    if (visit(Kind::kUrl, hash_bytes(alias)) || (has_prefixes && visit_prefixes_of(records, alias, visit)))
+      return true;
+  }
+  return has_prefixes && visit_prefixes_of(records, subject.key, visit);
+}
+
+template <class Look>
+bool PurgeIndex::visit_prefixes_of(PurgeTable::View records, std::string_view url, const Look& visit) const {
   const std::uint64_t in_use = folder_lengths_.in_use.load(std::memory_order_acquire);
-  PrefixHasher hashes(subject.key, seed_);
-  for (std::size_t at = 0; at < subject.key.size(); at += kSlashBlock) {
-    const std::uint64_t ends = slash_position_bitmask(subject.key, at) & in_use;
+  PrefixHasher hashes(url, seed_);
+  for (std::size_t at = 0; at < url.size(); at += kSlashBlock) {
+    const std::uint64_t ends = slash_position_bitmask(url, at) & in_use;
     if (ends != 0 && visit_prefix_hashes(records, at, ends, hashes, visit)) return true;
   }
   return false;
@@ -186,7 +197,10 @@ PurgeIndex::MatchAccumulator PurgeIndex::collect_matching_purges(const Purgeable
 std::uint64_t PurgeIndex::find_newest_matching_purge(const PurgeableObjectInfo& subject,
                                                      std::uint64_t began_seq) const {
   const MatchAccumulator matches = collect_matching_purges(subject, {began_seq, began_seq});
-  const std::uint64_t newest = std::max(matches.newest(), newest_evicted_purge_seq());
+  std::uint64_t newest = std::max(matches.newest(), newest_evicted_purge_seq());
+  if (subject.has_unknown_aliases)
+    newest =
+        std::max({newest, newest_seq_for_record_kind(Kind::kUrl), newest_seq_for_record_kind(Kind::kPrefix)});
   return newest > began_seq ? newest : 0;
 }
 

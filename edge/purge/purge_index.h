@@ -43,6 +43,11 @@ struct PurgeableObjectInfo {
   std::uint64_t key_hash = 0;  // hash_of_key() of `key`
   std::uint32_t site = 0;      // hash of the site's name; see site_id_from_name()
   TagHashes tags = {};
+  // The URLs under which the origin knows a rewritten object, each followed by a line feed. A purge of such a
+  // URL, or of a prefix of it, matches the object too.
+  std::string_view aliases = {};
+  // True for a fetch that may yet get aliases. Only PurgeIndex::newest_matching_purge_seq() reads this.
+  bool has_unknown_aliases = false;
 };
 
 // Purge sequence numbers that tell how old a cached object is. `fill_seq` is the last purge applied when its
@@ -233,6 +238,8 @@ class PurgeIndex {
   template <class Look>
   bool visit_candidate_hashes(PurgeTable::View records, const PurgeableObjectInfo& subject,
                               std::uint64_t fill_seq, const Look& visit) const;
+  template <class Look>
+  bool visit_prefixes_of(PurgeTable::View records, std::string_view url, const Look& visit) const;
   template <class Look>
   bool visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends, PrefixHasher& hashes,
                            const Look& visit) const;

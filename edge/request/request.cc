@@ -72,16 +72,6 @@ http::MissReason cache_bypass_reason(const RequestState& request_state) {
   return http::MissReason::kNone;
 }
 
-// Removes the credentials that `request_headers` removes or replaces. The origin never sees them, so they
-// cannot personalize a response, and must not keep the request from the cache or from other edges.
-[[gnu::noinline]] void remove_unforwarded_credentials(RequestState& request_state) {
-  for (const config::HeaderValue& header : request_state.site->config.request_headers) {
-    if (request_state.head().fields.find(header.name) != nullptr &&
-        http::is_credential_like_name(header.name))
-      request_state.remove_field(header.name);
-  }
-}
-
 Step deny(config::DenyStatus status, Rejection& refusal) {
   std::string_view why = "the site does not allow this request";
   if (status == config::DenyStatus::k404) why = "there is nothing at this address";
@@ -118,6 +108,7 @@ Request::Request(LoopContext& context, RequestPool& pool)
       access_(context, request_state_, rejection_, caller_, rules_, peer_service_, pool.credential_cache(),
               *this),
       response_(context, request_state_, caller_, limits_, peer_service_, outcome_, rejection_),
+      actions_(request_state_, rejection_, caller_, response_),
       purge_(context, request_state_, rejection_, caller_, response_, *this),
       peer_query_(context, request_state_, response_, *this),
       cache_(context, request_state_, caller_, limits_, peer_service_, response_, outcome_, rejection_,
@@ -300,7 +291,8 @@ Step Request::check_access() {
     return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
   // Never redirect or deny a peer request; refuse it instead. The requesting edge knows more about the
   // client, and it decided not to redirect or deny.
-  if (caller_.peer_request_header() && (config.redirect || config.deny != config::DenyStatus::kOff))
+  if (caller_.peer_request_header() && (config.redirect || config.respond || config.origins.empty() ||
+                                        config.deny != config::DenyStatus::kOff))
     return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
   if (config.deny != config::DenyStatus::kOff) return deny(config.deny, rejection_);
   if (request_state_.site->checks_connection) {
@@ -309,7 +301,9 @@ Step Request::check_access() {
                 .check_https_and_client_cert())
       return *answer;
   }
-  if (config.redirect) return response_.send_redirect();
+  if (request_state_.site->has_request_actions) {
+    if (const std::optional<Step> answer = actions_.try_answer_before_access_check()) return *answer;
+  }
   if (!config.methods.empty() &&
       std::find(config.methods.begin(), config.methods.end(), request.method_name) == config.methods.end()) {
     return rejection_.reject(
@@ -345,10 +339,10 @@ Step Request::admit_and_check_cache_bypass() {
     request_state_.is_signed = is_signed_for_origin(request_state_);
   if (compresses && !request_state_.is_signed) prepare_for_compression(request_state_);
   request_state_.bypass = cache_bypass_reason(request_state_);
-  if (request_state_.bypasses_cache())
-    outcome_.cache.record_miss(request_state_.bypass);
-  else if (!config.request_headers.empty())
-    remove_unforwarded_credentials(request_state_);
+  if (request_state_.site->has_request_actions) {
+    if (const std::optional<Step> answer = actions_.answer_or_edit_request()) return *answer;
+  }
+  if (request_state_.bypasses_cache()) outcome_.cache.record_miss(request_state_.bypass);
   // Skip geolocation for a peer request: the requesting edge has already done it for its client.
   if (request_state_.site->needs_geolocation && !caller_.peer_request_header()) {
     if (config.region_redirect.enabled && region_.should_redirect()) {

@@ -8,6 +8,7 @@
 #include "edge/request/admission/access_check.h"
 #include "edge/request/admission/rate_and_overload_limiter.h"
 #include "edge/request/admission/region_redirect.h"
+#include "edge/request/admission/request_actions.h"
 #include "edge/request/admission/rule_selector.h"
 #include "edge/request/cache/cache_transaction.h"
 #include "edge/request/client/requester_info.h"
@@ -91,6 +92,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   PeerRequestService peer_service_;
   AccessCheck access_;
   ResponseSender response_;
+  RequestActions actions_;
   PurgeRequestHandler purge_;
   PeerQueryHandler peer_query_;
   CacheTransaction cache_;

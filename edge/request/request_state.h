@@ -80,7 +80,8 @@ class RequestRoutingState {
   const Site* limiting_site = nullptr;
   http::UrlCacheKey key;  // the cache key; empty if the request has none
   bool is_key_made = false;
-  std::uint64_t hash = 0;  // hash of the cache key, or of the path if there is no key
+  std::uint64_t vary_mask = 0;  // see config::RuleSet::Match; valid only if the site has rules
+  std::uint64_t hash = 0;       // hash of the cache key, or of the path if there is no key
   http::MissReason bypass = http::MissReason::kNone;  // why the request bypasses the cache
   bool is_in_region = false;                          // the request used the site's regional host name
   std::string region_url;  // the request's URL in the client's own region; see RegionRedirect

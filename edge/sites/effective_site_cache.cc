@@ -4,13 +4,13 @@
 #include <iterator>
 
 #include "config/site_overrides.h"
-#include "edge/access/path_interpretations.h"
+#include "lib/http/path_interpretations.h"
 #include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
 namespace {
 
-std::string rule_combination_key(const Site& site, const RuleSet::Match& match) {
+std::string rule_combination_key(const Site& site, const config::RuleSet::Match& match) {
   // Not `site.id`: among 10,000 sites, two have the same one with a probability of 1 %.
   std::string name = site.config.name + '\n';
   for (const std::uint32_t rule : match.rules) name.append(" ").append(std::to_string(rule));
@@ -24,7 +24,7 @@ void append_rule_limits(const config::RuleConfig& rule, const config::SiteConfig
                         std::vector<limits::RateLimit>& to) {
   std::vector<std::string> paths;
   for (const std::string& path : rule.paths) {
-    for (std::string& reading : normalize_path_pattern(path)) paths.push_back(std::move(reading));
+    for (std::string& reading : http::normalize_path_pattern(path)) paths.push_back(std::move(reading));
   }
   for (limits::RateLimit& limit :
        limits::RateLimit::build_for_site(config::apply_rules_to_site(site, {&rule}), &rule)) {
@@ -37,13 +37,13 @@ void append_rule_limits(const config::RuleConfig& rule, const config::SiteConfig
 
 bool changes_origins(const config::SiteOverrides& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
-    return key == "origins" || key == "health_check" || key.starts_with("upstream.");
+    return key == "origins" || key == "health_check" || key == "on_response" || key.starts_with("upstream.");
   });
 }
 
 bool names_files(const config::SiteOverrides& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
-    return key == "error_pages.directory" || key.starts_with("upstream.tls.");
+    return key == "error_pages.directory" || key == "redirect_map" || key.starts_with("upstream.tls.");
   });
 }
 
@@ -75,19 +75,37 @@ EffectiveSiteCache::EffectiveSiteCache(std::shared_ptr<const OutboundAddressRule
 Result<void> EffectiveSiteCache::preload_rules(const Site& site) {
   for (std::uint32_t i = 0; i < site.rules->size(); ++i) {
     const config::SiteOverrides& settings = *site.rules->at(i).settings;
-    if (!changes_origins(settings) && !settings.overrides_key("error_pages.directory")) continue;
+    if (!changes_origins(settings) && !names_files(settings)) continue;
     auto made =
         make_site(config::apply_rules_to_site(site.config, {&site.rules->at(i)}), address_rules_, files_);
     if (!made) return Failure(made.error());
     if (auto origins = origin_group_for(site, (*made)->origin_options); !origins)
       return Failure(origins.error());
+    if (auto added = add_next_origins(site, **made); !added) return added;
+  }
+  return {};
+}
+
+Result<void> EffectiveSiteCache::add_next_origins(const Site& site, Site& to) {
+  for (const config::ResponseRuleConfig& rule : to.config.on_response) {
+    std::shared_ptr<upstream::SharedUpstreamGroup>& group = to.next_origins.emplace_back();
+    if (!rule.next || rule.next->origins.empty()) continue;
+    auto origins = origin_group_for(site, next_origin_options(to, *rule.next, files_));
+    if (!origins) return Failure(origins.error());
+    group = *std::move(origins);
   }
   return {};
 }
 
 Result<void> EffectiveSiteCache::keep_rules(const Site& site) {
-  for (std::uint32_t i = 0; i < site.rules->size(); ++i) {
-    if (names_files(*site.rules->at(i).settings)) return preload_rules(site);
+  for (std::uint32_t i = 0; site.rules && i < site.rules->size(); ++i) {
+    if (!names_files(*site.rules->at(i).settings)) continue;
+    for (const auto& group : site.next_origins) {
+      const MutexLock lock(mutex_);
+      OriginGroups& known = origins_[site.config.name];
+      if (group && group != site.origins && std::ranges::count(known, group) == 0) known.push_back(group);
+    }
+    return preload_rules(site);
   }
   if (const auto before = previous_origins_.find(site.config.name); before != previous_origins_.end()) {
     const MutexLock lock(mutex_);
@@ -96,40 +114,40 @@ Result<void> EffectiveSiteCache::keep_rules(const Site& site) {
   return {};
 }
 
-Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(const Site& site,
-                                                                          const RuleSet::Match& match) {
+Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(
+    const Site& site, const config::RuleSet::Match& match) {
   const std::string name = rule_combination_key(site, match);
   {
     const MutexLock lock(mutex_);
     if (const auto known = cached_sites_.find(name); known != cached_sites_.end()) return known->second;
   }
   std::vector<const config::RuleConfig*> rules;
-  std::vector<std::string> redirect_paths;
   const config::RuleConfig* limiting = nullptr;
   for (const std::uint32_t rule : match.rules) {
     rules.push_back(&site.rules->at(rule));
-    if (rules.back()->settings->overrides_key("redirect")) redirect_paths = rules.back()->paths;
     if (rules.back()->settings->overrides_key("limit")) limiting = rules.back();
   }
-  auto made = make_site(config::apply_rules_to_site(site.config, rules), address_rules_, files_);
+  auto made = make_site(config::apply_rules_to_site(site.config, rules), address_rules_, files_, rules);
   if (!made) return Failure(made.error());
   std::shared_ptr<Site> outcome = *std::move(made);
   auto origins = origin_group_for(site, outcome->origin_options);
   if (!origins) return Failure(origins.error());
   outcome->origins = *std::move(origins);
-  upstream::set_origin_budget_share(*outcome->origins, site.budget_share);
+  if (auto added = add_next_origins(site, *outcome); !added) return Failure(added.error());
+  set_budget_share(*outcome, site.budget_share);
   outcome->series = site.series;
   outcome->access = site.access;
   outcome->applied_rule_set = site.rules;
-  outcome->redirect_paths = std::move(redirect_paths);
+  outcome->edits_responses = outcome->edits_responses || !site.rules->vary_names().empty();
   if (limiting != nullptr) {
     outcome->limits.clear();
     append_rule_limits(*limiting, site.config, outcome->limits);
   }
   for (const std::uint32_t rule : match.added_limits)
     append_rule_limits(site.rules->at(rule), site.config, outcome->limits);
-  if (match.is_selective) outcome->selector = site.rules->cache_variant_key(match);
-  outcome->serialized_match = site.rules->serialize_match(match);
+  if (match.is_selective)
+    outcome->selector = site.rules->cache_variant_key(match) + outcome->selector.value_or("");
+  outcome->serialized_match.insert(0, site.rules->serialize_match(match));
   const MutexLock lock(mutex_);
   if (cached_sites_.size() >= kMaxCachedSites) cached_sites_.clear();
   return cached_sites_.emplace(name, std::move(outcome)).first->second;
@@ -165,7 +183,7 @@ Result<std::shared_ptr<upstream::SharedUpstreamGroup>> EffectiveSiteCache::origi
 
 std::vector<upstream::TargetStateSnapshot> EffectiveSiteCache::origin_target_states(const Site& site) const {
   std::vector<upstream::TargetStateSnapshot> states = upstream::snapshot_targets(*site.origins);
-  if (!site.rules) return states;
+  if (!site.rules && site.next_origins.empty()) return states;
   const MutexLock lock(mutex_);
   const auto of_site = origins_.find(site.config.name);
   if (of_site == origins_.end()) return states;

@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "edge/sites/rule_set.h"
+#include "config/rules/rule_set.h"
 #include "edge/sites/site.h"
 #include "lib/base/mutex.h"
 #include "lib/base/result.h"
@@ -29,16 +29,20 @@ class EffectiveSiteCache {
   // Creates the origin groups of the site's rules and loads their files, so that configuration errors surface
   // at load time.
   [[nodiscard]] Result<void> preload_rules(const Site& site);
-  // Like preload_rules(), for a site that is unchanged since the previous table.
+  // Sets `to.next_origins`. `site` is the configured site from which `to` is derived, or `to` itself.
+  [[nodiscard]] Result<void> add_next_origins(const Site& site, Site& to);
+  // Like preload_rules(), for a site that is unchanged since the previous table. Also keeps its
+  // `next_origins`.
   [[nodiscard]] Result<void> keep_rules(const Site& site) EXCLUDES(mutex_);
   // Returns `site` with the rules in `match` applied. `match` must come from the site's own rule set.
   [[nodiscard]] Result<std::shared_ptr<const Site>> get_or_build_site(const Site& site,
-                                                                      const RuleSet::Match& match);
+                                                                      const config::RuleSet::Match& match);
   // Returns the states of the site's own origins and of the origins named by its rules.
   std::vector<upstream::TargetStateSnapshot> origin_target_states(const Site& site) const EXCLUDES(mutex_);
   // Like origin_target_states(), but merges targets that have the same URL.
   std::vector<upstream::TargetStateSnapshot> origin_states_by_url(const Site& site) const {
-    return site.rules ? merge_by_url(origin_target_states(site)) : origin_target_states(site);
+    return site.rules || !site.next_origins.empty() ? merge_by_url(origin_target_states(site))
+                                                    : origin_target_states(site);
   }
   // Returns the origin groups created so far for rules that override their site's origins.
   std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> rule_origin_groups() const EXCLUDES(mutex_);

@@ -13,8 +13,8 @@ namespace {
 // Returns the Host header for health checks. As for most requests, the default is the site's host name rather
 // than the origin server's.
 std::string checked_host(const config::SiteConfig& site) {
-  if (!site.health_check->host.empty() || site.host_header == config::HostHeader::kOrigin)
-    return site.health_check->host;
+  if (!site.health_check->host.empty()) return site.health_check->host;
+  if (site.host_header.source != config::HostHeader::Source::kClient) return site.host_header.name;
   const auto whole = std::find_if(site.hosts.begin(), site.hosts.end(), [](const config::HostPattern& host) {
     return host.kind == config::HostPattern::Kind::kExact;
   });
@@ -95,14 +95,6 @@ upstream::UpstreamGroupOptions group_options(const config::SiteConfig& site,
   return to;
 }
 
-http::UriPolicy uri_policy(const config::CachePolicyConfig& cache) {
-  http::UriPolicy policy;
-  policy.sort_query = cache.query == config::QueryPolicy::kSort;
-  policy.drop_query = cache.query == config::QueryPolicy::kDrop;
-  policy.drop_parameters = cache.query_drop;
-  return policy;
-}
-
 // Returns true if the configured response header sets Content-Encoding or no-transform, so the body must not
 // be compressed.
 bool forbids_compression(const config::HeaderValue& edit) {
@@ -111,20 +103,23 @@ bool forbids_compression(const config::HeaderValue& edit) {
          (id == http::FieldId::kCacheControl && http::list_contains(edit.value, "no-transform"));
 }
 
-// Returns `response_headers` plus the HSTS header (RFC 6797 section 6.1), unless `response_headers` already
-// sets it.
-config::HeaderValues::Value https_headers(const config::SiteConfig& site) {
-  constexpr std::string_view kName = "Strict-Transport-Security";
-  config::HeaderValues::Value headers = site.response_headers;
-  const auto is_it = [&](const config::HeaderValue& each) {
-    return http::equals_ignoring_case(each.name, kName);
-  };
-  if (site.https.hsts_s == 0 || std::any_of(headers.begin(), headers.end(), is_it)) return headers;
-  std::string value = "max-age=" + std::to_string(site.https.hsts_s);
-  if (site.https.hsts_subdomains) value += "; includeSubDomains";
-  if (site.https.hsts_preload) value += "; preload";
-  headers.push_back({std::string(kName), std::move(value)});
-  return headers;
+// Sets the members that follow from the site's templates and edits.
+void add_actions(std::span<const config::RuleConfig* const> applied_rules, Site& site) {
+  config::SiteConfig& config = site.config;
+  site.actions = config::make_site_actions(config, applied_rules);
+  const config::SiteActions& actions = site.actions;
+  config::CookieLists cookies = config::make_cookie_lists(config);
+  config.cache.cookies.ignore = std::move(cookies.impersonal);
+  site.removed_cookies = std::move(cookies.removed);
+  site.edits_responses = actions.edits_responses();
+  site.has_request_actions = actions.redirect || actions.respond || actions.cors || site.redirect_map ||
+                             !actions.request_headers.empty() || actions.rewrite.is_keyed() ||
+                             config.origins.empty();
+  site.may_make_aliases = !actions.rewrite.empty() || actions.on_response.has_further_attempts();
+  site.serves_stale_despite_s_maxage = std::ranges::count(config.cache.stale_despite, "s-maxage") != 0;
+  site.serves_stale_for_500 = std::ranges::count(config.cache.stale_despite, "500") != 0;
+  if (!actions.variant_digest.empty())
+    site.selector = site.serialized_match = Site::kVariantDigestMark + actions.variant_digest;
 }
 
 bool is_same_reach(const OutboundAddressRules* a, const OutboundAddressRules* b) {
@@ -132,6 +127,14 @@ bool is_same_reach(const OutboundAddressRules* a, const OutboundAddressRules* b)
 }
 
 }  // namespace
+
+void set_budget_share(Site& site, double share) {
+  site.budget_share = share;
+  upstream::set_origin_budget_share(*site.origins, share);
+  for (const std::shared_ptr<upstream::SharedUpstreamGroup>& group : site.next_origins) {
+    if (group) upstream::set_origin_budget_share(*group, share);
+  }
+}
 
 bool has_same_site_inputs(const Site& site, const std::shared_ptr<const OutboundAddressRules>& reach,
                           SiteFileCache& files) {
@@ -143,13 +146,18 @@ bool has_same_site_inputs(const Site& site, const std::shared_ptr<const Outbound
   if (has_tls_files &&
       files.content_hash({tls.ca_file, tls.certificate_file, tls.key_file}) != site.origin_options.tls_files)
     return false;
+  if (site.redirect_map) {
+    const auto map = files.load_redirect_map(site.config.redirect_map_file);
+    if (!map || (*map)->content_hash() != site.redirect_map->content_hash()) return false;
+  }
   const auto pages = files.load_error_pages(site.config.error_pages.directory);
   return pages && *pages == site.error_pages;
 }
 
 http::UriPolicy uri_policy_for_path(const Site& site, std::string_view path) {
   const std::vector<const config::RuleConfig*> rules = site.rules->query_normalization_rules(path);
-  return rules.empty() ? site.uri_policy : uri_policy(config::apply_rules_to_site(site.config, rules).cache);
+  return rules.empty() ? site.uri_policy
+                       : config::make_uri_policy(config::apply_rules_to_site(site.config, rules).cache);
 }
 
 bool same_origin_options(const upstream::UpstreamGroupOptions& a, const upstream::UpstreamGroupOptions& b) {
@@ -174,18 +182,26 @@ bool same_origin_options(const upstream::UpstreamGroupOptions& a, const upstream
          std::equal(a.targets.begin(), a.targets.end(), b.targets.begin(), b.targets.end(), same_target);
 }
 
+upstream::UpstreamGroupOptions next_origin_options(const Site& site, const config::NextAttemptConfig& next,
+                                                   SiteFileCache& files) {
+  config::SiteConfig settings;
+  settings.name = site.config.name;
+  settings.origins = next.origins;
+  settings.upstream = site.config.upstream;
+  // The server name belongs to the site's own origins, as does the health check.
+  settings.upstream.tls.server_name.clear();
+  return group_options(settings, site.origin_options.allowed_addresses, files);
+}
+
 Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
                                         const std::shared_ptr<const OutboundAddressRules>& reach,
-                                        SiteFileCache& files) {
+                                        SiteFileCache& files,
+                                        std::span<const config::RuleConfig* const> applied_rules) {
   auto site = std::make_unique<Site>();
   site->config = config;
-  // If the Cookie header is not forwarded to the origin, no response can depend on cookies.
-  const bool hides_cookies =
-      std::any_of(config.request_headers.begin(), config.request_headers.end(),
-                  [](const auto& header) { return http::field_id(header.name) == http::FieldId::kCookie; });
-  if (hides_cookies) site->config.cache.cookies.ignore = {"*"};
+  site->config.tests.clear();
   site->id = site_id_from_name(config.name);
-  site->uri_policy = uri_policy(config.cache);
+  site->uri_policy = config::make_uri_policy(config.cache);
   site->request_id_field = http::field_id(config.forwarding.request_id_header);
   site->origin_options = group_options(config, reach, files);
   site->needs_geolocation = config.client_geo || config.region_redirect.enabled;
@@ -201,8 +217,10 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
   if (!authority) return Failure(authority.error());
   site->client_ca = *std::move(authority);
   site->checks_connection = config.https.only || site->client_ca != nullptr;
-  site->https_headers = https_headers(config);
-  site->edits_responses = !site->https_headers.empty();
+  auto redirects = files.load_redirect_map(config.redirect_map_file);
+  if (!redirects) return Failure(redirects.error());
+  site->redirect_map = *std::move(redirects);
+  add_actions(applied_rules, *site);
   auto pages = files.load_error_pages(config.error_pages.directory);
   if (!pages) return Failure(pages.error());
   site->error_pages = *std::move(pages);

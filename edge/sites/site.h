@@ -3,13 +3,16 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/edge_config.h"
+#include "config/rules/redirect_map.h"
+#include "config/rules/rule_set.h"
+#include "config/rules/site_actions.h"
 #include "edge/limits/rate_limit.h"
-#include "edge/sites/rule_set.h"
 #include "edge/sites/site_access_policy.h"
 #include "edge/sites/site_file_cache.h"
 #include "edge/sites/site_metric_series.h"
@@ -35,33 +38,56 @@ struct Site {
   bool needs_geolocation = false;       // every request needs a geolocation lookup
   bool is_compression_enabled = false;  // `compress` is on and `response_headers` does not forbid compression
   bool checks_connection = false;       // `https.only` or `client_certificate` is configured
-  bool edits_responses = false;         // true if `response_headers` or HSTS is configured
-
+  bool edits_responses = false;  // true if the headers that clients get may differ from the stored ones
+  // True if the site or its rule answers some requests itself, edits them, or has no origin.
+  bool has_request_actions = false;
+  bool may_make_aliases = false;  // true if an origin may be asked for another URL than the client's
+  bool serves_stale_despite_s_maxage = false;
+  bool serves_stale_for_500 = false;
   // True if an origin URL includes a path prefix; request paths must stay below it.
   bool has_base_path = false;
-  SiteFileCache::ErrorPages error_pages;      // the site's custom error pages
-  config::HeaderValues::Value https_headers;  // `response_headers` plus Strict-Transport-Security
-
+  SiteFileCache::ErrorPages error_pages;  // the site's custom error pages
+  config::SiteActions actions;
+  std::shared_ptr<const config::RedirectMap> redirect_map;  // nullptr if the site has none
+  // The cookies that a cacheable request to the origin lacks. In `config`, `cache.cookies.ignore` holds those
+  // that do not make a request personal; see config::CookieLists.
+  std::vector<std::string> removed_cookies;
+  // The origins that `next` names in each rule of `on_response`, or else nullptr.
+  std::vector<std::shared_ptr<upstream::SharedUpstreamGroup>> next_origins;
   // CA for client certificates; nullptr if none are requested.
   std::shared_ptr<const ClientCaStore> client_ca;
-  std::shared_ptr<const RuleSet> rules;  // nullptr if the site has no rules, or they are already applied
+  std::shared_ptr<const config::RuleSet>
+      rules;  // nullptr if the site has no rules, or they are already applied
 
   // Access control requirements; nullptr if neither the site nor its rules have any.
   std::shared_ptr<const SiteAccessPolicy> access;
   std::vector<limits::RateLimit> limits;
-  // The rules from which this Site was derived. This and the following fields are set only in a derived Site,
-  // which is a configured site with one request's matching rules applied.
-  std::shared_ptr<const RuleSet> applied_rule_set;
-  std::optional<std::string> selector;
-  std::string serialized_match;             // serialized rule match; see RuleSet::serialize_match()
-  std::vector<std::string> redirect_paths;  // path patterns of the rule that redirects
+  // The rules from which this Site was derived. Set only in a derived Site, which is a configured site with
+  // one request's matching rules applied.
+  std::shared_ptr<const config::RuleSet> applied_rule_set;
+  std::optional<std::string> selector;  // see http::VaryPolicy
+  // The settings that a peer edge must share to answer for this one: RuleSet::serialize_match(), followed by
+  // kVariantDigestMark and SiteActions::variant_digest if there is one.
+  std::string serialized_match;
+  static constexpr char kVariantDigestMark = 'v';
+
+  // Returns the site's rules, whether or not they are applied; nullptr if it has none.
+  const config::RuleSet* rule_set() const { return rules ? rules.get() : applied_rule_set.get(); }
 };
 
-// Builds a Site from its configuration. Leaves `origins`, `rules`, `access` and the fields derived from them
-// unset.
+// Builds a Site from its configuration, which is the result of `applied_rules`. Leaves `origins`,
+// `next_origins`, `rules`, `access` and the fields derived from them unset.
 [[nodiscard]] Result<std::unique_ptr<Site>> make_site(
     const config::SiteConfig& config, const std::shared_ptr<const OutboundAddressRules>& reach,
-    SiteFileCache& files);
+    SiteFileCache& files, std::span<const config::RuleConfig* const> applied_rules = {});
+
+// Returns the options for the origins that a response rule of this site names in `next`.
+upstream::UpstreamGroupOptions next_origin_options(const Site& site, const config::NextAttemptConfig& next,
+                                                   SiteFileCache& files);
+
+// Sets the share of the fleet-wide origin budgets for all origins of the site.
+void set_budget_share(Site& site, double share);
+
 // Returns true if make_site() would make the same site again from its configuration: the content of its files
 // and the allowed addresses are unchanged.
 bool has_same_site_inputs(const Site& site, const std::shared_ptr<const OutboundAddressRules>& reach,

@@ -5,9 +5,9 @@
 
 #include "config/flattening.h"
 #include "config/site_overrides.h"
-#include "edge/access/query_and_cookies.h"
 #include "lib/base/hash.h"
 #include "lib/http/chars.h"
+#include "lib/http/query_and_cookies.h"
 #include "lib/signing/cloudfront.h"
 
 namespace meridian::edge {
@@ -29,7 +29,7 @@ void append_demands(const config::RequireConfig& require, const config::RuleConf
   for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"}) demands.erase(file);
   use_released_spelling(require, demands);
   for (const config::FlatConfig& keys :
-       {demands, config::flatten_config(rule.when), config::flatten_config(rule.unless)}) {
+       {demands, config::flatten_condition(rule.when), config::flatten_condition(rule.unless)}) {
     for (const auto& [key, value] : keys) to.append(key).append("=").append(value) += '\n';
   }
   for (const std::string& path : rule.paths) to.append(path) += '\n';
@@ -42,7 +42,7 @@ void add_once(std::string_view name, std::vector<std::string_view>& to) {
 }  // namespace
 
 Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
-    const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
+    const config::SiteConfig& site, std::shared_ptr<const config::RuleSet> rules,
     const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry) {
   const config::RuleConfig whole_site;
   std::vector<std::pair<const config::RequireConfig*, const config::RuleConfig*>> required;
@@ -54,19 +54,20 @@ Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
   if (required.empty()) return nullptr;
   std::shared_ptr<SiteAccessPolicy> made(new SiteAccessPolicy);
   made->rules_ = std::move(rules);
-  std::vector<PathPatternMatcher::Pattern> patterns;
+  std::vector<config::PathPatternMatcher::Pattern> patterns;
   std::string demands;
   for (const auto& [require, rule] : required) {
     Result<AccessRequirement> requirement = make_access_requirement(*require, reach, key_registry);
     if (!requirement) return Failure(requirement.error());
     const auto number = static_cast<std::uint32_t>(made->entries_.size());
     const bool is_conditional = config::has_conditions(rule->when) || config::has_conditions(rule->unless);
-    made->entries_.push_back({*std::move(requirement), is_conditional ? rule : nullptr});
+    made->entries_.push_back({*std::move(requirement), is_conditional ? rule : nullptr,
+                              is_conditional ? static_cast<std::uint32_t>(rule - &made->rules_->at(0)) : 0});
     if (rule->paths.empty()) patterns.push_back({"*", number});
     for (const std::string& path : rule->paths) patterns.push_back({path, number});
     append_demands(*require, *rule, demands);
   }
-  made->paths_ = ProtectedPathMatcher(patterns);
+  made->paths_ = config::ProtectedPathMatcher(patterns);
   made->digest_ = std::to_string(hash_bytes(demands));
   for (const Entry& entry : made->entries_) made->collect_credential_names(entry.requirement.config);
   return made;
@@ -97,7 +98,7 @@ void SiteAccessPolicy::collect_credential_names(const config::RequireConfig& req
   if (require.login) add_once(require.login->user_header, identity_headers_);
 }
 
-bool SiteAccessPolicy::find_requirements(std::string_view target, UrlPathInterpretations& readings,
+bool SiteAccessPolicy::find_requirements(std::string_view target, http::UrlPathInterpretations& readings,
                                          std::vector<std::uint32_t>& to) const {
   to.clear();
   const std::string_view path = target.substr(0, target.find('?'));
@@ -118,7 +119,7 @@ bool SiteAccessPolicy::is_identity_header(std::string_view name) const {
 
 std::string SiteAccessPolicy::url_without_credentials(std::string_view url) const {
   std::string shown;
-  copy_without_query_parameters(url, parameters_, shown);
+  http::copy_without_query_parameters(url, parameters_, shown);
   return shown;
 }
 

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/access/path_interpretations.h"
+#include "config/rules/protected_path_matcher.h"
+#include "config/rules/rule_set.h"
 #include "edge/access/requirement.h"
-#include "edge/sites/protected_path_matcher.h"
-#include "edge/sites/rule_set.h"
 #include "lib/base/result.h"
+#include "lib/http/path_interpretations.h"
 
 namespace meridian::edge {
 
@@ -24,7 +24,7 @@ class SiteAccessPolicy {
   // Builds the policy. Returns nullptr if the site has no access requirements. `rules` may be nullptr.
   // `reach` restricts the addresses of key servers; see make_access_requirement().
   [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
-      const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
+      const config::SiteConfig& site, std::shared_ptr<const config::RuleSet> rules,
       const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry);
   SiteAccessPolicy(const SiteAccessPolicy&) = delete;
   SiteAccessPolicy& operator=(const SiteAccessPolicy&) = delete;
@@ -37,10 +37,11 @@ class SiteAccessPolicy {
     AccessRequirement requirement;
     // The rule whose conditions must match; nullptr if unconditional.
     const config::RuleConfig* rule = nullptr;
+    std::uint32_t rule_index = 0;  // the index of `rule` in the site's rules
   };
   // Sets `to` to the ascending indexes of the entries that cover this request target. Returns false if the
   // path is ambiguous.
-  bool find_requirements(std::string_view target, UrlPathInterpretations& readings,
+  bool find_requirements(std::string_view target, http::UrlPathInterpretations& readings,
                          std::vector<std::uint32_t>& to) const;
   const Entry& requirement_at(std::uint32_t entry) const { return entries_[entry]; }
 
@@ -58,9 +59,9 @@ class SiteAccessPolicy {
   SiteAccessPolicy() = default;
   void collect_credential_names(const config::RequireConfig& require);
 
-  std::shared_ptr<const RuleSet> rules_;
+  std::shared_ptr<const config::RuleSet> rules_;
   std::vector<Entry> entries_;
-  ProtectedPathMatcher paths_{std::vector<PathPatternMatcher::Pattern>()};
+  config::ProtectedPathMatcher paths_{std::vector<config::PathPatternMatcher::Pattern>()};
   std::string digest_;
   std::vector<std::string_view> identity_headers_;  // views into `entries_`, as are those in `parameters_`
   std::vector<std::string_view> parameters_;

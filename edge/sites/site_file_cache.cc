@@ -76,4 +76,14 @@ Result<std::shared_ptr<const ClientCaStore>> SiteFileCache::load_client_ca(const
   return loaded;
 }
 
+Result<std::shared_ptr<const config::RedirectMap>> SiteFileCache::load_redirect_map(const std::string& file) {
+  if (file.empty()) return std::shared_ptr<const config::RedirectMap>();
+  const MutexLock lock(mutex_);
+  std::shared_ptr<const config::RedirectMap>& known = redirect_maps_[file];
+  if (known != nullptr) return known;
+  auto loaded = config::RedirectMap::load(file);
+  if (loaded) known = *loaded;
+  return loaded;
+}
+
 }  // namespace meridian::edge

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "config/rules/redirect_map.h"
 #include "lib/base/mutex.h"
 #include "lib/base/result.h"
 #include "lib/net/client_ca_store.h"
@@ -31,11 +32,16 @@ class SiteFileCache {
                                                                             const std::string& crl_file)
       EXCLUDES(mutex_);
 
+  // Returns nullptr if `file` is not set.
+  [[nodiscard]] Result<std::shared_ptr<const config::RedirectMap>> load_redirect_map(const std::string& file)
+      EXCLUDES(mutex_);
+
  private:
   // Guards the cached contents. Held for lookups, and during file reads, which happen before requests are
   // served.
   Mutex mutex_;
   std::map<std::string, std::uint64_t, std::less<>> hashes_ GUARDED_BY(mutex_);
+  std::map<std::string, std::shared_ptr<const config::RedirectMap>> redirect_maps_ GUARDED_BY(mutex_);
   std::map<std::string, ErrorPages, std::less<>> pages_ GUARDED_BY(mutex_);
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const ClientCaStore>> client_cas_
       GUARDED_BY(mutex_);

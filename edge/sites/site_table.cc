@@ -71,8 +71,7 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(config::EdgeConfig conf
       // Change a copy, because workers may be reading the site.
       auto site = std::make_shared<Site>(*sites[i]);
       site->series = std::move(series[i]);
-      site->budget_share = budget_share;
-      upstream::set_origin_budget_share(*site->origins, budget_share);
+      set_budget_share(*site, budget_share);
       sites[i] = std::move(site);
     }
     table->add(std::move(sites[i]));
@@ -91,7 +90,7 @@ Result<std::shared_ptr<const Site>> SiteTable::reuse_or_build_site(std::size_t i
       if (config::is_same_site(previous->config_.sites[found->second], site_config) &&
           has_same_site_inputs(*old, context.reach, files) &&
           (old->access == nullptr || old->access->refresh_key_sources(context.keys))) {
-        if (old->rules == nullptr) return old;
+        if (old->rules == nullptr && old->next_origins.empty()) return old;
         if (auto kept = effective_sites_->keep_rules(*old); !kept) return Failure(kept.error());
         return old;
       }
@@ -107,9 +106,11 @@ Result<std::shared_ptr<const Site>> SiteTable::reuse_or_build_site(std::size_t i
     if (!group) return Failure(group.error());
     site->origins = *std::move(group);
   }
+  if (auto added = effective_sites_->add_next_origins(*site, *site); !added) return Failure(added.error());
   if (!site_config.rules.empty()) {
-    site->rules = std::make_shared<const RuleSet>(std::move(site->config.rules));
+    site->rules = std::make_shared<const config::RuleSet>(std::move(site->config.rules));
     site->config.rules.clear();
+    site->edits_responses = site->edits_responses || !site->rules->vary_names().empty();
     if (auto checked = effective_sites_->preload_rules(*site); !checked) return Failure(checked.error());
   }
   auto access = SiteAccessPolicy::make(site->config, site->rules, context.reach, context.keys);

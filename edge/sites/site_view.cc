@@ -9,7 +9,8 @@
 namespace meridian::edge {
 namespace {
 
-http::StorePolicy store_policy(const config::CachePolicyConfig& cache) {
+http::StorePolicy store_policy(const Site& site) {
+  const config::CachePolicyConfig& cache = site.config.cache;
   http::StorePolicy policy;
   policy.freshness.heuristics = cache.heuristic;
   policy.freshness.heuristic_percent = cache.heuristic_percent;
@@ -17,6 +18,9 @@ http::StorePolicy store_policy(const config::CachePolicyConfig& cache) {
   if (cache.ttl_max_s > 0) policy.freshness.lifetime_max_s = cache.ttl_max_s;
   for (const config::StatusTtl& ttl : cache.default_ttl)
     policy.freshness.by_status.push_back({ttl.status, ttl.ttl_s});
+  for (const config::StatusTtl& ttl : cache.ttl) policy.overrides.push_back({ttl.status, ttl.ttl_s});
+  policy.has_other_overrides = site.actions.on_response.changes_storage();
+  policy.shares_private = cache.shares_private;
   policy.ignored_cookies = cache.cookies.ignore;
   policy.set_cookie = cache.set_cookie;
   policy.honour_request_no_store = cache.honour_client;
@@ -29,6 +33,8 @@ http::VaryPolicy vary_policy(const Site& site) {
   const config::CachePolicyConfig& cache = site.config.cache;
   http::VaryPolicy policy;
   policy.selector = site.selector;
+  policy.keyed_headers = site.actions.keyed_headers;
+  policy.keyed_cookies = cache.key_cookies;
   for (const config::HeaderValue& header : site.config.request_headers)
     policy.replaced.push_back(header.name);
   policy.names_max = cache.vary_max_names;
@@ -51,6 +57,7 @@ http::FieldNameSet hidden_fields(const config::SiteConfig& site) {
   for (const http::FieldId id : {http::FieldId::kSurrogateKey, http::FieldId::kCacheTag})
     hidden.add(http::field_name(id));
   for (const std::string_view name : kPluginTagFields) hidden.add(name);
+  for (const std::string& name : site.cache.tag_headers) hidden.add(name);
   return hidden;
 }
 
@@ -108,16 +115,16 @@ void WorkerSiteRegistry::release_old_state() {
     release_timer_.arm(kWaitForRequestsMs);
 }
 
-std::shared_ptr<upstream::UpstreamGroup> WorkerSiteRegistry::connections_to(const Site& site,
-                                                                            const SiteView& view) {
-  if (const auto known = connection_indexes_.find(site.origins.get()); known != connection_indexes_.end())
+std::shared_ptr<upstream::UpstreamGroup> WorkerSiteRegistry::connections_to(
+    const std::shared_ptr<upstream::SharedUpstreamGroup>& origins, const SiteView& view) {
+  if (const auto known = connection_indexes_.find(origins.get()); known != connection_indexes_.end())
     return connections_[known->second].group;
   std::shared_ptr<upstream::UpstreamGroup> group =
-      upstream::UpstreamGroup::create(loop_, resolver_, site.origins, counters_);
+      upstream::UpstreamGroup::create(loop_, resolver_, origins, counters_);
   // A request that began before a reload may need origins that are already removed.
-  if (view.table == view_->table || view_->table->has_origin_group(*site.origins)) {
-    connection_indexes_.emplace(site.origins.get(), connections_.size());
-    connections_.push_back({site.origins, group});
+  if (view.table == view_->table || view_->table->has_origin_group(*origins)) {
+    connection_indexes_.emplace(origins.get(), connections_.size());
+    connections_.push_back({origins, group});
   }
   return group;
 }
@@ -131,10 +138,12 @@ std::unique_ptr<const WorkerSite> WorkerSiteRegistry::make_worker_site(std::shar
                                                                        const SiteView& view) {
   auto worker_site = std::make_unique<WorkerSite>();
   worker_site->counters = &site->series->counters_for_loop(loop_);
-  worker_site->group = connections_to(*site, view);
+  worker_site->group = connections_to(site->origins, view);
+  for (const std::shared_ptr<upstream::SharedUpstreamGroup>& origins : site->next_origins)
+    worker_site->next_groups.push_back(origins ? connections_to(origins, view) : nullptr);
   worker_site->group->set_phase_histograms({site->series, &worker_site->counters->phases});
   worker_site->uri_policy = site->uri_policy;
-  worker_site->store_policy = store_policy(site->config.cache);
+  worker_site->store_policy = store_policy(*site);
   worker_site->vary_policy = vary_policy(*site);
   worker_site->hidden_fields = hidden_fields(site->config);
   if (view.peers) worker_site->shield = view.table->peers()->shield_ring(site->config);
@@ -143,7 +152,7 @@ std::unique_ptr<const WorkerSite> WorkerSiteRegistry::make_worker_site(std::shar
 }
 
 Result<std::size_t> WorkerSiteRegistry::find_effective_site(SiteView& view, std::size_t site,
-                                                            const RuleSet::Match& match) {
+                                                            const config::RuleSet::Match& match) {
   const bool is_plain = !match.is_selective && match.added_limits.empty();
   if (match.rules.empty() && is_plain) return site;
   const bool is_one = match.rules.size() == 1 && is_plain;

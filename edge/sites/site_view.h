@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "edge/peers/worker_peer_connections.h"
+#include "edge/sites/redirect_target_pool.h"
 #include "edge/sites/site_table.h"
 #include "lib/http/hop_by_hop.h"
 #include "lib/http/server.h"
@@ -24,6 +25,7 @@ namespace meridian::edge {
 struct WorkerSite {
   std::shared_ptr<const Site> site;
   std::shared_ptr<upstream::UpstreamGroup> group;  // this worker's connections to the site's origins
+  std::vector<std::shared_ptr<upstream::UpstreamGroup>> next_groups;  // the same for Site::next_origins
   http::UriPolicy uri_policy;
   http::StorePolicy store_policy;
   http::VaryPolicy vary_policy;
@@ -65,18 +67,20 @@ class WorkerSiteRegistry {
   // Swaps in a view of `table`. Retains connections to unchanged origins.
   void set_site_table(std::shared_ptr<const SiteTable> table);
   const std::shared_ptr<SiteView>& current_site_view() const { return view_; }
+  RedirectTargetPool& redirect_targets() { return redirect_targets_; }
+
   // Returns the index in `view` of the site that serves this URI authority, or SiteTable::kNone.
   std::size_t find_site_index(std::string_view authority, SiteView& view);
   // Fast path of find_effective_site(). If exactly one rule matched, and the site with that rule applied is
   // already built, returns its index in `view.sites`. Otherwise returns 0.
   static std::size_t cached_effective_site(const SiteView& view, std::size_t site,
-                                           const RuleSet::Match& match) {
+                                           const config::RuleSet::Match& match) {
     const std::vector<std::uint32_t>& known = view.rule_variants[site].by_single_rule;
     return known.empty() || match.is_selective || match.rules.size() != 1 ? 0 : known[match.rules[0]];
   }
   // Returns the index in `view` of the site with the matched rules applied, building it if necessary.
   [[nodiscard]] Result<std::size_t> find_effective_site(SiteView& view, std::size_t site,
-                                                        const RuleSet::Match& match);
+                                                        const config::RuleSet::Match& match);
 
  private:
   // Maximum number of cached rule combinations per SiteView. Running requests use the entries, so they cannot
@@ -93,7 +97,8 @@ class WorkerSiteRegistry {
 
   void build_site(SiteView& view, std::size_t index);
   std::unique_ptr<const WorkerSite> make_worker_site(std::shared_ptr<const Site> site, const SiteView& view);
-  std::shared_ptr<upstream::UpstreamGroup> connections_to(const Site& site, const SiteView& view);
+  std::shared_ptr<upstream::UpstreamGroup> connections_to(
+      const std::shared_ptr<upstream::SharedUpstreamGroup>& origins, const SiteView& view);
   // Destroys some sites of old views and some connections to removed origins. Repeats itself until done.
   void release_old_state();
 
@@ -110,6 +115,7 @@ class WorkerSiteRegistry {
   std::size_t unchecked_connections_ = 0;
   std::unordered_map<const upstream::SharedUpstreamGroup*, std::size_t> connection_indexes_;
   std::vector<std::shared_ptr<SiteView>> old_views_;  // those too large to destroy at once
+  RedirectTargetPool redirect_targets_{loop_, resolver_};
   Timer release_timer_;
 };
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "lib/http/message.h"
 
@@ -13,10 +15,11 @@ namespace meridian::edge {
 inline constexpr std::string_view kPluginTagFields[] = {"Cache-Tags", "Purge-Cache-Tags", "X-Cache-Tags",
                                                         "X-Magento-Tags", "xkey"};
 
-inline bool is_plugin_tag_field(const http::Field& field) {
-  return field.id == http::FieldId::kOther &&
-         std::any_of(std::begin(kPluginTagFields), std::end(kPluginTagFields),
-                     [&](std::string_view name) { return http::equals_ignoring_case(field.name, name); });
+// Returns true for one of these headers, or for one in `configured`, the site's `cache.tag_headers`.
+inline bool is_further_tag_field(const http::Field& field, const std::vector<std::string>& configured) {
+  const auto is_it = [&](std::string_view name) { return http::equals_ignoring_case(field.name, name); };
+  return (field.id == http::FieldId::kOther && std::ranges::any_of(kPluginTagFields, is_it)) ||
+         std::ranges::any_of(configured, is_it);
 }
 
 }  // namespace meridian::edge

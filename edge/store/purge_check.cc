@@ -10,7 +10,7 @@ PurgeCheckResult check_purges(const PurgeIndex& purges, const ObjectMeta& meta, 
                               std::string_view primary, std::uint64_t primary_hash) {
   if (purges.is_newer_than_all_purges(meta.fill_seq)) return {};
   const EdgeOnlyFieldsView own = parse_edge_only_fields(head);
-  return purges.check_object_against_purges({primary, primary_hash, meta.site, own.tags},
+  return purges.check_object_against_purges({primary, primary_hash, meta.site, own.tags, own.aliases},
                                             {meta.fill_seq, own.purge_checked_seq});
 }
 

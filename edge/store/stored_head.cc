@@ -84,6 +84,15 @@ bool pop_record(std::string_view& stored_head, RecordType& what, std::string_vie
   return true;
 }
 
+template <class Fn>
+void for_each_alias(std::string_view aliases, const Fn& fn) {
+  while (!aliases.empty()) {
+    const std::string_view alias = aliases.substr(0, aliases.find('\n'));
+    aliases.remove_prefix(std::min(alias.size() + 1, aliases.size()));
+    if (!alias.empty()) fn(alias);
+  }
+}
+
 }  // namespace
 
 std::string encode_stored_head(std::string_view head, const EdgeOnlyFields& own, std::string_view via_name,
@@ -111,6 +120,14 @@ void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head
     append_record(more ? RecordType::kTagsAndMore : RecordType::kTags, fits ? own.tags : std::string_view(),
                   stored_head);
   }
+  if (!own.aliases.empty()) {
+    // The record has the type kVouched, so that older releases skip it. Its size must differ from those of
+    // that type's two other uses.
+    std::string record = own.aliases.substr(0, kMaxRecordBytes);
+    if (record.size() == sizeof own.purge_checked_seq || record.size() == sizeof(BodyEncodingInfo))
+      record += '\n';
+    append_record(RecordType::kVouched, record, stored_head);
+  }
   if (own.purge_checked_seq == 0) return;
   char bytes[sizeof own.purge_checked_seq];
   std::memcpy(bytes, &own.purge_checked_seq, sizeof bytes);
@@ -135,6 +152,8 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
       own.tags = {bytes, what == RecordType::kTagsAndMore};
     if (what == RecordType::kVouched && bytes.size() == sizeof own.purge_checked_seq)
       std::memcpy(&own.purge_checked_seq, bytes.data(), bytes.size());
+    else if (what == RecordType::kVouched && bytes.size() != sizeof(BodyEncodingInfo))
+      own.aliases = bytes;
   }
   return own;
 }
@@ -191,6 +210,29 @@ void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tag
   to.tags = tags.view().bytes();
   to.more_tags = tags.view().is_incomplete();
   to.purge_checked_seq = std::min(to.purge_checked_seq, other.purge_checked_seq);
+  merge_aliases(other.aliases, to.aliases);
+}
+
+void merge_aliases(std::string_view more, std::string& aliases) {
+  for_each_alias(more, [&](std::string_view alias) {
+    bool is_known = false;
+    for_each_alias(aliases, [&](std::string_view known) { is_known = is_known || known == alias; });
+    if (!is_known) aliases.append(alias) += '\n';
+  });
+}
+
+void append_alias_headers(std::string_view aliases, std::string& lines) {
+  for_each_alias(aliases, [&](std::string_view alias) {
+    http::append_field(lines, http::field_name(http::FieldId::kMeridianAlias), alias);
+  });
+}
+
+std::string parse_alias_headers(const http::FieldList& response) {
+  std::string aliases;
+  for (const http::Field& field : response) {
+    if (field.id == http::FieldId::kMeridianAlias) merge_aliases(field.value, aliases);
+  }
+  return aliases;
 }
 
 void append_tag_hash_header(const TagHashes& tags, std::string& lines) {

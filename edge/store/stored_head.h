@@ -27,6 +27,7 @@ struct EdgeOnlyFields {
   // Sequence number of the last purge that the sending peer edge had checked this response against. 0 if the
   // response did not come from a peer.
   std::uint64_t purge_checked_seq = 0;
+  std::string aliases = {};  // see PurgeableObjectInfo::aliases
 
   TagHashes tag_hashes() const { return {tags, more_tags}; }
 };
@@ -35,9 +36,11 @@ struct EdgeOnlyFieldsView {
   std::string_view lines;
   TagHashes tags;
   std::uint64_t purge_checked_seq = 0;
+  std::string_view aliases = {};
 
   EdgeOnlyFields copy() const {
-    return {std::string(lines), std::string(tags.bytes()), tags.is_incomplete(), purge_checked_seq};
+    return {std::string(lines), std::string(tags.bytes()), tags.is_incomplete(), purge_checked_seq,
+            std::string(aliases)};
   }
 };
 
@@ -64,7 +67,7 @@ inline EdgeOnlyFieldsView parse_edge_only_fields(const Object& object) {
 }
 
 // Merges `other` into `to`, when two cached byte ranges of one body are combined. The result has the purge
-// tags of both, and the lower of the two `purge_checked_seq` values.
+// tags and aliases of both, and the lower of the two `purge_checked_seq` values.
 void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to);
 
 // Appends the header that passes a response's tag hashes to a peer: hexadecimal words, followed by "more" if
@@ -72,6 +75,12 @@ void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tag
 void append_tag_hash_header(const TagHashes& tags, std::string& lines);
 // Parses the tag hashes from a peer's response. Returns false if the header is missing or malformed.
 [[nodiscard]] bool parse_tag_hash_header(const http::FieldList& response, TagList& to);
+
+// Adds the URLs in `more` to a list of aliases, unless it has them.
+void merge_aliases(std::string_view more, std::string& aliases);
+// These two pass a response's aliases to a peer, as one Meridian-Alias line each.
+void append_alias_headers(std::string_view aliases, std::string& lines);
+std::string parse_alias_headers(const http::FieldList& response);
 
 // Appends the response's edge-only header lines to `to`.
 void append_edge_only_headers(const http::FieldList& response, std::string& to);

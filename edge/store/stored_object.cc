@@ -162,8 +162,8 @@ CacheLookupResult lookup_cached_response(TieredStore& tier, std::span<const Ref<
 bool is_allowed_by_store_policy(const Object& object, const http::StorePolicy& policy) {
   using enum http::SetCookiePolicy;
   if (is_vary_index_or_hit_for_miss(object.meta())) return true;
-  const bool guesses =
-      policy.freshness.heuristics || http::has_default_lifetime(policy.freshness, object.meta().status);
+  const bool guesses = policy.freshness.heuristics || policy.has_other_overrides ||
+                       http::may_supply_lifetime(policy, object.meta().status);
   if ((object.meta().flags & http::kStoredAssumedPublic) != 0 && !guesses) return false;
   if (policy.set_cookie != kNever && policy.set_cookie != kStrip) return true;
   http::FieldList fields;
@@ -236,6 +236,16 @@ std::size_t add_variant(TieredStore& tier, std::string_view key, std::string_vie
   const SharedBytes slice = SharedBytes::from_static(body);
   tier.put(Object::make(key, meta, head, std::span(&slice, 1)));
   return dropped;
+}
+
+bool would_evict_variant(TieredStore& tier, std::string_view key, std::string_view variant, std::size_t max) {
+  const Ref<const Object> index = tier.find(hash_cache_key(key), key);
+  if (!index || (index->meta().flags & kObjectVaryIndex) == 0 ||
+      tier.check_purges(*index).status == PurgeStatus::kHardPurged)
+    return false;
+  const std::string variants = copy_body(*index);
+  return static_cast<std::size_t>(std::ranges::count(variants, '\0')) >= max &&
+         !contains_list_item(variants, variant);
 }
 
 void remove_with_variants(TieredStore& tier, std::string_view key) {

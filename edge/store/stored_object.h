@@ -108,6 +108,9 @@ struct AddVariantOptions {
 std::size_t add_variant(TieredStore& tier, std::string_view key, std::string_view names,
                         std::string_view variant, const AddVariantOptions& with);
 
+// Returns true if add_variant() would evict a variant for this one.
+bool would_evict_variant(TieredStore& tier, std::string_view key, std::string_view variant, std::size_t max);
+
 // Removes everything stored for a primary key: the response, its variants, and their partial responses.
 void remove_with_variants(TieredStore& tier, std::string_view key);
 

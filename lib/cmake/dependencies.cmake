@@ -22,6 +22,9 @@ pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2>=1.52)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(LIBCRYPT REQUIRED IMPORTED_TARGET libxcrypt)
 pkg_check_modules(CODERS REQUIRED IMPORTED_TARGET libbrotlienc libbrotlidec libzstd libdeflate)
+pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
+# RE2's pkg-config file may name an older language standard than ours.
+set_property(TARGET PkgConfig::RE2 PROPERTY INTERFACE_COMPILE_OPTIONS "")
 pkg_check_modules(MAXMINDDB REQUIRED IMPORTED_TARGET libmaxminddb)
 pkg_check_modules(LIBMEMCACHED REQUIRED IMPORTED_TARGET libmemcached)
 

@@ -6,13 +6,14 @@
 #include "lib/http/chars.h"
 #include "lib/http/credential_names.h"
 #include "lib/http/pattern.h"
+#include "lib/http/percent_decoding.h"
 
 namespace meridian::http {
 namespace {
 
 // Calls `fn` with each "name=value" cookie until it returns false.
 template <class Fn>
-void for_each_cookie(const FieldList& request, const Fn& fn) {
+void for_each_cookie_pair(const FieldList& request, const Fn& fn) {
   if (!request.has(FieldId::kCookie)) return;
   for (const Field& field : request) {
     if (field.id != FieldId::kCookie) continue;
@@ -26,23 +27,43 @@ void for_each_cookie(const FieldList& request, const Fn& fn) {
 }
 
 bool is_named(std::string_view cookie, const std::vector<std::string>& names) {
-  const std::string_view name = trim(cookie.substr(0, cookie.find('=')));
-  return std::any_of(names.begin(), names.end(),
-                     [&](const std::string& pattern) { return matches_pattern(pattern, name); });
+  return matches_name_list(names, trim(cookie.substr(0, cookie.find('='))));
+}
+
+// Returns true if some application may read the cookie as one of this name. PHP decodes names and replaces
+// their dots and spaces, ASP.NET ignores their case, and older parsers also split at commas or spaces.
+bool may_be_read_as_cookie(std::string_view cookie, std::string_view name) {
+  const auto fold = [](char c) { return is_letter(c) || is_digit(c) ? to_lower(c) : '_'; };
+  std::string_view own = trim(cookie.substr(0, cookie.find('=')));
+  const std::string_view value = cookie.substr(own.size());
+  if (value.find_first_of(", ") != std::string_view::npos && value.find(name) != std::string_view::npos)
+    return true;
+  for (const char wanted : name) {
+    if (own.empty() || fold(consume_percent_decoded(own)) != fold(wanted)) return false;
+  }
+  return own.empty() || consume_percent_decoded(own) == '[';
 }
 
 }  // namespace
 
+void append_cookies_named(const std::vector<std::string>& names, const FieldList& request, std::string& to) {
+  for_each_cookie_pair(request, [&](std::string_view cookie) {
+    const auto is_it = [cookie](const std::string& name) { return may_be_read_as_cookie(cookie, name); };
+    if (std::any_of(names.begin(), names.end(), is_it)) to.append(cookie) += ';';
+    return true;
+  });
+}
+
 bool has_cookie(const FieldList& request, const std::vector<std::string>& names) {
   bool found = false;
-  for_each_cookie(request, [&](std::string_view cookie) { return !(found = is_named(cookie, names)); });
+  for_each_cookie_pair(request, [&](std::string_view cookie) { return !(found = is_named(cookie, names)); });
   return found;
 }
 
 bool append_cookies_without(const std::vector<std::string>& names, const FieldList& request,
                             std::string& to) {
   const std::size_t begin = to.size();
-  for_each_cookie(request, [&](std::string_view cookie) {
+  for_each_cookie_pair(request, [&](std::string_view cookie) {
     if (is_named(cookie, names)) return true;
     if (to.size() > begin) to += "; ";
     to += cookie;
@@ -54,7 +75,8 @@ bool append_cookies_without(const std::vector<std::string>& names, const FieldLi
 bool has_credentials(const FieldList& request, const std::vector<std::string>& ignored) {
   bool found = request.has(FieldId::kAuthorization);
   if (found) return true;
-  for_each_cookie(request, [&](std::string_view cookie) { return !(found = !is_named(cookie, ignored)); });
+  for_each_cookie_pair(request,
+                       [&](std::string_view cookie) { return !(found = !is_named(cookie, ignored)); });
   return found;
 }
 

@@ -13,6 +13,9 @@ bool has_cookie(const FieldList& request, const std::vector<std::string>& names)
 // Appends all cookies that do not match `names`, as one Cookie header value. Returns false if none remain.
 bool append_cookies_without(const std::vector<std::string>& names, const FieldList& request, std::string& to);
 
+// Appends every cookie that an application may read under one of these exact names, for a cache key.
+void append_cookies_named(const std::vector<std::string>& names, const FieldList& request, std::string& to);
+
 // The request headers that carry user credentials.
 inline constexpr FieldIdSet kCredentialFields = {FieldId::kAuthorization, FieldId::kCookie};
 // Returns true if the request has Authorization or a cookie not listed in `ignored`. Its response may then be

@@ -155,9 +155,9 @@ FieldIdSet fields_not_copied(const ForwardingHeaderPolicy& policy, const Forward
                              const FieldIdSet& without) {
   // Never copy these headers. The Meridian-* headers are internal and must not leak to other servers; each
   // request to another edge gets its own.
-  constexpr FieldIdSet kRewritten = {FieldId::kHost,        FieldId::kContentLength, FieldId::kExpect,
-                                     FieldId::kVia,         FieldId::kMeridianFill,  FieldId::kMeridianHop,
-                                     FieldId::kMeridianTags};
+  constexpr FieldIdSet kRewritten = {FieldId::kHost,         FieldId::kContentLength, FieldId::kExpect,
+                                     FieldId::kVia,          FieldId::kMeridianFill,  FieldId::kMeridianHop,
+                                     FieldId::kMeridianTags, FieldId::kMeridianTarget};
   constexpr FieldIdSet kXForwarded = {FieldId::kXForwardedFor, FieldId::kXForwardedProto,
                                       FieldId::kXForwardedHost, FieldId::kXForwardedPort};
   FieldIdSet set = without;
@@ -310,7 +310,7 @@ void append_client_response_fields(const ResponseHead& response, std::string_vie
                                    std::string_view date, const FieldNameSet& strip, std::string& block) {
   constexpr FieldIdSet kOurs = {FieldId::kAge,          FieldId::kMeridianCacheControl, FieldId::kVia,
                                 FieldId::kMeridianFill, FieldId::kContentLength,        FieldId::kMeridianHop,
-                                FieldId::kMeridianTags};
+                                FieldId::kMeridianTags, FieldId::kMeridianAlias};
   const auto skip = [&](const Field& field) { return kOurs.has(field.id) || strip.has(field); };
   constexpr std::size_t kAdded = 96;
   FieldWriter to(block, serialized_size(response.fields) + kAdded);

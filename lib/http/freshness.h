@@ -28,16 +28,25 @@ struct FreshnessPolicy {
 // Returns true if the policy configures a default lifetime for this status code.
 bool has_default_lifetime(const FreshnessPolicy& policy, int status);
 
-enum class LifetimeSource : std::uint8_t { kNone, kSMaxage, kMaxAge, kExpires, kHeuristic, kPolicy };
+enum class LifetimeSource : std::uint8_t {
+  kNone,
+  kSMaxage,
+  kMaxAge,
+  kExpires,
+  kHeuristic,
+  kPolicy,
+  kOverride
+};
 // Whether the policy may supply a lifetime if the origin sets none.
 enum class AllowDefaultLifetime : std::uint8_t { kNo, kYes };
 
 struct Freshness {
   std::int64_t lifetime_s = 0;  // freshness lifetime, from 0 to kMaxDeltaSeconds
   LifetimeSource source = LifetimeSource::kNone;
-  // Returns true if the origin set the lifetime explicitly.
+  // Returns true if the origin set a lifetime, which an override may have replaced.
   bool is_explicit() const {
-    return source >= LifetimeSource::kSMaxage && source <= LifetimeSource::kExpires;
+    return (source >= LifetimeSource::kSMaxage && source <= LifetimeSource::kExpires) ||
+           source == LifetimeSource::kOverride;
   }
 };
 

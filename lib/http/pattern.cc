@@ -30,6 +30,20 @@ bool matches_pattern(std::string_view pattern, std::string_view text) {
   return p == pattern.size();
 }
 
+bool matches_name_list(const std::vector<std::string>& patterns, std::string_view name) {
+  bool is_listed = false;
+  bool has_only_exceptions = !patterns.empty();
+  for (const std::string_view pattern : patterns) {
+    if (!pattern.starts_with('!')) {
+      has_only_exceptions = false;
+      is_listed = is_listed || matches_pattern(pattern, name);
+    } else if (matches_pattern(pattern.substr(1), name)) {
+      return false;
+    }
+  }
+  return is_listed || has_only_exceptions;
+}
+
 bool match_pattern_with_captures(std::string_view pattern, std::string_view text,
                                  std::vector<std::string_view>& stars) {
   stars.clear();

@@ -27,7 +27,7 @@ bool never_stale(const StoredFreshness& stored) {
 std::int64_t revalidate_window_s(const StoredFreshness& stored, const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
   if (stored.has_flag(kStoredHasStaleRevalidate)) return stored.stale_revalidate_s;
-  return stored.has_flag(kStoredSMaxage) ? 0 : policy.stale_while_revalidate_s;
+  return stored.has_flag(kStoredSMaxage) && !policy.ignores_s_maxage ? 0 : policy.stale_while_revalidate_s;
 }
 
 // Returns the stale-if-error window (RFC 5861 section 4). A stale-if-error directive in the response or the
@@ -36,7 +36,8 @@ std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& r
                             const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
   const bool has_directive = stored.has_flag(kStoredHasStaleIfError);
-  if (stored.has_flag(kStoredSMaxage)) return has_directive ? stored.stale_error_s : 0;
+  if (stored.has_flag(kStoredSMaxage))
+    return has_directive ? stored.stale_error_s : policy.ignores_s_maxage ? policy.stale_if_error_s : 0;
   const bool is_client_requested = policy.honour_request && request.stale_if_error_s.has_value();
   if (!has_directive && !is_client_requested) return policy.stale_if_error_s;
   return std::max(has_directive ? std::int64_t{stored.stale_error_s} : 0,
@@ -121,8 +122,9 @@ CacheReuseDecision decide_cache_reuse_slow_path(const StoredFreshness& stored, c
   return decide_reuse_with_directives(stored, parse_request_directives(request), now_s, policy);
 }
 
-bool may_serve_stale_for_status(int status, const StoredFreshness& stored) {
-  return (status >= 502 && status <= 504) || (status == 500 && stored.has_flag(kStoredHasStaleIfError));
+bool may_serve_stale_for_status(int status, const StoredFreshness& stored, bool covers_500) {
+  return (status >= 502 && status <= 504) ||
+         (status == 500 && (covers_500 || stored.has_flag(kStoredHasStaleIfError)));
 }
 
 bool is_only_if_cached(const FieldList& request, const CacheReusePolicy& policy) {

@@ -26,6 +26,7 @@ struct CacheReusePolicy {
   // Default stale-if-error window, used if no directive sets one (RFC 9111 section 4.2.4). 0 disables it.
   std::int64_t stale_if_error_s = 0;
   std::int64_t stale_while_revalidate_s = 0;  // default stale-while-revalidate window; 0 disables it
+  bool ignores_s_maxage = false;  // whether the two defaults also apply to a response with s-maxage
 };
 
 struct CacheReuseDecision {
@@ -65,8 +66,8 @@ inline CacheReuseDecision decide_cache_reuse(const StoredFreshness& stored, cons
 
 // Returns true if a stale stored response may be served in place of an origin error with this status. RFC
 // 5861 section 4 allows 500, 502, 503 and 504. A 500 shows that the application is up, so it qualifies only
-// if the stored response has its own stale-if-error directive.
-bool may_serve_stale_for_status(int status, const StoredFreshness& stored);
+// if the stored response has its own stale-if-error directive, or with `covers_500`.
+bool may_serve_stale_for_status(int status, const StoredFreshness& stored, bool covers_500 = false);
 
 // Returns true if a cache miss must be answered with 504 because the request has only-if-cached.
 bool is_only_if_cached(const FieldList& request, const CacheReusePolicy& policy);

@@ -25,6 +25,7 @@ struct StoreContext {
   const StorePolicy& policy;
   ResponseDirectives directives;
   Freshness fresh;
+  bool ignores_privacy = false;  // true if an overriding lifetime applies with `shares_private`
 
   const CacheControl& control() const { return directives.cache_control; }
   const FieldList& fields() const { return input.response.fields; }
@@ -50,7 +51,8 @@ NotStoredReason check_directives(const StoreContext& c) {
   if (control.no_store && !control.must_understand) return NotStoredReason::kNoStore;
   if (control.is_private) return NotStoredReason::kPrivate;
   const bool for_all = control.is_public || control.must_revalidate || control.s_maxage_s.has_value();
-  if (c.input.request.fields.has(FieldId::kAuthorization) && !for_all) return NotStoredReason::kAuthorization;
+  if (c.input.request.fields.has(FieldId::kAuthorization) && !for_all && !c.ignores_privacy)
+    return NotStoredReason::kAuthorization;
   return NotStoredReason::kNone;
 }
 
@@ -164,7 +166,7 @@ bool is_stored_by_assumption(const StoreContext& c) {
 }
 
 NotStoredReason check_set_cookie(const StoreContext& c) {
-  if (!c.fields().has(FieldId::kSetCookie)) return NotStoredReason::kNone;
+  if (!c.fields().has(FieldId::kSetCookie) || c.ignores_privacy) return NotStoredReason::kNone;
   const CacheControl& control = c.control();
   const bool meant_for_all =
       control.is_public || control.s_maxage_s.has_value() || c.directives.is_from_targeted_field();
@@ -235,13 +237,44 @@ bool is_rate_limit_header(std::string_view name) {
 std::vector<std::string> names_to_strip(const StoreContext& c) {
   std::vector<std::string> names = c.control().no_cache_fields;
   names.insert(names.end(), c.control().private_fields.begin(), c.control().private_fields.end());
-  if (c.policy.set_cookie == SetCookiePolicy::kStrip && c.fields().has(FieldId::kSetCookie)) {
+  if ((c.policy.set_cookie == SetCookiePolicy::kStrip || c.ignores_privacy) &&
+      c.fields().has(FieldId::kSetCookie)) {
     names.emplace_back(field_name(FieldId::kSetCookie));
   }
   for (const Field& field : c.fields()) {
     if (field.id == FieldId::kOther && is_rate_limit_header(field.name)) names.emplace_back(field.name);
   }
   return names;
+}
+
+std::optional<std::int64_t> overriding_lifetime(const StorePolicy& policy, int status) {
+  for (const FreshnessPolicy::StatusLifetime& entry : policy.overrides) {
+    if (entry.status == (status == 206 ? 200 : status)) return entry.lifetime_s;
+  }
+  return std::nullopt;
+}
+
+// Replaces the origin's lifetime, and the directives that would demand a revalidation within or after it.
+// An origin that sends `no-cache` or no lifetime may rely on seeing each request of a user, so such a
+// response is stored only like one with a default lifetime.
+void override_lifetime(std::int64_t lifetime_s, StoreContext& c) {
+  CacheControl& control = c.directives.cache_control;
+  const bool is_shared_by_origin = c.fresh.is_explicit() && c.fresh.lifetime_s > 0 && !control.no_cache;
+  if (has_live_stream_type(c)) return;
+  if (c.policy.shares_private) {
+    c.ignores_privacy = true;
+    control.no_store = control.is_private = false;
+  } else if (control.no_store || control.is_private || (!is_shared_by_origin && may_be_personal(c))) {
+    return;
+  }
+  // The lifetime counts from now, whatever age the response has.
+  const std::int64_t age_s =
+      corrected_initial_age(c.fields(), c.input.response_time_s, c.input.response_delay_ms);
+  c.fresh = {std::min({age_s + lifetime_s, age_s + c.policy.freshness.lifetime_max_s, kMaxDeltaSeconds}),
+             is_shared_by_origin || c.ignores_privacy ? LifetimeSource::kOverride : LifetimeSource::kPolicy};
+  control.is_public = control.is_public || control.must_revalidate || control.s_maxage_s.has_value();
+  control.no_cache = control.must_revalidate = control.proxy_revalidate = false;
+  control.s_maxage_s.reset();
 }
 
 bool is_visible_ascii(std::string_view text) {
@@ -257,6 +290,11 @@ std::string_view reason_explanation(NotStoredReason reason) {
   return kReasonTexts[static_cast<std::size_t>(reason)].explanation;
 }
 
+bool may_supply_lifetime(const StorePolicy& policy, int status) {
+  return has_default_lifetime(policy.freshness, status) ||
+         overriding_lifetime(policy, status).value_or(0) > 0;
+}
+
 StorabilityDecision decide_storability(const StorabilityInput& input, const StorePolicy& policy) {
   StoreContext c{input, policy, parse_response_directives(input.response.fields), {}};
   // Compute the freshness lifetime only if the response may be stored. Skip no-store and private responses,
@@ -270,6 +308,10 @@ StorabilityDecision decide_storability(const StorabilityInput& input, const Stor
     if (c.fresh.source == LifetimeSource::kNone && is_assumed_public(c) && !may_be_personal(c))
       c.fresh = check(AllowDefaultLifetime::kYes);
   }
+  std::optional<std::int64_t> override_s = input.lifetime_override_s;
+  if (!override_s && !policy.overrides.empty()) override_s = overriding_lifetime(policy, c.status());
+  if (override_s.value_or(0) > 0) override_lifetime(*override_s, c);
+
   StorabilityDecision decision;
   decision.lifetime_source = c.fresh.source;
   decision.times = stored_freshness(c);
@@ -281,6 +323,7 @@ StorabilityDecision decide_storability(const StorabilityInput& input, const Stor
     if (!decision.is_storable()) return decision;
   }
   if (is_useless(decision.times)) decision.reason = NotStoredReason::kUseless;
+  if (override_s == 0) decision.reason = NotStoredReason::kResponseRule;
   return decision;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,11 @@ struct StorePolicy {
   // Default and heuristic freshness lifetimes. They do not apply to responses that may be personalized: those
   // with Set-Cookie, or whose request has credentials or cookies.
   FreshnessPolicy freshness;
+  // Lifetimes that replace the origin's. If the origin has not made a response cacheable, they have the
+  // limits of a default lifetime. They never apply to `private` and `no-store`.
+  std::vector<FreshnessPolicy::StatusLifetime> overrides;
+  bool has_other_overrides = false;  // true if StorabilityInput::lifetime_override_s may be set
+  bool shares_private = false;       // lifts all these limits of an overriding lifetime
   // Patterns of cookie names that do not personalize a response; see lib/http/cookies.h.
   std::vector<std::string> ignored_cookies;
   SetCookiePolicy set_cookie = SetCookiePolicy::kNever;
@@ -63,6 +69,7 @@ struct StorabilityInput {
   // 4.3.5). Two rules are then relaxed: the request may be a HEAD, and a 206 stays storable even if the
   // request has no Range header.
   bool is_update = false;
+  std::optional<std::int64_t> lifetime_override_s = {};  // takes precedence over StorePolicy::overrides
 };
 
 struct StorabilityDecision {
@@ -75,6 +82,9 @@ struct StorabilityDecision {
   // and RateLimit headers. Hop-by-hop headers are removed separately; see forwarding.h.
   std::vector<std::string> strip;
 };
+
+// Returns true if the policy may store a response of this status that has no lifetime of its own.
+bool may_supply_lifetime(const StorePolicy& policy, int status);
 
 StorabilityDecision decide_storability(const StorabilityInput& input, const StorePolicy& policy);
 

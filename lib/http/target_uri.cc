@@ -130,9 +130,7 @@ std::string_view parameter_name(std::string_view parameter) {
 }
 
 bool is_dropped(std::string_view parameter, const UriPolicy& policy) {
-  return std::any_of(
-      policy.drop_parameters.begin(), policy.drop_parameters.end(),
-      [&](const std::string& pattern) { return matches_pattern(pattern, parameter_name(parameter)); });
+  return matches_name_list(policy.drop_parameters, parameter_name(parameter));
 }
 
 // Separator in UrlCacheKey::key_with_raw_target, between the normalized key and the target as the client sent

@@ -242,6 +242,16 @@ bool is_vary_list_usable(std::string_view names, const VaryPolicy& policy) {
   return !policy.selector || names.ends_with(kSelectorName);
 }
 
+// A value has no control character but the tab, so "\r" separates values unambiguously.
+void append_selector(const FieldList& request, const VaryPolicy& policy, std::string& key) {
+  if (policy.selector) key += *policy.selector;
+  for (const std::string& name : policy.keyed_headers) {
+    key += '\r';
+    for_each_line(request, field_id(name), name, [&](std::string_view line) { key.append(line) += '\f'; });
+  }
+  if (!policy.keyed_cookies.empty()) append_cookies_named(policy.keyed_cookies, request, key += '\r');
+}
+
 void append_variant_key(std::string_view names, const FieldList& request, const VaryPolicy& policy,
                         std::string& key) {
   while (!names.empty()) {
@@ -252,7 +262,7 @@ void append_variant_key(std::string_view names, const FieldList& request, const 
     key += name;
     key += ':';
     if (name == kSelectorName) {
-      key += policy.selector.value_or("");
+      append_selector(request, policy, key);
       continue;
     }
     const FieldId id = field_id(name);

@@ -23,6 +23,9 @@ struct VaryPolicy {
   // An id for the set of response-changing site rules that matched the request. If set, even to "", it is
   // added to the variant key, so that requests matching different rules get different cached responses.
   std::optional<std::string> selector;
+  // The request headers and cookies whose exact values follow `selector` in the variant key.
+  std::vector<std::string> keyed_headers;
+  std::vector<std::string> keyed_cookies;
   // Names of request headers that the edge replaces or removes before contacting the origin. The client's
   // values are ignored when selecting a variant.
   std::vector<std::string> replaced;
@@ -54,6 +57,9 @@ VaryKind parse_vary(const FieldList& response, const VaryPolicy& policy, std::st
 // Accept-Language.
 void append_variant_key(std::string_view names, const FieldList& request, const VaryPolicy& policy,
                         std::string& key);
+
+// Appends `policy.selector`, and the request's values of the keyed headers and cookies.
+void append_selector(const FieldList& request, const VaryPolicy& policy, std::string& key);
 
 // Appends the normalized Accept-Encoding, such as "br,gzip" or "identity". Send the same value to the origin,
 // so that it cannot vary on information missing from the key.

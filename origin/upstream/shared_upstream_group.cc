@@ -66,10 +66,6 @@ TargetStateSnapshot SharedTargetState::snapshot(std::int64_t now_ms) const {
 
 Result<std::shared_ptr<SharedUpstreamGroup>> SharedUpstreamGroup::make(
     const UpstreamGroupOptions& options, ServerHealthRegistry* health_registry) {
-  if (options.targets.empty()) {
-    return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                "origin group '" + options.name + "' has no target");
-  }
   std::shared_ptr<SharedUpstreamGroup> group(new SharedUpstreamGroup(options));
   bool any_tls = false;
   for (const UpstreamTargetOptions& target : options.targets) {

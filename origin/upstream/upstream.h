@@ -55,8 +55,8 @@ struct HealthCheckOptions {
 };
 
 struct UpstreamGroupOptions {
-  std::string name;  // group name for metrics and errors
-  std::vector<UpstreamTargetOptions> targets = {};
+  std::string name;                                 // group name for metrics and errors
+  std::vector<UpstreamTargetOptions> targets = {};  // a group without targets must not start fetches
   enum class Balance : std::uint8_t { kLeastOfTwo, kConsistentHash } balance = Balance::kLeastOfTwo;
   std::int64_t connect_timeout_ms = 3000;
   std::int64_t first_byte_timeout_ms = 30'000;

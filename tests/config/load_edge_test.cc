@@ -103,7 +103,7 @@ sites:
   EXPECT_TRUE(site.origins[1].backup);
   EXPECT_EQ(site.upstream.balance, LoadBalancingPolicy::kConsistentHash);
   EXPECT_FALSE(site.upstream.tls.verify);
-  EXPECT_EQ(site.host_header, HostHeader::kOrigin);
+  EXPECT_EQ(site.host_header.source, HostHeader::Source::kOrigin);
   EXPECT_FALSE(site.upgrade);
   EXPECT_EQ(site.methods, (std::vector<std::string>{"GET", "HEAD"}));
   EXPECT_EQ(site.cache.default_ttl, (std::vector<StatusTtl>{{404, 10}, {301, 3600}}));

@@ -1,9 +1,9 @@
-#include "edge/access/path_interpretations.h"
-#include "edge/access/query_and_cookies.h"
 #include "lib/base/check.h"
 #include "lib/base/digest.h"
 #include "lib/base/text_encoding.h"
 #include "lib/http/http1.h"
+#include "lib/http/path_interpretations.h"
+#include "lib/http/query_and_cookies.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
 #include "lib/signing/encodings.h"
@@ -66,12 +66,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   CHECK(begins_like_utf16(text) ? normalized.size() <= 2 * text.size() : normalized.size() <= text.size());
   check_token(text, kKeys);
   check_signatures(text, kKeys);
-  if (edge::UrlPathInterpretations readings; readings.compute_for_path(text)) {
+  if (http::UrlPathInterpretations readings; readings.compute_for_path(text)) {
     for (const std::string_view reading : readings.interpreted_paths())
       CHECK(reading.find("/../") == std::string_view::npos);
   }
   std::string same;
-  edge::copy_without_query_parameters(text, {}, same);
+  http::copy_without_query_parameters(text, {}, same);
   CHECK(same == text);
   return 0;
 }

@@ -163,6 +163,7 @@ inline const std::vector<ThirdParty> kThirdParty = {
     {"ares.h", {"lib/net/dns_channel."}},
     {"nghttp2/", {"lib/http/h2/", "origin/upstream/", "tests/http/", "tests/upstream/", "bench/"}},
     {"maxminddb.h", {"lib/geo/mmdb."}},
+    {"re2/", {"lib/http/regex.cc"}},
     {"crypt.h", {"edge/access/passwords.cc"}},
     {"openssl/",
      {"lib/net/", "lib/base/aead.", "lib/base/digest.", "lib/signing/key.cc", "tests/net/", "tests/upstream/",

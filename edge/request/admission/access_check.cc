@@ -5,19 +5,16 @@
 #include <utility>
 
 #include "config/site_overrides.h"
-#include "edge/access/query_and_cookies.h"
 #include "edge/access/token_validation.h"
 #include "lib/base/hash.h"
+#include "lib/http/query_and_cookies.h"
 #include "lib/signing/cloudfront.h"
 
 namespace meridian::edge {
 namespace {
 
 bool is_preflight(const RequestState& request_state) {
-  const http::RequestHead& head = request_state.head();
-  return head.method == http::Method::kOptions && head.fields.has(http::FieldId::kOrigin) &&
-         head.fields.find("Access-Control-Request-Method") != nullptr &&
-         !request_state.exchange->has_request_body();
+  return config::is_cors_preflight(request_state.head()) && !request_state.exchange->has_request_body();
 }
 
 // Returns true if some clients can skip the access rule, for example by their network or a cookie. They get
@@ -82,7 +79,8 @@ Step AccessCheck::check_access_requirements() {
   }
   std::erase_if(entries_, [&](std::uint32_t entry) {
     const config::RuleConfig* const rule = access.requirement_at(entry).rule;
-    if (rule == nullptr || rules_.matches_rule_conditions(*rule)) return false;
+    if (rule == nullptr || rules_.matches_rule_conditions(access.requirement_at(entry).rule_index))
+      return false;
     request_state_.is_private = request_state_.is_private || exempts_some_clients(*rule);
     return true;
   });
@@ -220,7 +218,7 @@ Step AccessCheck::grant_access() {
     admission.is_personal = true;
   }
   if (!admission.parameters.empty()) {
-    copy_without_query_parameters(request_state_.head().path, admission.parameters, target_);
+    http::copy_without_query_parameters(request_state_.head().path, admission.parameters, target_);
     request_state_.mutable_head().path = target_;
     request_state_.is_key_made = false;
   }
@@ -240,7 +238,7 @@ Step AccessCheck::grant_access() {
 void AccessCheck::remove_credential_cookies() {
   const AuthenticationResult& admission = credentials_.authentication_result();
   cookies_.clear();
-  for_each_cookie(
+  http::for_each_cookie(
       request_state_.head().fields, [&](std::string_view name, std::string_view, std::string_view whole) {
         const bool is_consumed =
             (admission.has_cloudfront_cookies && name.starts_with(signing::kCloudFrontCookie)) ||

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "edge/access/credential_checker.h"
-#include "edge/access/path_interpretations.h"
 #include "edge/fill/loop_context.h"
 #include "edge/request/admission/rule_selector.h"
 #include "edge/request/client/requester_info.h"
@@ -16,6 +15,7 @@
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
 #include "lib/base/cancellation.h"
+#include "lib/http/path_interpretations.h"
 
 namespace meridian::edge {
 
@@ -70,7 +70,7 @@ class AccessCheck {
   PeerRequestService& peer_service_;
   StepRunner& runner_;
   CredentialChecker credentials_;
-  UrlPathInterpretations readings_;
+  http::UrlPathInterpretations readings_;
   std::vector<std::uint32_t> entries_;  // indexes of the site's requirements that apply to the request
   std::size_t next_login_ = 0;          // index in `entries_` of the next password requirement to check
   std::optional<CancellationSource> cancellation_;  // set while a password is being hashed

@@ -98,10 +98,10 @@ std::string_view RateAndOverloadLimiter::rate_limit_path(const limits::RateLimit
   if (!target.starts_with('/')) return {};
   const std::string_view path = target.substr(0, target.find('?'));
   const bool is_clear = readings_.compute_for_path(path) ||
-                        (has_unambiguous_dot_segments(path) &&
+                        (http::has_unambiguous_dot_segments(path) &&
                          http::make_cache_key("http", "host", path, {}, own_key_) == http::UriError::kNone &&
                          readings_.compute_for_path(own_key_.path()));
-  return is_clear ? strip_cgi_path_info(readings_.most_normalized_path(), limit.paths()) : "/..";
+  return is_clear ? http::strip_cgi_path_info(readings_.most_normalized_path(), limit.paths()) : "/..";
 }
 
 void RateAndOverloadLimiter::collect_applicable_limits(Stage stage) {
@@ -114,7 +114,8 @@ void RateAndOverloadLimiter::collect_applicable_limits(Stage stage) {
     // Use the original headers, because access control may have removed some since.
     const limits::RateLimit::RequestAttributes subject{
         client, request_state_.exchange->request().fields,
-        limit.needs_path() ? rate_limit_path(limit) : std::string_view(), request_state_.claims.get()};
+        limit.needs_path() ? rate_limit_path(limit) : std::string_view(), request_state_.claims.get(),
+        request_state_.exchange->request().path};
     const bool is_shared = limit.is_regional() && rates.has_peers();
     applied_.push_back({&limit,
                         {limit.compute_key(subject, context_.scratch_buffer()), limit.quota(),

@@ -5,7 +5,6 @@
 #include <string_view>
 #include <vector>
 
-#include "edge/access/path_interpretations.h"
 #include "edge/fill/loop_context.h"
 #include "edge/limits/rate_limit.h"
 #include "edge/limits/rate_limit_table.h"
@@ -13,6 +12,7 @@
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
 #include "edge/telemetry/request_record.h"
+#include "lib/http/path_interpretations.h"
 
 namespace meridian::edge {
 
@@ -89,7 +89,7 @@ class RateAndOverloadLimiter {
   bool has_fetched_ = false;
   std::string header_lines_;
   http::UrlCacheKey own_key_;
-  UrlPathInterpretations readings_;
+  http::UrlPathInterpretations readings_;
 };
 
 }  // namespace meridian::edge

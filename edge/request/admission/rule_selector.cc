@@ -25,11 +25,13 @@ Step RuleSelector::apply_matching_rules() {
     path = request_state_.key.path();
     if (request_state_.key.has_query) path = path.substr(0, path.find('?'));
   }
-  if (const wire::PeerRequestHeader* const edge = caller_.peer_request_header();
-      edge != nullptr && !edge->rules.empty())
+  path_ = path;
+  const wire::PeerRequestHeader* const edge = caller_.peer_request_header();
+  if (edge != nullptr && !edge->rules.empty() && edge->rules.front() != Site::kVariantDigestMark)
     request_state_.site->rules->match(path, edge->rules, match_);
   else
     request_state_.site->rules->match(path, *this, match_);
+  request_state_.vary_mask = match_.vary_mask;
   if (request_state_.site->rules->has_path_rate_limits() && caller_.peer_request_header() == nullptr) {
     if (const std::optional<Step> refusal = select_rate_limits(path)) return *refusal;
   }
@@ -56,11 +58,11 @@ Step RuleSelector::apply_matching_rules() {
 // "/login/" as "/login", so a client could otherwise evade the limit on "/login". The other settings of those
 // rules do not apply.
 std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) {
-  const RuleSet& rules = *request_state_.site->rules;
+  const config::RuleSet& rules = *request_state_.site->rules;
   const std::string_view target = request_state_.head().path;
   const std::string_view path = target.substr(0, target.find('?'));
   const bool is_clear = readings_.compute_for_path(path);
-  if (!is_clear && !(has_unambiguous_dot_segments(path) && readings_.compute_for_path(key_path))) {
+  if (!is_clear && !(http::has_unambiguous_dot_segments(path) && readings_.compute_for_path(key_path))) {
     // PURGE requests are never rate limited.
     if (request_state_.head().method == http::Method::kPurge) return std::nullopt;
     request_state_.clear_cache_key();
@@ -91,10 +93,9 @@ Step RuleSelector::refuse_ambiguous_path() {
             "the path has a segment of one or two dots, and apps read such paths in different ways"});
 }
 
-std::optional<RuleSet::ClientCertRequirement> RuleSelector::certificate_requirement() {
-  const RuleSet* const rules = request_state_.site->rules ? request_state_.site->rules.get()
-                                                          : request_state_.site->applied_rule_set.get();
-  if (rules == nullptr || !rules->has_client_cert_rules()) return RuleSet::ClientCertRequirement();
+std::optional<config::RuleSet::ClientCertRequirement> RuleSelector::certificate_requirement() {
+  const config::RuleSet* const rules = request_state_.site->rule_set();
+  if (rules == nullptr || !rules->has_client_cert_rules()) return config::RuleSet::ClientCertRequirement();
   const std::string_view target = request_state_.head().path;
   if (!readings_.compute_for_path(target.substr(0, target.find('?')))) return std::nullopt;
   return rules->client_cert_requirement(readings_.interpreted_paths(), *this, match_, found_);

@@ -88,7 +88,7 @@ std::optional<Step> TlsRequirementChecker::check_client_certificate() {
   using http::BadMessageReason;
   const config::ClientCertificateConfig& wanted = request_state_.site->config.client_certificate;
   const TlsInfo* const tls = request_state_.exchange->tls();
-  const std::optional<RuleSet::ClientCertRequirement> further = rules_.certificate_requirement();
+  const std::optional<config::RuleSet::ClientCertRequirement> further = rules_.certificate_requirement();
   const bool is_optional = wanted.is_optional && !(further && further->is_required);
   const std::optional<BadMessageReason> refusal =
       verify_client_certificate(tls, is_optional, further ? further->names : std::span<const std::string>());

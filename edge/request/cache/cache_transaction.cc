@@ -133,8 +133,9 @@ Step CacheTransaction::look_up_partial_response() {
     collapser_.refresh_in_background();
   stored_ = {part.object, part.purge_result, reuse, lookup_.tier_holding_body(*part.object)};
   record_hit();
-  const Step next = delivery_.send_cached_range(
-      response_.head_from_cached_object(*part.object, part.purge_result), *match, std::move(stored_.object));
+  ResponseSender::Head head = response_.head_from_cached_object(*part.object, part.purge_result);
+  const std::optional<Step> page = apply_response_rules(head);
+  const Step next = page ? *page : delivery_.send_cached_range(head, *match, std::move(stored_.object));
   release_cached_response();
   return next;
 }
@@ -199,7 +200,8 @@ void CacheTransaction::record_hit() {
 
 Step CacheTransaction::deliver_from_cache() {
   if (!outcome_.has_result()) record_hit();
-  const ResponseSender::Head head = response_.head_from_cached_object(*stored_.object, stored_.purge_check);
+  ResponseSender::Head head = response_.head_from_cached_object(*stored_.object, stored_.purge_check);
+  if (const std::optional<Step> page = apply_response_rules(head)) return *page;
   const auto kind =
       stored_.is_partial ? ResumingBodySource::Kind::kPartial : ResumingBodySource::Kind::kComplete;
   // A response has kObjectHitForMiss if the edge has compressed it; see is_stored_compressed().
@@ -217,10 +219,12 @@ Step CacheTransaction::stream_from_fill() {
   const Fill& fill = fill_.fill();
   const FillHead& fetched = fill.head();
   if (peer_service_.needs_metadata_headers())
-    peer_service_.build_metadata_headers(fetched.meta, {},
-                                         {fetched.edge_fields.lines, fetched.edge_fields.tag_hashes(), 0},
-                                         fetched.is_cacheable);
-  const ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
+    peer_service_.build_metadata_headers(
+        fetched.meta, {},
+        {fetched.edge_fields.lines, fetched.edge_fields.tag_hashes(), 0, fetched.edge_fields.aliases},
+        fetched.is_cacheable);
+  ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
+  if (const std::optional<Step> page = apply_response_rules(head)) return *page;
   if (request_state_.site->is_compression_enabled || (fetched.meta.flags & kMayNeedDecoding) != 0)
     return encoding_.set_fetched_response_to_encode(head);
   // If this request started the fetch and no body byte has arrived, wait instead of running Step::kBody,

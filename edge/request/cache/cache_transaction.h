@@ -58,6 +58,10 @@ class CacheTransaction final : private FillReader {
 
  private:
   void on_fill_progress() override { runner_.resume(fill_step_); }
+  std::optional<Step> apply_response_rules(ResponseSender::Head& head) {
+    if (!request_state_.site->actions.on_response.changes_delivery()) return std::nullopt;
+    return response_.apply_response_rules(head);
+  }
   bool is_body_available();
   Step on_miss();
   void record_hit();

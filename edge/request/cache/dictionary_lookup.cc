@@ -20,7 +20,7 @@ namespace {
 bool has_access_to(std::string_view target, const RequestState& request_state) {
   const SiteAccessPolicy* const access = request_state.site->access.get();
   if (access == nullptr) return true;
-  UrlPathInterpretations readings;
+  http::UrlPathInterpretations readings;
   std::vector<std::uint32_t> entries;
   return access->find_requirements(target, readings, entries) &&
          std::all_of(entries.begin(), entries.end(), [&](std::uint32_t entry) {

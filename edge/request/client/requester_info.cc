@@ -183,8 +183,8 @@ Trace& RequesterInfo::begin_trace(bool is_sampled_randomly) {
 http::CacheReusePolicy RequesterInfo::cache_reuse_policy() const {
   const config::CachePolicyConfig& cache = request_state_.cache_config();
   // Always honour a peer edge's directives: it has removed any client directives that this site ignores.
-  return {cache.honour_client || peer_request_header_, cache.stale_if_error_s,
-          cache.stale_while_revalidate_s};
+  return {cache.honour_client || peer_request_header_, cache.stale_if_error_s, cache.stale_while_revalidate_s,
+          request_state_.site->serves_stale_despite_s_maxage};
 }
 
 ClientRequest RequesterInfo::make_client_request() {
@@ -198,7 +198,9 @@ ClientRequest RequesterInfo::make_client_request() {
         hash_bytes(request.direct_client, request_state_.exchange->peer_address().port());
   if (!request_state_.identity_lines.empty()) request.identity_lines = request_state_.identity_lines;
   add_proxy_info(request);
-  if (request_state_.view->peers || !request_state_.site->config.forwarding.request_id_header.empty())
+  if (request_state_.view->peers ||
+      (request_state_.site->actions.request_headers.placeholders() & config::kRequestIdPlaceholder) != 0 ||
+      !request_state_.site->config.forwarding.request_id_header.empty())
     request.request_id = ensure_request_id();
   if (request_state_.bypasses_cache() &&
       uses_connection_auth(*request_state_.exchange, request_state_.worker_site_state().group)) {
@@ -221,6 +223,16 @@ ClientRequest RequesterInfo::make_client_request() {
       request.attempt_tracer = trace_;
   }
   return request;
+}
+
+void RequesterInfo::set_template_values(config::PlaceholderSet used, config::TemplateInput& to) {
+  if ((used & config::kClientPlaceholder) != 0) to.client = client_ip_text();
+  if ((used & config::kCountryPlaceholder) != 0) {
+    const geo::Country country = client_location().country;
+    to.country = country.is_unknown() ? std::string() : country.iso_code();
+  }
+  if ((used & config::kRequestIdPlaceholder) != 0) to.request_id = ensure_request_id();
+  to.wall_ms = context_.loop().wall_ms();
 }
 
 void RequesterInfo::reset() {

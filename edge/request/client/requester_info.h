@@ -71,6 +71,9 @@ class RequesterInfo {
   http::CacheReusePolicy cache_reuse_policy() const;
   // Builds the description of the client's request that is passed to a fetch.
   ClientRequest make_client_request();
+  // Sets the values of the placeholders in `used` that describe the client and the moment.
+  void set_template_values(config::PlaceholderSet used, config::TemplateInput& to);
+
   void reset();
 
  private:

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "edge/request/response/header_edits.h"
 #include "lib/base/hash.h"
 #include "lib/http/cookies.h"
 #include "lib/http/hop_by_hop.h"
@@ -85,13 +84,15 @@ std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_hint_learning
 // A Link header in the site's `response_headers` replaces the origin's links, as it does in the final
 // response.
 void EarlyHintsSender::append_learned_links(std::string& block) {
-  for (const config::HeaderValue& edit : request_state_.site->config.response_headers) {
+  bool is_replaced = false;
+  for (const config::HeaderEdits::Edit& edit : request_state_.site->actions.response_headers.edits()) {
     if (!http::equals_ignoring_case(edit.name, "Link")) continue;
+    is_replaced = is_replaced || edit.kind == config::HeaderEdits::Edit::Kind::kReplace;
     std::vector<std::string_view> links;
-    http::find_early_hint_links(edit.value, links);
+    if (edit.value.placeholders() == 0) http::find_early_hint_links(edit.value.literal_prefix(), links);
     for (const std::string_view link : links) http::append_field(block, "Link", link);
-    return;
   }
+  if (is_replaced) return;
   EarlyHintsLearner::PageVisit page;
   if (!set_page_id(page)) return;
   if (const auto hints = find_early_hints(context_, *request_state_.site, page.name)) {
@@ -130,7 +131,9 @@ void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interi
     if (!is_eligible_client(site.early_hints.pass)) return;
     context_.counters().add(stats::kEarlyHints, stats::HintSource::kOrigin);
     std::string edited;
-    append_unedited_headers(block, site.response_headers, interim.status, edited);
+    config::for_each_header_line(block, [&](std::string_view name, std::string_view line) {
+      if (!request_state_.site->actions.response_headers.removes(name, interim.status)) edited.append(line);
+    });
     block = std::move(edited);
   }
   request_state_.exchange->send_1xx_response(interim.status, block);

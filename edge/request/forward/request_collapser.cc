@@ -13,7 +13,8 @@ std::string RequestCollapser::full_body_collapse_key() const {
   // key already contains it.
   const std::optional<std::string>& selector = request_state_.site->selector;
   if (selector && lookup_.variant_key() == request_state_.key.key_with_raw_target)
-    key.append("\n\nselector ").append(*selector);
+    http::append_selector(request_state_.head().fields, request_state_.worker_site_state().vary_policy,
+                          key.append("\n\nselector "));
   key.append("\n\nsite ").append(std::to_string(request_state_.site->id));
   return key;
 }
@@ -40,8 +41,7 @@ bool RequestCollapser::may_be_long_poll() const {
   const http::FieldList& fields = request_state_.head().fields;
   const std::string_view accept = fields.value(http::FieldId::kAccept);
   if (!accept.starts_with("application/json")) return accept.starts_with("text/event-stream");
-  if (http::has_default_lifetime(request_state_.worker_site_state().store_policy.freshness, 200))
-    return false;
+  if (http::may_supply_lifetime(request_state_.worker_site_state().store_policy, 200)) return false;
   // pnpm and Yarn name npm in their User-Agent too.
   const http::Field* const agent = fields.find("User-Agent");
   return agent == nullptr || agent->value.find("npm/") == std::string_view::npos;
@@ -123,9 +123,10 @@ bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   const ControlThread* const control = context_.control_thread();
   if (control != nullptr ? control->is_journal_locked_elsewhere() : purges.has_missing_purges()) return true;
   const bool is_known = fill.current_status().result == Fill::Result::kShared;
-  const TagHashes tags = is_known ? fill.head().edge_fields.tag_hashes() : TagHashes::matching_any_tag();
-  return purges.newest_matching_purge_seq(
-             {request_state_.key.text, request_state_.hash, request_state_.site->id, tags}, began) != 0;
+  const PurgeableObjectInfo subject =
+      describe_fetched_object(*request_state_.site, request_state_.key.text, request_state_.hash,
+                              is_known ? &fill.head().edge_fields : nullptr);
+  return purges.newest_matching_purge_seq(subject, began) != 0;
 }
 
 std::shared_ptr<Fill> RequestCollapser::find_shared_fill() {

@@ -214,7 +214,8 @@ Step RequestForwarder::await_response_head() {
     return rejection_.reject(status, std::move(error));
   }
   if (stored_.allows_stale_if_error() && !fill.published_object() &&
-      http::may_serve_stale_for_status(fill.head().status, stored_freshness(stored_.object->meta())))
+      http::may_serve_stale_for_status(fill.head().status, stored_freshness(stored_.object->meta()),
+                                       request_state_.site->serves_stale_for_500))
     return serve_stale("origin-error", fill.head().status);
   if (!fill_.is_leader() && (view.result == Fill::Result::kPrivate || view.body == BodyState::kBroken ||
                              is_for_anonymous_only(request_state_, fill, view.result)))

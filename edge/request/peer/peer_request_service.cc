@@ -115,6 +115,7 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
     fill.rules = caller_.peer_request_header()->rules;
     header_lines_.append(own.lines);
     append_tag_hash_header(own.tags, header_lines_);
+    append_alias_headers(own.aliases, header_lines_);
   }
   http::append_field(header_lines_, wire::PeerResponseHeader::kField, wire::serialize(fill));
 }

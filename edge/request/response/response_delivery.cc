@@ -74,7 +74,8 @@ Step ResponseDelivery::send_decompressed(const ResponseSender::Head& head, Ref<c
 }
 
 Step ResponseDelivery::write_body() {
-  const BodyWriter::Progress progress = writer_.write_until_blocked();
+  const std::uint64_t rate = request_state_.site->config.download_rate_bytes;
+  const BodyWriter::Progress progress = rate == 0 ? writer_.write_until_blocked() : write_paced(rate);
   if (progress == BodyWriter::Progress::kAborted) on_aborted();
   if (progress != BodyWriter::Progress::kComplete) return Step::kWait;
   // Send trailers only with a whole body. Copy them, because they belong to the fetch, which the request
@@ -83,6 +84,14 @@ Step ResponseDelivery::write_body() {
       !trailers.empty() && writer_.range_cursor().is_whole_body())
     trailers_ = trailers;
   return Step::kFinish;
+}
+
+// Another edge is not paced, because it paces its own clients.
+BodyWriter::Progress ResponseDelivery::write_paced(std::uint64_t bytes_per_s) {
+  if (response_.is_for_peer()) return writer_.write_until_blocked();
+  if (!pacer_)
+    pacer_ = std::make_unique<DownloadPacer>(context_.loop(), bytes_per_s, [this] { on_body_ready(); });
+  return pacer_->write(writer_);
 }
 
 void ResponseDelivery::finish() {
@@ -101,11 +110,13 @@ void ResponseDelivery::on_stalled(std::int64_t duration_ms) {
 
 void ResponseDelivery::on_aborted() {
   outcome_.error = writer_.error();
+  pacer_.reset();
   source_.close();
 }
 
 void ResponseDelivery::reset() {
   writer_.reset();
+  pacer_.reset();
   recoder_.reset();
   source_.reset();
   trailers_.clear();

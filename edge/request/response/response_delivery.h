@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "edge/body/body_writer.h"
+#include "edge/body/download_pacer.h"
 #include "edge/body/resuming_body_source.h"
 #include "edge/fill/streaming_compressor.h"
 #include "edge/request/request_state.h"
@@ -52,6 +53,7 @@ class ResponseDelivery final : private BodyListener {
   template <class Source, class Context, class Codec>
   Step send_recoded(const ResponseSender::Head& head, Ref<const Object> object, ResumingBodySource::Kind kind,
                     Context& context, Codec codec);
+  [[gnu::noinline]] BodyWriter::Progress write_paced(std::uint64_t bytes_per_s);
   void on_aborted();
 
   LoopContext& context_;
@@ -63,6 +65,7 @@ class ResponseDelivery final : private BodyListener {
   // Compresses or decompresses `source_` while it streams; may be nullptr.
   std::shared_ptr<BodySource> recoder_;
   BodyWriter writer_;
+  std::unique_ptr<DownloadPacer> pacer_;  // nullptr without `download_rate`
   std::string trailers_;
   bool is_finished_ = false;
 };

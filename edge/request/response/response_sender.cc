@@ -7,8 +7,7 @@
 #include "config/values.h"
 #include "edge/request/forward/grpc_call.h"
 #include "edge/request/response/error_page.h"
-#include "edge/request/response/header_edits.h"
-#include "edge/request/response/redirect.h"
+#include "edge/request/response/private_headers.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"
 #include "lib/base/check.h"
@@ -31,22 +30,6 @@ bool is_replaced(http::FieldId id, http::RangeSelection::Kind kind) {
   if (id == http::FieldId::kContentRange) return true;
   if (id == http::FieldId::kContentType) return kind != http::RangeSelection::Kind::kSingle;
   return id == http::FieldId::kContentEncoding && kind == http::RangeSelection::Kind::kUnsatisfiable;
-}
-
-// Restores Accept-Encoding and Available-Dictionary in Vary if the site overrides that header, because
-// downstream caches must distinguish encoded variants.
-void keep_encoding_vary(std::string_view block, const config::HeaderValues::Value& edits, std::string& to) {
-  const auto edit = std::find_if(edits.begin(), edits.end(), [](const config::HeaderValue& each) {
-    return http::equals_ignoring_case(each.name, "Vary");
-  });
-  if (edit == edits.end()) return;
-  http::FieldList fields;
-  http::parse_header_block(block, fields);
-  for (const std::string_view name : {std::string_view("Accept-Encoding"), coding::kAvailableDictionary}) {
-    if (http::list_contains(fields.value(http::FieldId::kVary), name) &&
-        !http::list_contains(edit->value, name))
-      http::append_field(to, "Vary", name);
-  }
 }
 
 // Appends the Cache-Status header. Formats it in a stack buffer, so that it is copied only once.
@@ -186,13 +169,7 @@ void ResponseSender::send_head_with_edge_headers(int status, std::string_view bl
   if (forwarding.request_id_response && !forwarding.request_id_header.empty())
     http::append_field(lines_, forwarding.request_id_header, caller_.ensure_request_id());
   if (should_edit_headers()) {
-    const config::HeaderValues::Value& edits = header_edits();
-    edited_.clear();
-    append_unedited_headers(block, edits, status, edited_);
-    append_unedited_headers(lines_, edits, status, edited_);
-    append_configured_headers(edits, status, edited_);
-    if (request_state_.site->is_compression_enabled) keep_encoding_vary(block, edits, edited_);
-    block = edited_;
+    block = editor_.edit_origin_headers(status, block, lines_);
     lines_.clear();
   }
   if (request_state_.is_private) {
@@ -216,14 +193,6 @@ void ResponseSender::send_head_with_edge_headers(int status, std::string_view bl
 bool ResponseSender::should_edit_headers() const {
   return request_state_.site != nullptr && request_state_.site->edits_responses &&
          caller_.peer_request_header() == nullptr;
-}
-
-// Returns the site's response header edits. They include Strict-Transport-Security only over HTTPS (RFC 6797
-// section 7.2).
-const config::HeaderValues::Value& ResponseSender::header_edits() const {
-  const Site& site = *request_state_.site;
-  return site.config.https.hsts_s != 0 && caller_.scheme() == "https" ? site.https_headers
-                                                                      : site.config.response_headers;
 }
 
 void ResponseSender::append_cache_status() {
@@ -252,7 +221,42 @@ Step ResponseSender::send_error() {
   if (status == 405) http::append_field(lines_, "Allow", allow_header_value(request_state_.site));
   lines_.append(rejection_.header_lines());
   if (request_state_.site != nullptr) append_cache_status();
-  send_generated_head(page.body.size());
+  return send_generated_body(page.body);
+}
+
+std::optional<Step> ResponseSender::apply_response_rules(Head& head) {
+  if (caller_.peer_request_header() != nullptr) return std::nullopt;
+  const config::ResponseRuleList::DeliveryEffect effect =
+      editor_.select_response_rules(head.status, head.block);
+  if (std::exchange(head.status, effect.status) != effect.status) {
+    head.phrase = {};
+    if (head.no_body && !head.length) head.length = 0;
+    head.no_body = head.no_body || head.status == 204;
+  }
+  return effect.uses_error_page ? std::optional(send_page_in_place_of(head)) : std::nullopt;
+}
+
+// Keeps only those of the origin's headers that tell the client what to do next.
+Step ResponseSender::send_page_in_place_of(const Head& head) {
+  const Error error{
+      ErrorCode::kRefused, ErrorSource::kClient, false,
+      head.status == 404 ? "there is nothing at this address" : "the site refused this request"};
+  const ErrorPage page = make_error_page(
+      head.status, head.status < 500 ? error : Error{ErrorCode::kIo, ErrorSource::kOrigin, false, {}},
+      caller_.ensure_request_id(), request_state_.head().fields, request_state_.site);
+  http::FieldList original;
+  http::parse_header_block(head.block, original);
+  std::string block;
+  http::append_field(block, "Date", context_.http_date());
+  config::for_each_header_line(page.block, [&](std::string_view name, std::string_view line) {
+    if (name != "Retry-After" || !original.has(http::FieldId::kRetryAfter)) block.append(line);
+  });
+  for (const http::Field& field : original) {
+    if (field.id == http::FieldId::kRetryAfter || field.id == http::FieldId::kWwwAuthenticate ||
+        http::equals_ignoring_case(field.name, "Allow"))
+      http::append_field(block, field.name, field.value);
+  }
+  send_head_with_edge_headers(head.status, block, page.body.size(), 0);
   if (request_state_.head().method != http::Method::kHead)
     request_state_.exchange->send_body(SharedBytes::copy_of(page.body));
   return Step::kFinish;
@@ -267,7 +271,7 @@ Step ResponseSender::send_grpc_error() {
   lines_.append(rejection_.header_lines());
   http::append_field(lines_, "Content-Type", http::kGrpcType);
   http::append_field(lines_, "X-Request-ID", caller_.ensure_request_id());
-  if (should_edit_headers()) edit_generated_headers(header_edits());
+  edit_generated_headers();
   const std::string_view blocks[] = {status, lines_};
   http::OutgoingResponseHead start;
   start.blocks = blocks;
@@ -275,19 +279,26 @@ Step ResponseSender::send_grpc_error() {
   return Step::kFinish;
 }
 
-Step ResponseSender::send_redirect() {
-  // Normalize the path like a cache key, so that a browser cannot read "/\\host" as another host.
-  http::UrlCacheKey key;
-  const http::UriError error =
-      http::make_cache_key(caller_.scheme(), caller_.authority(), request_state_.head().path, {}, key);
-  if (error != http::UriError::kNone) {
-    return rejection_.reject(400,
-                             {ErrorCode::kInvalid, ErrorSource::kClient, false,
-                              "the request target is invalid: " + std::string(http::reason_token(error))});
-  }
-  const config::RedirectStatus status = request_state_.site->config.redirect->status;
-  return send_redirect(std::stoi(show(config::Choice<config::RedirectStatus>{}, status)),
-                       redirect_location(*request_state_.site, key));
+Step ResponseSender::send_fixed_response(const config::FixedResponse& fixed) {
+  const config::TemplateInput* const input = editor_.template_input(fixed.placeholders());
+  if (input == nullptr)
+    return rejection_.reject(
+        400, {ErrorCode::kInvalid, ErrorSource::kClient, false, "the request target is invalid"});
+  if (fixed.is_redirect() && http::is_grpc_call(request_state_.head()))
+    return send_redirect(fixed.status, {});
+  begin_response_head(fixed.status);
+  http::append_field(lines_, "Date", context_.http_date());
+  for (const config::HeaderEdits::Edit& edit : fixed.headers.edits()) edit.append_line(*input, lines_);
+  // A browser must not guess that text with a client's values is HTML.
+  if (fixed.body.placeholders() != 0) http::append_field(lines_, "X-Content-Type-Options", "nosniff");
+  return send_generated_body(fixed.body.expand(*input));
+}
+
+Step ResponseSender::send_preflight_response() {
+  begin_response_head(204);
+  http::append_field(lines_, "Date", context_.http_date());
+  request_state_.site->actions.cors->append_preflight_lines(request_state_.head().fields, lines_);
+  return send_generated_body({});
 }
 
 Step ResponseSender::send_redirect(int status, std::string_view location) {
@@ -309,23 +320,22 @@ Step ResponseSender::send_region_redirect() {
   begin_response_head(307);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Location", request_state_.region_url);
-  // The redirect must not be cached: it depends on the client and on the current steering map.
-  http::append_field(lines_, "Cache-Control", "no-store");
   if (request_state_.cache_config().cache_status != config::CacheStatusMode::kOff) {
     http::CacheStatus status;
     status.detail = outcome_.cache.cache_status_detail();
     append_status_field(status, context_.cache_status_name(), lines_);
   }
-  if (should_edit_headers()) {
-    config::HeaderValues::Value edits = header_edits();
-    std::erase_if(edits, [](const config::HeaderValue& edit) {
-      constexpr http::FieldIdSet kOfCaches = {http::FieldId::kCacheControl, http::FieldId::kCdnCacheControl,
-                                              http::FieldId::kExpires, http::FieldId::kSurrogateControl};
-      const http::FieldId id = http::field_id(edit.name);
-      return id != http::FieldId::kOther && kOfCaches.has(id);
-    });
-    edit_generated_headers(edits);
-  }
+  edit_generated_headers();
+  // The redirect must not be cached, whatever the site sets: it depends on the client and on the steering
+  // map.
+  std::string lines;
+  config::for_each_header_line(lines_, [&](std::string_view name, std::string_view line) {
+    constexpr http::FieldIdSet kOfCaches = {http::FieldId::kCacheControl, http::FieldId::kCdnCacheControl,
+                                            http::FieldId::kExpires, http::FieldId::kSurrogateControl};
+    if (!kOfCaches.has(http::field_id(name))) lines.append(line);
+  });
+  http::append_field(lines, "Cache-Control", "no-store");
+  lines_ = std::move(lines);
   write_generated_head(0);
   return Step::kFinish;
 }
@@ -348,12 +358,8 @@ Step ResponseSender::send_text(int status, std::string_view type, std::string_vi
   return Step::kFinish;
 }
 
-std::string ResponseSender::edit_upgrade_headers(std::string block) const {
-  if (!should_edit_headers()) return block;
-  std::string edited;
-  append_unedited_headers(block, header_edits(), 101, edited);
-  append_configured_headers(header_edits(), 101, edited);
-  return edited;
+std::string ResponseSender::edit_upgrade_headers(std::string block) {
+  return should_edit_headers() ? std::string(editor_.edit_generated_headers(101, block)) : std::move(block);
 }
 
 // Records the status and the time to first byte, and resets the added headers. Called for every response
@@ -366,16 +372,25 @@ void ResponseSender::begin_response_head(int status) {
   if (!limits_.rate_limit_header_lines().empty()) lines_ = limits_.rate_limit_header_lines();
 }
 
+Step ResponseSender::send_generated_body(std::string_view body) {
+  const bool has_body = outcome_.status != 204 && outcome_.status != 304;
+  send_generated_head(has_body ? std::optional<std::uint64_t>(body.size()) : std::nullopt);
+  if (has_body && !body.empty() && request_state_.head().method != http::Method::kHead)
+    request_state_.exchange->send_body(SharedBytes::copy_of(body));
+  return Step::kFinish;
+}
+
 void ResponseSender::send_generated_head(std::optional<std::uint64_t> length) {
-  if (should_edit_headers()) edit_generated_headers(header_edits());
+  edit_generated_headers();
+  if (request_state_.is_private && outcome_.status < 400) {
+    make_headers_private(lines_, private_);
+    lines_.swap(private_);
+  }
   write_generated_head(length);
 }
 
-void ResponseSender::edit_generated_headers(const config::HeaderValues::Value& edits) {
-  edited_.clear();
-  append_unedited_headers(lines_, edits, outcome_.status, edited_);
-  append_configured_headers(edits, outcome_.status, edited_);
-  lines_.swap(edited_);
+void ResponseSender::edit_generated_headers() {
+  if (should_edit_headers()) lines_ = editor_.edit_generated_headers(outcome_.status, lines_);
 }
 
 void ResponseSender::write_generated_head(std::optional<std::uint64_t> length) {

@@ -14,6 +14,7 @@
 #include "edge/request/peer/peer_request_service.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
+#include "edge/request/response/client_header_editor.h"
 #include "edge/store/slice_plan.h"
 #include "edge/telemetry/request_record.h"
 #include "lib/http/message.h"
@@ -51,6 +52,9 @@ class ResponseSender {
   // Builds the response head of a cached object. The result is valid until the next call, and only while the
   // object lives.
   Head head_from_cached_object(const Object& object, const PurgeCheckResult& purge_check);
+  // Applies the status and selects the headers that `on_response` gives this response. Returns the next step
+  // if it has sent an error page in place of the response.
+  std::optional<Step> apply_response_rules(Head& head);
   // Both functions send the response head, and set `plan` to the byte ranges of the body that must follow.
   // send_cached_range_head() is for a cached partial response.
   Step send_response_head(const Head& head, BodyRangeCursor& plan);
@@ -59,8 +63,10 @@ class ResponseSender {
   Step send_not_modified(std::string_view block, std::int64_t age_s);
 
   Step send_error();
-  // Sends the redirect that the site, or one of its rules, sets for this request.
-  Step send_redirect();
+  // Sends the site's `respond` or `redirect`.
+  Step send_fixed_response(const config::FixedResponse& fixed);
+  // Answers a CORS preflight. Requires a site with `cors`.
+  Step send_preflight_response();
   Step send_redirect(int status, std::string_view location);
   // Redirects the client to its own region.
   Step send_region_redirect();
@@ -68,7 +74,9 @@ class ResponseSender {
   Step send_options_response();
   Step send_text(int status, std::string_view type, std::string_view body);
   // Returns the header lines of a 101 with the site's `response_headers` and HSTS applied.
-  std::string edit_upgrade_headers(std::string block) const;
+  std::string edit_upgrade_headers(std::string block);
+
+  bool is_for_peer() const { return caller_.peer_request_header() != nullptr; }
 
  private:
   std::optional<Step> try_send_conditional_or_range(const Head& head, BodyRangeCursor& plan);
@@ -77,13 +85,14 @@ class ResponseSender {
   void send_head_with_edge_headers(int status, std::string_view block, std::optional<std::uint64_t> length,
                                    std::int64_t age_s, std::string_view phrase = {});
   Step send_grpc_error();
+  Step send_page_in_place_of(const Head& head);
   void begin_response_head(int status);
+  Step send_generated_body(std::string_view body);
+  void edit_generated_headers();
   void send_generated_head(std::optional<std::uint64_t> length);
-  void edit_generated_headers(const config::HeaderValues::Value& edits);
   void write_generated_head(std::optional<std::uint64_t> length);
   void append_cache_status();
   bool should_edit_headers() const;
-  const config::HeaderValues::Value& header_edits() const;
 
   LoopContext& context_;
   const RequestState& request_state_;
@@ -94,8 +103,8 @@ class ResponseSender {
   Rejection& rejection_;
   std::string lines_;      // header lines that the edge adds, or all headers of a generated response
   std::string head_text_;  // buffer for the cached object's expanded headers
-  std::string edited_;     // the headers after applying the site's `response_headers`
-  std::string private_;    // the headers after marking an access-controlled response as private
+  ClientHeaderEditor editor_{request_state_, caller_};
+  std::string private_;  // the headers after marking an access-controlled response as private
 };
 
 // Returns the byte ranges of a cached body with these headers that ResponseSender::send_response_head() will

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <random>
 
-#include "edge/access/path_interpretations.h"
+#include "lib/http/path_interpretations.h"
 #include "lib/http/pattern.h"
 
 namespace meridian::edge {
@@ -11,9 +11,9 @@ namespace {
 
 // An ambiguous path is refused, which protects too.
 bool is_protected(std::string_view pattern, std::string_view path) {
-  UrlPathInterpretations readings;
+  http::UrlPathInterpretations readings;
   if (!readings.compute_for_path(path)) return true;
-  const std::vector<std::string> patterns = normalize_pattern_with_subpaths(pattern);
+  const std::vector<std::string> patterns = http::normalize_pattern_with_subpaths(pattern);
   return std::any_of(readings.interpreted_paths().begin(), readings.interpreted_paths().end(),
                      [&](std::string_view reading) {
                        return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& each) {

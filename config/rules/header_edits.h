@@ -1,0 +1,63 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/kinds.h"
+#include "config/rules/value_template.h"
+
+namespace meridian::config {
+
+// A parsed list of `request_headers` or `response_headers`. Immutable.
+class HeaderEdits {
+ public:
+  enum class Direction : std::uint8_t { kRequest, kResponse };
+  struct Edit {
+    enum class Kind : std::uint8_t { kReplace, kAdd, kRemoveMatching } kind = Kind::kReplace;
+    std::string name;  // without "+"; a lower-case pattern for kRemoveMatching
+    ValueTemplate value;
+    bool skips_errors = false;  // true for a cache lifetime, which a browser must not apply to an error
+    // True for a request header whose value a client chooses. The value becomes part of the variant key.
+    bool is_keyed = false;
+
+    bool applies_to_status(int status) const { return status < 400 || !skips_errors; }
+    // Appends the header line, unless the value is empty.
+    void append_line(const TemplateInput& input, std::string& to) const;
+  };
+  // Returns the patterns that supply the captures of a header's value.
+  using FindPatterns = std::function<CapturePatterns(const HeaderValue&)>;
+
+  HeaderEdits() = default;
+  HeaderEdits(const HeaderValues::Value& headers, Direction direction, const FindPatterns& find_patterns);
+
+  bool empty() const { return edits_.empty(); }
+  const std::vector<Edit>& edits() const { return edits_; }
+  PlaceholderSet placeholders() const { return placeholders_; }
+
+  // Returns true if an existing header of this name is replaced or removed. `status` is 0 for a request.
+  bool removes(std::string_view name, int status = 0) const;
+  // Returns true if a request header of this name gets a value that is part of the variant key.
+  bool is_keyed(std::string_view name) const;
+
+ private:
+  std::vector<Edit> edits_;
+  PlaceholderSet placeholders_ = 0;
+  Direction direction_ = Direction::kResponse;
+};
+
+// Returns the place of a header's value: a URL for Location, and header text otherwise.
+TemplatePlace place_of_header_value(std::string_view name, std::string_view value);
+
+// Calls `fn` with the name and the whole text of each line of a header block.
+template <class Fn>
+void for_each_header_line(std::string_view block, const Fn& fn) {
+  while (!block.empty()) {
+    const std::string_view line = block.substr(0, std::min(block.find('\n'), block.size() - 1) + 1);
+    fn(line.substr(0, line.find(':')), line);
+    block.remove_prefix(line.size());
+  }
+}
+
+}  // namespace meridian::config

@@ -1,0 +1,95 @@
+#include "config/rules/response_header_editor.h"
+
+#include <algorithm>
+
+namespace meridian::config {
+namespace {
+
+bool is_vary_name(std::string_view name) {
+  return name.size() == 4 && http::equals_ignoring_case(name, "Vary");
+}
+
+std::string_view value_of_header_line(std::string_view line) {
+  line.remove_prefix(line.find(':') + 1);
+  return line.substr(0, line.find('\r'));
+}
+
+}  // namespace
+
+bool ResponseHeaderEditor::is_removed(std::string_view name, std::size_t first_list, int status) const {
+  for (std::size_t i = first_list; i < lists_.size(); ++i) {
+    if (lists_[i]->removes(name, status)) return true;
+  }
+  return false;
+}
+
+void ResponseHeaderEditor::add_to_vary(std::string_view names) {
+  http::for_each_list_member(names, [this](std::string_view name) {
+    if (!http::list_contains(vary_, name)) vary_.append(vary_.empty() ? "" : ", ").append(name);
+    return true;
+  });
+}
+
+void ResponseHeaderEditor::keep_line(std::string_view name, std::string_view line) {
+  if (merges_vary_ && is_vary_name(name))
+    add_to_vary(value_of_header_line(line));
+  else
+    lines_.append(line);
+}
+
+std::string_view ResponseHeaderEditor::edit(const SiteActions& actions, const Response& response,
+                                            const TemplateInput& input,
+                                            std::span<const std::string_view> blocks) {
+  lists_.assign(1, response.is_https ? &actions.https_response_headers : &actions.response_headers);
+  for (std::size_t i = 0; i < actions.on_response.rules().size(); ++i) {
+    if ((response.editing_rules >> i & 1U) != 0) lists_.push_back(&actions.on_response.rules()[i].headers);
+  }
+  const auto edits_vary = [](const HeaderEdits* list) {
+    return std::ranges::any_of(list->edits(), is_vary_name, &HeaderEdits::Edit::name);
+  };
+  merges_vary_ = !actions.vary.empty() || response.vary_mask != 0 || std::ranges::any_of(lists_, edits_vary);
+  lines_.clear();
+  vary_.clear();
+
+  constexpr std::string_view kCorsPrefix = "Access-Control-";
+  const bool replaces_cors = actions.cors && response.is_from_origin;
+  std::string_view removed_vary;
+  for (const std::string_view block : blocks) {
+    for_each_header_line(block, [&](std::string_view name, std::string_view line) {
+      if (replaces_cors && http::equals_ignoring_case(name.substr(0, kCorsPrefix.size()), kCorsPrefix))
+        return;
+      if (!is_removed(name, 0, response.status)) return keep_line(name, line);
+      if (is_vary_name(name) && removed_vary.empty()) removed_vary = value_of_header_line(line);
+    });
+  }
+  const auto keep_added = [&](std::size_t first_list) {
+    for_each_header_line(added_, [&](std::string_view name, std::string_view line) {
+      if (!is_removed(name, first_list, response.status)) keep_line(name, line);
+    });
+    added_.clear();
+  };
+  if (actions.cors) {
+    actions.cors->append_response_lines(input.request->fields, added_);
+    keep_added(0);
+  }
+  for (std::size_t i = 0; i < lists_.size(); ++i) {
+    const bool is_final = !merges_vary_ && i + 1 == lists_.size();
+    for (const HeaderEdits::Edit& edit : lists_[i]->edits()) {
+      if (edit.applies_to_status(response.status)) edit.append_line(input, is_final ? lines_ : added_);
+    }
+    if (!is_final) keep_added(i + 1);
+  }
+  if (!merges_vary_) return lines_;
+
+  for (const std::string_view name : {"Accept-Encoding", "Available-Dictionary"}) {
+    if (response.keeps_encoding_vary && http::list_contains(removed_vary, name)) add_to_vary(name);
+  }
+  for (const std::string& name : actions.vary) add_to_vary(name);
+  for (std::size_t i = 0; i < response.rule_vary.size(); ++i) {
+    if ((response.vary_mask >> i & 1U) != 0) add_to_vary(response.rule_vary[i]);
+  }
+  if (!vary_.empty()) http::append_field(lines_, "Vary", http::list_contains(vary_, "*") ? "*" : vary_);
+  return lines_;
+}
+
+}  // namespace meridian::config

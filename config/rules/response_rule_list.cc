@@ -1,0 +1,88 @@
+#include "config/rules/response_rule_list.h"
+
+#include <algorithm>
+
+namespace meridian::config {
+
+std::string_view compared_request_header(std::string_view pattern) {
+  constexpr std::string_view kBegin = "{header:";
+  if (!pattern.starts_with(kBegin) || pattern.find('}') != pattern.size() - 1) return {};
+  return pattern.substr(kBegin.size(), pattern.size() - kBegin.size() - 1);
+}
+
+ResponseCondition::ResponseCondition(const ResponseConditionConfig& config) : statuses_(config.statuses) {
+  for (const std::string_view entry : config.headers) {
+    const std::string_view name = entry.substr(0, entry.find('='));
+    const std::string_view value = name == entry ? "*" : entry.substr(name.size() + 1);
+    headers_.push_back(
+        {std::string(name), http::TextPattern(value), std::string(compared_request_header(value))});
+  }
+}
+
+bool ResponseCondition::any_key_is(bool wanted, int status, const http::FieldList& response,
+                                   const http::FieldList& request) const {
+  const auto has_status = [status](const StatusRange& range) {
+    return (status >= range.first && status <= range.last) || (status == 206 && range.first == 200);
+  };
+  const auto has_header = [&](const HeaderTest& test) {
+    const http::Field* const other =
+        test.request_header.empty() ? nullptr : request.find(test.request_header);
+    return std::any_of(response.begin(), response.end(), [&](const http::Field& field) {
+      if (!http::equals_ignoring_case(field.name, test.name)) return false;
+      return test.request_header.empty() ? test.value.matches(field.value)
+                                         : other != nullptr && other->value == field.value;
+    });
+  };
+  return (!statuses_.empty() && std::ranges::any_of(statuses_, has_status) == wanted) ||
+         (!headers_.empty() && std::ranges::any_of(headers_, has_header) == wanted);
+}
+
+ResponseRuleList::ResponseRuleList(const SiteConfig& site, const CapturePatterns& patterns) {
+  for (const ResponseRuleConfig& config : site.on_response) {
+    const bool has_target = config.next && TargetRewrite::is_template(config.next->rewrite);
+    rules_.push_back(
+        {config, ResponseCondition(config.when), ResponseCondition(config.unless),
+         HeaderEdits(config.response_headers, HeaderEdits::Direction::kResponse,
+                     [&](const HeaderValue&) { return patterns; }),
+         has_target ? TargetRewrite(config.next->rewrite, patterns, {}, site.index) : TargetRewrite()});
+    const Rule& rule = rules_.back();
+    has_further_attempts_ |= config.next || !config.follow.empty();
+    changes_storage_ |= !config.may_store || config.ttl_s != 0;
+    changes_delivery_ |= rule.changes_delivery();
+    delivery_reads_headers_ |=
+        rule.changes_delivery() && (rule.when.reads_headers() || rule.unless.reads_headers());
+  }
+}
+
+ResponseRuleList::StorageEffect ResponseRuleList::storage_effect(const http::ResponseHead& response,
+                                                                 const http::FieldList& request) const {
+  StorageEffect effect;
+  for (const Rule& rule : rules_) {
+    if ((rule.config.may_store && rule.config.ttl_s == 0) ||
+        !rule.matches(response.status, response.fields, request))
+      continue;
+    effect.may_store = effect.may_store && rule.config.may_store;
+    if (rule.config.ttl_s != 0) effect.lifetime_s = rule.config.ttl_s;
+  }
+  return effect;
+}
+
+ResponseRuleList::DeliveryEffect ResponseRuleList::delivery_effect(int status,
+                                                                   const http::FieldList& response,
+                                                                   const http::FieldList& request) const {
+  DeliveryEffect effect{.status = status};
+  for (std::size_t i = 0; i < rules_.size(); ++i) {
+    const Rule& rule = rules_[i];
+    if (!rule.changes_delivery() || !rule.matches(status, response, request)) continue;
+    if (!rule.headers.empty()) effect.editing_rules |= std::uint64_t{1} << i;
+    effect.uses_error_page = effect.uses_error_page || rule.config.uses_error_page;
+    // A range and a 304 refer to a 200, and have no meaning under another status.
+    const bool is_dependent = status == 206 || status == 304;
+    if (rule.config.status != 0 && (!is_dependent || rule.config.uses_error_page))
+      effect.status = static_cast<int>(rule.config.status);
+  }
+  effect.uses_error_page = effect.uses_error_page && effect.status >= 400;
+  return effect;
+}
+
+}  // namespace meridian::config

@@ -1,0 +1,189 @@
+#include "config/rules/site_actions.h"
+
+#include <algorithm>
+#include <map>
+
+#include "config/site_overrides.h"
+#include "config/values.h"
+#include "lib/base/hash.h"
+#include "lib/http/chars.h"
+
+namespace meridian::config {
+namespace {
+
+// Finds the path patterns of the rule that has set a key. One rule's templates share their patterns, so that
+// a request is matched once.
+class CaptureFinder {
+ public:
+  explicit CaptureFinder(std::span<const RuleConfig* const> rules) : rules_(rules) {}
+
+  CapturePatterns of_key(std::string_view key) {
+    return of_last([key](const SiteOverrides& settings) { return settings.overrides_key(key); });
+  }
+  HeaderEdits::FindPatterns of_header_in(HeaderValues::Value SiteConfig::*list) {
+    return [this, list](const HeaderValue& header) {
+      return of_last([&](const SiteOverrides& settings) {
+        return std::ranges::count(settings.values.*list, header) != 0;
+      });
+    };
+  }
+
+ private:
+  template <class Sets>
+  CapturePatterns of_last(const Sets& sets) {
+    for (std::size_t i = rules_.size(); i-- > 0;) {
+      if (!sets(*rules_[i]->settings)) continue;
+      const auto [known, is_new] = patterns_.try_emplace(i);
+      if (is_new) known->second = make_capture_patterns(rules_[i]->paths);
+      return known->second;
+    }
+    return nullptr;
+  }
+
+  std::span<const RuleConfig* const> rules_;
+  std::map<std::size_t, CapturePatterns> patterns_;
+};
+
+const HeaderValue* find_configured_header(const HeaderValues::Value& headers, std::string_view name) {
+  const auto found = std::ranges::find_if(
+      headers, [name](const HeaderValue& each) { return http::equals_ignoring_case(each.name, name); });
+  return found == headers.end() ? nullptr : &*found;
+}
+
+// Returns `response_headers` plus the HSTS header (RFC 6797 section 6.1), unless the former sets it.
+HeaderValues::Value with_hsts(const SiteConfig& site) {
+  constexpr std::string_view kName = "Strict-Transport-Security";
+  HeaderValues::Value headers = site.response_headers;
+  if (site.https.hsts_s == 0 || find_configured_header(headers, kName) != nullptr) return headers;
+  std::string value = "max-age=" + std::to_string(site.https.hsts_s);
+  if (site.https.hsts_subdomains) value += "; includeSubDomains";
+  if (site.https.hsts_preload) value += "; preload";
+  headers.push_back({std::string(kName), std::move(value)});
+  return headers;
+}
+
+FixedResponse make_fixed_response(RespondConfig respond, const CapturePatterns& patterns) {
+  FixedResponse made;
+  made.status = static_cast<int>(respond.status);
+  made.body = ValueTemplate(respond.body, place_of_body(respond), patterns);
+  if (!respond.body.empty() && find_configured_header(respond.headers, "Content-Type") == nullptr)
+    respond.headers.push_back({"Content-Type", "text/plain; charset=utf-8"});
+  made.headers = HeaderEdits(respond.headers, HeaderEdits::Direction::kResponse,
+                             [&](const HeaderValue&) { return patterns; });
+  return made;
+}
+
+void add_header_names(const std::vector<std::string>& names, std::vector<std::string>& to) {
+  for (const std::string& name : names) {
+    const auto is_it = [&](const std::string& each) { return http::equals_ignoring_case(each, name); };
+    if (http::field_id(name) != http::FieldId::kHost && std::ranges::none_of(to, is_it)) to.push_back(name);
+  }
+}
+
+std::vector<std::string> names_for_vary(const SiteConfig& site, const SiteActions& actions) {
+  std::vector<std::string> names = {};
+  const auto add_edits = [&](const HeaderEdits& headers) {
+    for (const HeaderEdits::Edit& edit : headers.edits())
+      add_header_names(edit.value.request_header_names(), names);
+  };
+  add_header_names(actions.rewrite.target_template().request_header_names(), names);
+  add_edits(actions.request_headers);
+  add_edits(actions.response_headers);
+  for (const ResponseRuleList::Rule& rule : actions.on_response.rules()) add_edits(rule.headers);
+  for (const std::optional<FixedResponse>* const fixed : {&actions.redirect, &actions.respond}) {
+    if (!fixed->has_value()) continue;
+    add_edits((*fixed)->headers);
+    add_header_names((*fixed)->body.request_header_names(), names);
+  }
+  if (!site.cache.key_cookies.empty()) add_header_names({"Cookie"}, names);
+  if (actions.cors && actions.cors->varies_by_origin()) add_header_names({"Origin"}, names);
+  return names;
+}
+
+void describe_variants(const SiteConfig& site, SiteActions& to) {
+  std::string text;
+  for (std::size_t i = 0; i < site.request_headers.size(); ++i) {
+    const HeaderEdits::Edit& edit = to.request_headers.edits()[i];
+    if (!edit.is_keyed) continue;
+    add_header_names({edit.name}, to.keyed_headers);
+    text.append(site.request_headers[i].name).append(": ").append(site.request_headers[i].value) += '\n';
+  }
+  if (to.rewrite.is_keyed()) {
+    to.keyed_headers.emplace_back(http::field_name(http::FieldId::kMeridianTarget));
+    text.append(site.rewrite) += '\n';
+  }
+  for (const std::string& name : site.cache.key_cookies) text.append(name) += ';';
+  if (!text.empty()) to.variant_digest = std::to_string(hash_bytes(text));
+}
+
+}  // namespace
+
+TemplatePlace place_of_body(const RespondConfig& respond) {
+  const HeaderValue* const header = find_configured_header(respond.headers, "Content-Type");
+  std::string type = header == nullptr ? "" : header->value.substr(0, header->value.find(';'));
+  std::ranges::transform(type, type.begin(), http::to_lower);
+  const auto has = [&](std::string_view part) { return type.find(part) != std::string::npos; };
+  if (has("html") || has("xml")) return TemplatePlace::kMarkup;
+  return has("json") || has("javascript") ? TemplatePlace::kJson : TemplatePlace::kText;
+}
+
+SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig* const> rules) {
+  using Direction = HeaderEdits::Direction;
+  CaptureFinder captures(rules);
+  SiteActions made;
+  made.rewrite = TargetRewrite(site.rewrite, captures.of_key("rewrite"), site.strip_prefix, site.index);
+  made.request_headers = HeaderEdits(site.request_headers, Direction::kRequest,
+                                     captures.of_header_in(&SiteConfig::request_headers));
+  const HeaderEdits::FindPatterns of_response = captures.of_header_in(&SiteConfig::response_headers);
+  made.response_headers = HeaderEdits(site.response_headers, Direction::kResponse, of_response);
+  made.https_response_headers = HeaderEdits(with_hsts(site), Direction::kResponse, of_response);
+  if (site.redirect) {
+    RespondConfig respond;
+    respond.status = parse(Count{}, show(Choice<RedirectStatus>{}, site.redirect->status)).value_or(302);
+    respond.headers = {{"Location", site.redirect->to}};
+    made.redirect = make_fixed_response(std::move(respond), captures.of_key("redirect"));
+  }
+  if (site.respond) made.respond = make_fixed_response(*site.respond, captures.of_key("respond"));
+  if (site.cors) made.cors.emplace(*site.cors);
+  made.on_response = ResponseRuleList(site, captures.of_key("on_response"));
+
+  made.response_placeholders = made.response_headers.placeholders();
+  for (const ResponseRuleList::Rule& rule : made.on_response.rules())
+    made.response_placeholders |= rule.headers.placeholders();
+  made.vary = names_for_vary(site, made);
+  describe_variants(site, made);
+  return made;
+}
+
+bool append_keyed_header_lines(const SiteActions& actions, const TemplateInput& input, std::string& to) {
+  for (const HeaderEdits::Edit& edit : actions.request_headers.edits()) {
+    if (actions.request_headers.is_keyed(edit.name)) edit.append_line(input, to);
+  }
+  if (!actions.rewrite.is_keyed()) return true;
+  const std::optional<std::string> target = actions.rewrite.apply(input, {});
+  if (target) http::append_field(to, http::field_name(http::FieldId::kMeridianTarget), *target);
+  return target.has_value();
+}
+
+http::UriPolicy make_uri_policy(const CachePolicyConfig& cache) {
+  return {.sort_query = cache.query == QueryPolicy::kSort,
+          .drop_query = cache.query == QueryPolicy::kDrop,
+          .drop_parameters = cache.query_drop};
+}
+
+CookieLists make_cookie_lists(const SiteConfig& site) {
+  std::vector<std::string> ignored = site.cache.cookies.ignore;
+  // If the client's Cookie header does not reach the origin, no response can depend on it.
+  if (find_configured_header(site.request_headers, "Cookie") != nullptr) ignored = {"*"};
+  const auto is_exception = [](const std::string& name) { return name.starts_with('!'); };
+  if (!ignored.empty() && std::ranges::all_of(ignored, is_exception)) ignored.emplace_back("*");
+  CookieLists lists{ignored, ignored};
+  for (const std::string& name : site.cache.key_cookies) {
+    std::erase(lists.impersonal, "!" + name);
+    lists.impersonal.push_back(name);
+    if (!ignored.empty()) lists.removed.push_back("!" + name);
+  }
+  return lists;
+}
+
+}  // namespace meridian::config

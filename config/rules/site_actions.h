@@ -1,0 +1,71 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "config/rules/cors_policy.h"
+#include "config/rules/header_edits.h"
+#include "config/rules/response_rule_list.h"
+#include "config/rules/target_rewrite.h"
+#include "lib/http/target_uri.h"
+
+namespace meridian::config {
+
+// A site's `respond` or `redirect`.
+struct FixedResponse {
+  int status = 200;
+  HeaderEdits headers;
+  ValueTemplate body;
+
+  bool is_redirect() const { return status / 100 == 3; }
+  PlaceholderSet placeholders() const { return headers.placeholders() | body.placeholders(); }
+};
+// Returns the place of the values in a fixed response's body, according to its Content-Type.
+TemplatePlace place_of_body(const RespondConfig& respond);
+
+// The parsed templates and edits of a site, with one request's rules applied. The edge and `meridian explain`
+// both act by this structure.
+struct SiteActions {
+  TargetRewrite rewrite;
+  HeaderEdits request_headers;
+  HeaderEdits response_headers;
+  HeaderEdits https_response_headers;  // `response_headers` plus Strict-Transport-Security
+  std::optional<FixedResponse> redirect;
+  std::optional<FixedResponse> respond;
+  std::optional<CorsPolicy> cors;
+  ResponseRuleList on_response;
+
+  // The request headers whose values the edge computes from client input outside the cache key. Their values
+  // are part of the variant key. Meridian-Target stands for a rewrite of this kind.
+  std::vector<std::string> keyed_headers;
+  // Identifies the settings that make variants of a request's values. Empty if there are none.
+  std::string variant_digest;
+  // The request headers that these settings add to Vary.
+  std::vector<std::string> vary;
+  PlaceholderSet response_placeholders = 0;  // those of all edits of response headers
+
+  bool edits_responses() const {
+    return !https_response_headers.empty() || cors || !vary.empty() || on_response.changes_delivery();
+  }
+};
+
+// `site` is the result of applying `rules`, which supply the captures of the settings that they set.
+SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig* const> rules);
+
+// Appends the lines of SiteActions::keyed_headers. Returns false if the rewritten target is not acceptable.
+[[nodiscard]] bool append_keyed_header_lines(const SiteActions& actions, const TemplateInput& input,
+                                             std::string& to);
+
+http::UriPolicy make_uri_policy(const CachePolicyConfig& cache);
+
+// The two uses of `cache.cookies.ignore`, which differ in the cookies of `cache.key_cookies`.
+struct CookieLists {
+  std::vector<std::string> impersonal;  // cookies that do not make a request personal
+  std::vector<std::string> removed;     // cookies that a cacheable request to the origin lacks
+};
+CookieLists make_cookie_lists(const SiteConfig& site);
+
+}  // namespace meridian::config

@@ -1,0 +1,246 @@
+#include "edge/fill/further_attempt_fetch.h"
+
+#include <algorithm>
+
+#include "config/values.h"
+#include "edge/fill/origin_request.h"
+#include "lib/http/pattern.h"
+#include "lib/http/url_parts.h"
+
+namespace meridian::edge {
+namespace {
+
+// A discarded body up to this size is read, so that its connection can be reused.
+constexpr std::uint64_t kMaxDrainedBytes = 64 * 1024;
+
+bool is_followable_status(int status) {
+  return (status >= 301 && status <= 303) || status == 307 || status == 308;
+}
+
+// Returns the headers that a server outside the site may see.
+std::string lines_for_foreign_server(std::string_view lines) {
+  using enum http::FieldId;
+  constexpr http::FieldIdSet kAllowed = {kAccept,      kAcceptEncoding,  kUserAgent, kRange,  kIfRange,
+                                         kIfNoneMatch, kIfModifiedSince, kVia,       kCdnLoop};
+  std::string kept;
+  config::for_each_header_line(lines, [&](std::string_view name, std::string_view line) {
+    if (kAllowed.has(http::field_id(name))) kept.append(line);
+  });
+  return kept;
+}
+
+// `pattern` is "scheme://host[:port][/prefix]", where the host may begin with "*.".
+bool matches_follow_pattern(std::string_view pattern, const http::UrlCacheKey& url) {
+  const http::UrlParts parts = http::split_url(pattern);
+  return http::matches_pattern(parts.origin, std::string_view(url.text).substr(0, url.path_begin)) &&
+         url.path().starts_with(parts.rest);
+}
+
+std::string_view base_path_of(const upstream::UpstreamGroup& group) {
+  const std::string_view url = group.options().targets.front().url;
+  std::string_view path = url.starts_with("unix:") ? std::string_view() : http::split_url(url).rest;
+  while (path.ends_with('/')) path.remove_suffix(1);
+  return path;
+}
+
+}  // namespace
+
+// Passes the events of one upstream fetch on, until its response is discarded.
+class FurtherAttemptFetch::Attempt final : public upstream::FetchHandler {
+ public:
+  explicit Attempt(FurtherAttemptFetch& owner) : owner_(owner) {}
+
+  void set_fetch(std::unique_ptr<upstream::UpstreamFetch> fetch) { fetch_ = std::move(fetch); }
+  upstream::UpstreamFetch& fetch() const { return *fetch_; }
+  void discard() { is_discarded_ = true; }
+
+ private:
+  void on_informational(const http::ResponseHead& head) override { owner_.handler_.on_informational(head); }
+  void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override {
+    has_head_ = true;
+    owner_.on_head(head, length, no_body);
+  }
+  void on_body(SharedBytes bytes) override {
+    if (!is_discarded_) return owner_.handler_.on_body(std::move(bytes));
+    drained_bytes_ += bytes.size;
+    if (drained_bytes_ > kMaxDrainedBytes) fetch_.reset();
+  }
+  void on_done(const http::FieldList& trailers) override {
+    if (!is_discarded_) owner_.handler_.on_done(trailers);
+  }
+  void on_error(const Error& error) override {
+    if (is_discarded_) return;
+    if (has_head_) return owner_.handler_.on_error(error);
+    owner_.on_error_before_head(error);
+  }
+  void on_request_writable() override {}
+  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
+
+  FurtherAttemptFetch& owner_;
+  std::unique_ptr<upstream::UpstreamFetch> fetch_;
+  bool has_head_ = false;
+  bool is_discarded_ = false;
+  std::uint64_t drained_bytes_ = 0;
+};
+
+FurtherAttemptFetch::FurtherAttemptFetch(const FetchContext& scope, OriginRequest& request,
+                                         std::string_view conditions, upstream::FetchHandler& handler,
+                                         const StartFirst& start_first)
+    : scope_(scope),
+      request_(request),
+      handler_(handler),
+      conditions_(conditions),
+      inherited_(scope.site().config.cache) {
+  Attempt& first = *attempts_.emplace_back(std::make_unique<Attempt>(*this));
+  first.set_fetch(start_first(first));
+}
+
+FurtherAttemptFetch::~FurtherAttemptFetch() = default;
+
+void FurtherAttemptFetch::pause() { attempts_.back()->fetch().pause(); }
+void FurtherAttemptFetch::resume() { attempts_.back()->fetch().resume(); }
+const upstream::FetchDiagnostics& FurtherAttemptFetch::diagnostics() const {
+  return attempts_.back()->fetch().diagnostics();
+}
+
+void FurtherAttemptFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
+                                  bool no_body) {
+  if (request_.peer_response() == nullptr && try_again(head)) return;
+  if (attempts_.size() == 1) return handler_.on_head(head, length, no_body);
+  // The handler may destroy this object while it reads the head.
+  const InheritedHeaders inherited = inherited_;
+  http::ResponseHead result = head;
+  inherited.apply_to(result.fields);
+  handler_.on_head(result, length, no_body);
+}
+
+void FurtherAttemptFetch::on_error_before_head(const Error& error) {
+  http::ResponseHead failure;
+  failure.status = error.code == ErrorCode::kTimeout ? 504 : error.source == ErrorSource::kEdge ? 503 : 502;
+  if (error.source == ErrorSource::kClient || !try_again(failure)) handler_.on_error(error);
+}
+
+bool FurtherAttemptFetch::try_again(const http::ResponseHead& head) {
+  const std::vector<config::ResponseRuleList::Rule>& rules = scope_.site().actions.on_response.rules();
+  const http::FieldList& request = request_.head().fields;
+  for (std::size_t i = 0; i < rules.size(); ++i) {
+    const config::ResponseRuleList::Rule& rule = rules[i];
+    const bool has_next = rule.config.next && (used_rules_ >> i & 1U) == 0;
+    if ((!has_next && rule.config.follow.empty()) || !rule.matches(head.status, head.fields, request))
+      continue;
+    std::optional<Destination> to =
+        has_next ? next_destination(i, head) : redirect_destination(rule.config.follow, head);
+    if (!to) continue;
+    if (!is_within_limits(*to, head.status)) {
+      scope_.context.counters().add(stats::kFurtherAttempts, stats::FurtherAttempt::kOverLimit);
+      continue;
+    }
+    scope_.context.counters().add(stats::kFurtherAttempts,
+                                  has_next ? stats::FurtherAttempt::kNext : stats::FurtherAttempt::kFollow);
+    used_rules_ |= std::uint64_t{1} << i;
+    if (!has_next)
+      inherited_.add_redirect(head.fields, request);
+    else if ((rule.next_target.target_template().placeholders() & config::kResponsePlaceholder) != 0)
+      inherited_.add_file_reference(head.fields);
+    else
+      inherited_.add_discarded(head.fields);
+    start_attempt(*std::move(to));
+    return true;
+  }
+  return false;
+}
+
+const FurtherAttemptFetch::Destination& FurtherAttemptFetch::current_destination() {
+  if (!destination_) {
+    destination_ = {scope_.site_state().group,
+                    std::string(request_.origin_authority(scope_.site().config.host_header)),
+                    std::string(request_.origin_target())};
+  }
+  return *destination_;
+}
+
+std::optional<FurtherAttemptFetch::Destination> FurtherAttemptFetch::next_destination(
+    std::size_t rule, const http::ResponseHead& head) {
+  const config::ResponseRuleList::Rule& chosen = scope_.site().actions.on_response.rules()[rule];
+  const std::shared_ptr<upstream::UpstreamGroup>& named = scope_.site_state().next_groups[rule];
+  const config::HostHeader host = config::parse(config::HostChoice{}, chosen.config.next->host_header)
+                                      .value_or(scope_.site().config.host_header);
+  Destination to{named ? named : scope_.site_state().group, std::string(request_.origin_authority(host)),
+                 std::string(request_.origin_target())};
+  if (chosen.next_target.empty()) return to;
+  std::string lines;
+  for (const http::Field& field : head.fields) http::append_field(lines, field.name, field.value);
+  config::TemplateInput input;
+  input.response_headers = lines;
+  const std::optional<std::string> target =
+      request_.fill_template_input(input) ? chosen.next_target.apply(input, {}) : std::nullopt;
+  if (!target) return std::nullopt;
+  to.target = *target;
+  return to;
+}
+
+std::optional<FurtherAttemptFetch::Destination> FurtherAttemptFetch::redirect_destination(
+    const std::vector<std::string>& allowed, const http::ResponseHead& head) {
+  if (!is_followable_status(head.status) || head.fields.count(http::FieldId::kLocation) != 1)
+    return std::nullopt;
+  const Destination& from = current_destination();
+  const std::vector<upstream::UpstreamTargetOptions>& servers = from.group->options().targets;
+  const http::UrlParts server = http::split_url(servers.front().url);
+  const std::string_view base_path = base_path_of(*from.group);
+  const std::string path = std::string(base_path) + from.target;
+  http::RequestHead base;
+  base.scheme = server.has_scheme ? server.scheme : "http";
+  base.authority = !from.authority.empty() ? from.authority
+                   : server.has_scheme     ? server.authority
+                                           : "localhost";
+  base.path = path;
+  http::ResolvedUri location;
+  http::UrlCacheKey url;
+  if (!http::resolve_uri_reference(base, head.fields.value(http::FieldId::kLocation), location) ||
+      http::make_cache_key(location.scheme, location.authority, location.path, {}, url) !=
+          http::UriError::kNone)
+    return std::nullopt;
+
+  const bool is_same_origin =
+      !from.is_foreign &&
+      (location.authority == base.authority || std::ranges::any_of(servers, [&](const auto& each) {
+         return http::split_url(each.url).authority == location.authority;
+       }));
+  if (is_same_origin && std::ranges::count(allowed, "self") != 0) {
+    if (!location.path.starts_with(std::string(base_path) + "/")) return std::nullopt;
+    return Destination{from.group, from.authority, location.path.substr(base_path.size())};
+  }
+  const auto matches = [&](const std::string& pattern) { return matches_follow_pattern(pattern, url); };
+  if (std::ranges::none_of(allowed, matches)) return std::nullopt;
+  std::shared_ptr<upstream::UpstreamGroup> group = scope_.context.sites().redirect_targets().connections_to(
+      scope_.site(), url.text.substr(0, url.path_begin));
+  if (!group) return std::nullopt;
+  return Destination{std::move(group), {}, std::move(location.path), true};
+}
+
+// Asking the site's own origins again after a server error adds to their load, so it takes from the retry
+// budget.
+bool FurtherAttemptFetch::is_within_limits(const Destination& to, int status) {
+  if (attempts_.size() > kMaxFurtherAttempts) return false;
+  return status < 500 || to.group != scope_.site_state().group ||
+         upstream::try_consume_retry(*scope_.site().origins, scope_.context.loop().now_ms());
+}
+
+void FurtherAttemptFetch::start_attempt(Destination to) {
+  attempts_.back()->discard();
+  request_.begin_further_attempt(to.is_foreign ? std::string_view() : to.target);
+  http::RequestHead head;
+  upstream::UpstreamRequest request = request_.build_origin_request(head, conditions_);
+  head.path = to.target;
+  request.authority = to.authority;
+  const std::string foreign_lines = to.is_foreign ? lines_for_foreign_server(request.block) : std::string();
+  if (to.is_foreign) {
+    request.block = foreign_lines;
+    request.tracer.reset();
+  }
+  Attempt& attempt = *attempts_.emplace_back(std::make_unique<Attempt>(*this));
+  attempt.set_fetch(to.group->start_fetch(request, attempt));
+  destination_ = std::move(to);
+}
+
+}  // namespace meridian::edge

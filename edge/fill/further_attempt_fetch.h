@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "edge/fill/fetch_context.h"
+#include "edge/fill/inherited_headers.h"
+#include "origin/upstream/upstream.h"
+
+namespace meridian::edge {
+
+class OriginRequest;
+
+// A GET or HEAD that is repeated as `next` and `follow` of the site's `on_response` demand. The handler sees
+// one ordinary fetch, with the last response. A response of another edge is final, because that edge has made
+// the attempts. Used on one event loop.
+class FurtherAttemptFetch final : public upstream::UpstreamFetch {
+ public:
+  static constexpr std::size_t kMaxFurtherAttempts = 3;
+  using StartFirst = std::function<std::unique_ptr<upstream::UpstreamFetch>(upstream::FetchHandler&)>;
+
+  // `conditions` holds extra header lines for every attempt. The constructor calls `start_first`.
+  FurtherAttemptFetch(const FetchContext& scope, OriginRequest& request, std::string_view conditions,
+                      upstream::FetchHandler& handler, const StartFirst& start_first);
+  ~FurtherAttemptFetch() override;
+
+  void send_body(std::string_view) override {}
+  void finish_body(std::string_view) override {}
+  bool can_accept_body_bytes() const override { return false; }
+  void pause() override;
+  void resume() override;
+  const upstream::FetchDiagnostics& diagnostics() const override;
+
+ private:
+  class Attempt;
+  // Where an attempt goes.
+  struct Destination {
+    std::shared_ptr<upstream::UpstreamGroup> group;
+    std::string authority;  // empty for the host of the server's url
+    std::string target;
+    bool is_foreign = false;  // true for a server that a redirect has named
+  };
+
+  void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body);
+  void on_error_before_head(const Error& error);
+  // Returns false if the response stays.
+  bool try_again(const http::ResponseHead& head);
+  const Destination& current_destination();
+  std::optional<Destination> next_destination(std::size_t rule, const http::ResponseHead& head);
+  std::optional<Destination> redirect_destination(const std::vector<std::string>& allowed,
+                                                  const http::ResponseHead& head);
+  bool is_within_limits(const Destination& to, int status);
+  void start_attempt(Destination to);
+
+  const FetchContext& scope_;
+  OriginRequest& request_;
+  upstream::FetchHandler& handler_;
+  const std::string conditions_;
+  std::optional<Destination> destination_;  // of the last attempt; computed on demand for the first
+  std::uint64_t used_rules_ = 0;            // one bit for each rule whose `next` has been tried
+  InheritedHeaders inherited_;
+  std::vector<std::unique_ptr<Attempt>> attempts_;  // all but the last are discarded
+};
+
+}  // namespace meridian::edge

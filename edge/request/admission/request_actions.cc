@@ -1,0 +1,94 @@
+#include "edge/request/admission/request_actions.h"
+
+#include <algorithm>
+
+#include "lib/http/credential_names.h"
+
+namespace meridian::edge {
+
+std::optional<Step> RequestActions::try_answer_before_access_check() {
+  if (caller_.peer_request_header() != nullptr) return std::nullopt;
+  const Site& site = *request_state_.site;
+  // A browser fails a preflight that is redirected.
+  if (site.actions.cors && config::is_cors_preflight(request_state_.head()))
+    return response_.send_preflight_response();
+  if (site.redirect_map) {
+    if (const std::optional<Step> answer = try_redirect_by_map()) return answer;
+  }
+  if (site.actions.redirect) return response_.send_fixed_response(*site.actions.redirect);
+  return std::nullopt;
+}
+
+std::optional<Step> RequestActions::try_redirect_by_map() {
+  if (http::make_cache_key(caller_.scheme(), caller_.authority(), request_state_.head().path, {}, url_) !=
+      http::UriError::kNone)
+    return std::nullopt;
+  const std::string_view path = url_.path().substr(0, url_.path().find('?'));
+  const std::optional<config::RedirectMap::Redirect> redirect =
+      request_state_.site->redirect_map->find(url_.authority(), path, url_.path().substr(path.size()));
+  if (!redirect) return std::nullopt;
+  return response_.send_redirect(redirect->status, redirect->location);
+}
+
+std::optional<Step> RequestActions::answer_or_edit_request() {
+  const Site& site = *request_state_.site;
+  if (site.actions.respond) return response_.send_fixed_response(*site.actions.respond);
+  if (site.config.origins.empty()) {
+    return rejection_.reject(
+        404, {ErrorCode::kNotFound, ErrorSource::kClient, false, "there is nothing at this address"});
+  }
+  // Another edge has computed the keyed headers from what only it knows of the client.
+  const bool has_keyed_headers =
+      !site.actions.keyed_headers.empty() && caller_.peer_request_header() == nullptr;
+  if (has_keyed_headers && !compute_keyed_headers())
+    return rejection_.reject(400, config::unacceptable_rewrite_error());
+  if (!request_state_.bypasses_cache()) remove_unforwarded_headers();
+  if (!has_keyed_headers) return std::nullopt;
+
+  const config::HeaderEdits& edits = site.actions.request_headers;
+  http::FieldList& fields = request_state_.mutable_head().fields;
+  fields.keep_if([&](const http::Field& field) {
+    return field.id != http::FieldId::kMeridianTarget &&
+           !(edits.is_keyed(field.name) && edits.removes(field.name));
+  });
+  config::for_each_header_line(keyed_lines_, [&](std::string_view name, std::string_view line) {
+    fields.add(name, line.substr(name.size() + 2, line.size() - name.size() - 4));
+  });
+  return std::nullopt;
+}
+
+// Returns false if the rewritten target is not acceptable.
+bool RequestActions::compute_keyed_headers() {
+  const config::SiteActions& actions = request_state_.site->actions;
+  const config::PlaceholderSet used =
+      actions.request_headers.placeholders() | actions.rewrite.target_template().placeholders();
+  input_.request = &request_state_.head();
+  caller_.set_template_values(used, input_);
+  if ((used & config::kUrlPlaceholders) != 0 || actions.rewrite.is_keyed()) {
+    const http::UriPolicy unchanged;
+    const bool is_valid =
+        input_.set_url(caller_.scheme(), caller_.authority(), request_state_.head().path,
+                       request_state_.bypasses_cache() ? unchanged : request_state_.site->uri_policy);
+    if (!is_valid && actions.rewrite.is_keyed()) return false;
+  }
+  keyed_lines_.clear();
+  return config::append_keyed_header_lines(actions, input_, keyed_lines_);
+}
+
+// Removes headers that the origin does not receive, but that would keep the request from the cache or from
+// other edges: credentials that `request_headers` removes or replaces, and Origin if the edge sets the CORS
+// headers.
+void RequestActions::remove_unforwarded_headers() {
+  const config::SiteActions& actions = request_state_.site->actions;
+  const auto is_unforwarded = [&](const http::Field& field) {
+    if (field.id == http::FieldId::kOrigin && actions.cors)
+      return !actions.request_headers.is_keyed(field.name);
+    return actions.request_headers.removes(field.name) && !actions.request_headers.is_keyed(field.name) &&
+           http::is_credential_like_name(field.name);
+  };
+  if (std::ranges::any_of(request_state_.head().fields, is_unforwarded))
+    request_state_.mutable_head().fields.keep_if(
+        [&](const http::Field& each) { return !is_unforwarded(each); });
+}
+
+}  // namespace meridian::edge

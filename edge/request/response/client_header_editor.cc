@@ -1,0 +1,58 @@
+#include "edge/request/response/client_header_editor.h"
+
+namespace meridian::edge {
+
+config::ResponseRuleList::DeliveryEffect ClientHeaderEditor::select_response_rules(int status,
+                                                                                   std::string_view block) {
+  const config::ResponseRuleList& rules = request_state_.site->actions.on_response;
+  fields_.clear();
+  if (rules.delivery_reads_headers()) http::parse_header_block(block, fields_);
+  const auto effect = rules.delivery_effect(status, fields_, request_state_.head().fields);
+  editing_rules_ = effect.editing_rules;
+  return effect;
+}
+
+std::string_view ClientHeaderEditor::edit_origin_headers(int status, std::string_view block,
+                                                         std::string_view own_lines) {
+  const Site& site = *request_state_.site;
+  const std::string_view blocks[] = {block, own_lines};
+  return edit({.status = status,
+               .keeps_encoding_vary = site.is_compression_enabled,
+               .editing_rules = site.actions.on_response.changes_delivery() ? editing_rules_ : 0},
+              blocks);
+}
+
+std::string_view ClientHeaderEditor::edit_generated_headers(int status, std::string_view block) {
+  return edit({.status = status, .is_from_origin = false}, {&block, 1});
+}
+
+std::string_view ClientHeaderEditor::edit(config::ResponseHeaderEditor::Response response,
+                                          std::span<const std::string_view> blocks) {
+  const Site& site = *request_state_.site;
+  response.is_https = site.config.https.hsts_s != 0 && caller_.scheme() == "https";
+  if (const config::RuleSet* const rules = site.rule_set()) {
+    response.rule_vary = rules->vary_names();
+    response.vary_mask = request_state_.vary_mask;
+  }
+  // The URL's placeholders are empty in the error page for an invalid URL.
+  template_input(site.actions.response_placeholders);
+  input_.response_headers = blocks.front();
+  return editor_.edit(site.actions, response, input_, blocks);
+}
+
+const config::TemplateInput* ClientHeaderEditor::template_input(config::PlaceholderSet used) {
+  input_.request = &request_state_.exchange->request();
+  input_.response_headers = {};
+  if (used == 0) return &input_;
+  caller_.set_template_values(used, input_);
+  if ((used & config::kUrlPlaceholders) == 0) return &input_;
+  // The key saves normalizing the path again. Its query may lack parameters, so that comes from the request.
+  const std::string_view target = request_state_.head().path;
+  if (request_state_.hash != 0 && request_state_.has_cache_key()) {
+    input_.set_url(request_state_.key, target);
+    return &input_;
+  }
+  return input_.set_url(caller_.scheme(), caller_.authority(), target) ? &input_ : nullptr;
+}
+
+}  // namespace meridian::edge
