@@ -54,6 +54,7 @@ std::shared_ptr<const OutboundAddressRules> origin_address_rules(const SocketAdd
 std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfig& local) {
   OutboundAddressRules::Options options;
   options.allowed = local.allow_origins;
+  options.sockets = local.allow_origin_sockets;
   options.allows_loopback = std::all_of(local.listen.begin(), local.listen.end(),
                                         [](const ListenConfig& each) { return is_loopback(each.address); });
   for (const ListenConfig& each : local.listen) options.own.push_back(each.address);

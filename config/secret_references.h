@@ -30,6 +30,7 @@ struct SecretReference {
     kServerCa,
     kClientCa,
     kRevocationList,
+    kBucketCredentials,
   };
   std::string name;
   Use use = Use::kUnknown;

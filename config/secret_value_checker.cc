@@ -48,6 +48,8 @@ std::string_view describe_use(SecretReference::Use use) {
       return "a file of CA certificates";
     case kRevocationList:
       return "a revocation list";
+    case kBucketCredentials:
+      return "the credentials of a bucket";
     case kUnknown:
       break;
   }

@@ -43,6 +43,7 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"sites.purge.networks", "[192.0.2.0/24]"},
     {"sites.purge.tokens", "[\"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\"]"},
     {"allow_origins", "[127.0.0.0/8]"},
+    {"allow_origin_sockets", "[/run/app/http.sock]"},
     {"region", "eu-west"},
     {"announce.addresses", "[192.0.2.10]"},
     {"announce.networks", "[192.0.2.0/24]"},

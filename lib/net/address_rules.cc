@@ -84,6 +84,10 @@ bool OutboundAddressRules::is_own_listener(const SocketAddress& address) const {
   });
 }
 
+bool OutboundAddressRules::allows_unix_socket(std::string_view path) const {
+  return std::ranges::find(options_.sockets, path) != options_.sockets.end();
+}
+
 std::string_view OutboundAddressRules::refusal_reason(const SocketAddress& address) const {
   for (const Cidr& network : options_.allowed) {
     if (network.contains(address)) return {};

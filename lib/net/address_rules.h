@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -23,6 +24,7 @@ class OutboundAddressRules {
     // (0.0.0.0, ::) stands for all addresses of this machine. Listing an address in `allowed` lifts this ban.
     // Setting `allows_loopback` does not.
     std::vector<SocketAddress> own = {};
+    std::vector<std::string> sockets = {};  // paths of the only Unix sockets that are allowed
     bool operator==(const Options&) const = default;
   };
   explicit OutboundAddressRules(Options options);
@@ -30,6 +32,7 @@ class OutboundAddressRules {
   // Returns why connecting to this address is forbidden, as a sentence ending ("is a loopback address"), or
   // "" if it is allowed.
   std::string_view refusal_reason(const SocketAddress& address) const;
+  bool allows_unix_socket(std::string_view path) const;
   bool operator==(const OutboundAddressRules&) const = default;
 
  private:

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,8 +25,10 @@
 // limits. This code knows HTTP but not caching.
 namespace meridian::upstream {
 
+class BucketAccess;  // defined in origin/upstream/bucket_access.h
+
 struct UpstreamTargetOptions {
-  std::string url;  // http://host[:port] or https://..., with an optional base path
+  std::string url;  // http://host[:port] or https://..., with an optional base path; or unix:/path
   unsigned weight = 1;
   // True for a backup target. It gets requests only if the primary targets are unavailable or return 502, 503
   // or 504.
@@ -35,6 +38,7 @@ struct UpstreamTargetOptions {
   unsigned requests_per_s = 0;
   unsigned connections = 0;
   http::HeadLimits limits = {};
+  std::shared_ptr<BucketAccess> bucket = {};  // nullptr unless the target is a private S3-compatible bucket
 };
 
 // Options for active health checks, from a site's `health_check` block.
@@ -173,6 +177,9 @@ struct UpstreamRequest {
   std::uint64_t client_connection = 0;
   // Connections pinned to this client, used instead of the group's pools. nullptr uses the shared pools.
   std::shared_ptr<PinnedConnectionPool> pinned = {};
+  // The names of the headers whose values come from the configuration alone. A bucket gets these in addition
+  // to a few standard headers. Read before start_fetch() returns.
+  std::span<const std::string> configured_headers = {};
 };
 
 // Durations of the phases of an upstream attempt, in microseconds. 0 means that the phase did not occur.
