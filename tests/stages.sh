@@ -114,8 +114,9 @@ unit_test_names() {
     return
   fi
   for name in $(ninja -C "build/$1" -t query tests/unit_tests | sed -n 's|^ *bin/||p'); do
-    # Its fleets are simulations, which a quick run leaves out.
-    if [[ $name != health_test || -z ${MERIDIAN_QUICK:-} ]]; then echo "$name"; fi
+    # Its fleets are simulations. A quick run leaves them out, and only a soak runs them under sanitizers too.
+    if [[ $name == health_test && (-n ${MERIDIAN_QUICK:-} || ($1 == asan-ubsan && $soak == false)) ]]; then continue; fi
+    echo "$name"
   done
 }
 
@@ -194,6 +195,8 @@ one_thread+=':AdaptiveFifo.*:Admission.*:CountingAdmission/*:HotObjects.TheHotOn
 one_thread+=':StoredObjectTest.*:Belady.*:Classics.*:Generators.*:TwoLevel.*:Report.*:Replay/*:Experiment.*:SsdBuffers.*:SsdIndex.*'
 # These repeat what the other tests of the SSD tier do with its threads.
 repeating_ssd='SsdCrash.*:SsdDamage.*:SsdKill.*:SsdRestart.KeysAre*:SsdRemoval.*'
+# These repeat one operation at many random points. Only a soak runs them under AddressSanitizer too.
+random_points='SsdCrash.TheSameWhileTheLogGoesRound:SsdKill.AtRandomMoments:PurgeRetention.EveryDiscardedPurge*'
 declare -A left_out=([asan-ubsan]=$only_counting:$repeating_fleets [tsan]=$only_counting:$one_thread:$repeating_ssd)
 
 # What a log says of a failure: a sanitizer's first words, or the end.
@@ -262,7 +265,14 @@ corpora() {
 not_sanitized=(bgp.py capacity.py config.py demo.py docs.py drill.py drill_all.py failover.py fleet_drill.py guide.py hardening.py incidents.py input_limits.py install.py lab.py lab_faults.py late.py manual.py meridian_cli.py monitoring.py quickstart.py recipes.py released_offers.py runbooks.py)
 
 # These test the decisions of the control plane and of observers, with code that other scenarios and unit tests run under sanitizers.
-sanitized_in_soak=(control_etcd.py doctor.py every_state.py health.py observers.py region_returns.py rollout.py scaling.py site_tokens.py)
+sanitized_in_soak=(backup.py config_from_scripts.py console.py control_etcd.py default_observers.py doctor.py doctor_fleet.py edge_problems.py
+  every_state.py fleet_secrets.py full_disk.py health.py observers.py outside_checks.py partial_failures.py problems.py purge_verify.py
+  region_returns.py rollout.py scaling.py scrape.py site_tokens.py steering.py)
+# These start whole fleets to join edges and to issue certificates. test_edge_joins.py and test_acme.py do both under sanitizers.
+sanitized_in_soak+=(acme_dns.py acme_fleet.py edges.py join.py peers_joined.py tls_clients.py)
+# These run the code of other scenarios again: with older data, with real clients, with compression, or to measure memory.
+sanitized_in_soak+=(compression_conformance.py logging.py origin_partition.py real_players_and_mirrors.py released_data.py released_fleet.py
+  released_nodes.py stalled_memory.py)
 
 # scenarios PRESET PATH...: they wait more than they work, so there are more of them at once than processors.
 scenarios() {
@@ -307,13 +317,14 @@ stress() {
   return $status
 }
 
+# simulation SCHEDULES
 simulation() {
   local report=$PWD/$logs/simulation.json status
   if ! build_preset release sim_test; then
     failed "simulation: build" 1
     return 1
   fi
-  build/release/bin/sim_test --gtest_output="json:$report"
+  MERIDIAN_SIM_SCHEDULES=$1 build/release/bin/sim_test --gtest_output="json:$report"
   status=$?
   "$python" tests/results.py gtest "simulation" "$status" "$report" >>"$results"
   return $status
@@ -340,6 +351,7 @@ fuzz_one() {
 fuzz_all() {
   local budget_s=$1 seed=$2 targets=(build/asan-ubsan/bin/*_fuzz) seconds
   seconds=$((budget_s * jobs / ${#targets[@]}))
+  if [[ $seconds -eq 0 ]]; then seconds=1; fi # to libFuzzer, 0 means no limit
   if [[ $budget_s -le 360 && $seconds -gt 60 ]]; then seconds=60; fi
   stage "fuzz: ${#targets[@]} targets, ${seconds}s each" in_parallel "$jobs" fuzz_one "${targets[@]}"
 }
