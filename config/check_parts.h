@@ -98,6 +98,9 @@ void check_rule_conditions(const SiteConfig& site, const RuleConfig& rule, const
                            Diagnostics& problems);
 void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,
                               Diagnostics& problems);
+void check_forward_auth(const RequireForwardConfig& forward, const std::string& path, Diagnostics& problems);
+// Reports the likely mistakes in the site's and its rules' `require.forward`; see collect_rule_warnings().
+void warn_of_forward_auth(const SiteConfig& site, const std::string& path, Diagnostics& problems);
 // Returns true if the requirement has a `jwt` whose token can only come in the Authorization header.
 bool needs_authorization_for_token(const RequireConfig& require);
 struct AccessRequirementFile {

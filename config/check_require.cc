@@ -92,6 +92,7 @@ std::vector<AccessRequirementFile> access_requirement_files(const RequireConfig&
   if (require.login) files.push_back({"login.users", require.login->users_file});
   if (require.jwt) files.push_back({"jwt.keys", require.jwt->keys_file});
   if (require.jwt) files.push_back({"jwt.ca", require.jwt->ca_file});
+  if (require.forward) files.push_back({"forward.ca", require.forward->ca_file});
   std::erase_if(files, [](const AccessRequirementFile& each) { return each.file.empty(); });
   return files;
 }
@@ -99,8 +100,9 @@ std::vector<AccessRequirementFile> access_requirement_files(const RequireConfig&
 void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,
                               Diagnostics& problems) {
   if (require.networks.empty() && require.countries.empty() && !require.signature && !require.jwt &&
-      !require.login && problems.empty())
-    problems.add_error(path, "requires nothing; set `network`, `country`, `signature`, `jwt` or `login`");
+      !require.login && !require.forward && problems.empty())
+    problems.add_error(
+        path, "requires nothing; set `network`, `country`, `signature`, `jwt`, `login` or `forward`");
   if (std::find(require.except.begin(), require.except.end(), "*") != require.except.end() ||
       std::find(require.except.begin(), require.except.end(), "/*") != require.except.end())
     problems.add_error(path + ".except", "excepts every path, so that nothing is required");
@@ -108,6 +110,7 @@ void check_access_requirement(const RequireConfig& require, const std::string& p
     problems.add_error(path + ".except",
                        "cannot have a regular expression; put `require` in a rule with `unless.path`");
   if (require.jwt) check_jwt(*require.jwt, path + ".jwt", problems);
+  if (require.forward) check_forward_auth(*require.forward, path + ".forward", problems);
   if (require.login && !require.login->user_header.empty())
     check_identity_header(require.login->user_header, path + ".login.user_header", problems);
   if (require.login && require.login->realm.find_first_of("\"\\") != std::string::npos)

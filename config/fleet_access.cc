@@ -35,7 +35,7 @@ std::vector<RuleConfig> requirements_as_rules(const SiteConfig& site) {
 // when its keys merely move to another file.
 FlatConfig flatten_requirement(const RuleConfig& rule) {
   FlatConfig keys = flatten_config(rule);
-  for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"})
+  for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users", "forward.ca"})
     keys.erase(std::string("require.") + file);
   return keys;
 }
@@ -79,16 +79,19 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
   return shared;
 }
 
-// If the rule's JWT requirement fetches its keys, replaces it with a requirement that denies every
-// client.
+// If the rule's requirement fetches JWT keys or asks a service, replaces it with a requirement that denies
+// every client.
 //
 // Used when a fleet requirement is copied to a site from the edge's own file. Such sites have no outbound
-// address restrictions, so the fleet's key URL could otherwise reach internal addresses (SSRF).
-void deny_instead_of_key_fetch(RuleConfig& rule) {
+// address restrictions, so the fleet's URL could otherwise reach internal addresses (SSRF).
+void deny_instead_of_outbound_request(RuleConfig& rule) {
   auto settings = std::make_shared<SiteOverrides>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;
-  if (!require || !require->jwt || !require->jwt->keys_file.empty()) return;
-  require->jwt.reset();
+  if (!require) return;
+  const bool fetches_keys = require->jwt && require->jwt->keys_file.empty();
+  if (!fetches_keys && !require->forward) return;
+  if (fetches_keys) require->jwt.reset();
+  require->forward.reset();
   require->networks = {Cidr::parse("0.0.0.0/32").value()};
   rule.settings = std::move(settings);
 }
@@ -104,7 +107,7 @@ bool add_missing_requirements(std::vector<RuleConfig> rules, const std::vector<H
   for (RuleConfig& rule : rules) {
     if (known.contains(flatten_requirement(rule))) continue;
     if (!is_for_all && rule.when.hosts.empty()) rule.when.hosts = hosts;
-    if (!may_fetch) deny_instead_of_key_fetch(rule);
+    if (!may_fetch) deny_instead_of_outbound_request(rule);
     if (known.insert(flatten_requirement(rule)).second) to.rules.push_back(std::move(rule));
   }
   return to.rules.size() > before;

@@ -45,6 +45,7 @@ void visit_secrets_of_settings(Site& site, const Found& found) {
   if (require.login) file(".require.login.users", SecretUseKind::kPasswordFile, require.login->users_file);
   if (require.jwt) file(".require.jwt.keys", SecretUseKind::kKeyFile, require.jwt->keys_file);
   if (require.jwt) file(".require.jwt.ca", SecretUseKind::kServerCa, require.jwt->ca_file);
+  if (require.forward) file(".require.forward.ca", SecretUseKind::kServerCa, require.forward->ca_file);
 }
 
 bool settings_refer_to_secrets(const SiteConfig& site) {

@@ -118,6 +118,7 @@ class KeySourceRegistry {
   // While enabled, find_or_create_source() also accepts a missing or invalid file. Requests that need the
   // file get 503.
   void set_accepts_bad_files(bool on) { accepts_bad_files_.store(on, std::memory_order_relaxed); }
+  bool accepts_bad_files() const { return accepts_bad_files_.load(std::memory_order_relaxed); }
   std::vector<std::shared_ptr<AuthKeySource>> sources_in_use() EXCLUDES(mutex_);
 
  private:

@@ -90,8 +90,9 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   RuleSelector rules_;
   RateAndOverloadLimiter limits_;
   PeerRequestService peer_service_;
-  AccessCheck access_;
   ResponseSender response_;
+  ForwardAuthCheck forward_auth_;
+  AccessCheck access_;
   RequestActions actions_;
   PurgeRequestHandler purge_;
   PeerQueryHandler peer_query_;

@@ -11,6 +11,7 @@
 #include "edge/request/request.h"
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/sites/client_traffic_sampler.h"
+#include "edge/sites/forward_auth_call.h"
 #include "edge/sites/requested_host_sampler.h"
 #include "edge/telemetry/access_log.h"
 #include "edge/telemetry/live_request_collector.h"
@@ -50,6 +51,7 @@ class RequestPool {
   PurgeWaitQueue& purge_wait_queue() { return purge_wait_queue_; }
   OpenTunnels& tunnels() { return tunnels_; }
   CredentialCache& credential_cache() { return credential_cache_; }
+  ForwardAuthState& forward_auth_state() { return forward_auth_state_; }
 
  private:
   void record_metrics(Request& request, bool completed);
@@ -66,6 +68,7 @@ class RequestPool {
   RequestedHostSampler* hosts_ = nullptr;
   PurgeWaitQueue purge_wait_queue_;
   CredentialCache credential_cache_;
+  ForwardAuthState forward_auth_state_;
   // Owns every request object that this event loop has created.
   std::vector<std::unique_ptr<Request>> requests_;
   std::vector<Request*> free_;

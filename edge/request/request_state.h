@@ -35,6 +35,9 @@ class ClientRequestState {
   std::string identity_lines;
   // True if the response is access-controlled, so that no downstream cache may share it.
   bool is_private = false;
+  // The Set-Cookie lines of forward authentication, for this client alone. Set only with `is_private`, and
+  // cleared by ForwardAuthCheck.
+  std::string auth_cookie_lines;
   // True if the client has signed the request for the origin. The request then bypasses the cache, and the
   // edge changes neither its headers nor the coding of the response.
   bool is_signed = false;

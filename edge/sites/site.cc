@@ -5,6 +5,8 @@
 
 #include "config/site_overrides.h"
 #include "edge/purge/purge_hash.h"
+#include "lib/base/hash.h"
+#include "lib/http/hop_by_hop.h"
 #include "lib/http/url_parts.h"
 
 namespace meridian::edge {
@@ -128,6 +130,28 @@ bool is_same_reach(const OutboundAddressRules* a, const OutboundAddressRules* b)
 
 }  // namespace
 
+// `cache.key_headers` alone would not exclude responses that were stored before the service was configured,
+// and would ignore white space in the values.
+void set_access_policy(Site& site, std::shared_ptr<const SiteAccessPolicy> access) {
+  site.access = std::move(access);
+  if (!site.access) return;
+  std::string sources;
+  for (const ForwardAuthService* const service : site.access->forward_auth_services()) {
+    for (const std::string& name : service->config.headers) {
+      const http::Field field{http::field_id(name), name, {}};
+      if (field.id != http::FieldId::kOther || !http::is_field_name_in(field, site.config.cache.key_headers))
+        continue;
+      sources.append(name).append(" ").append(service->config.url) += '\n';
+      if (http::is_field_name_in(field, site.forward_auth_key_headers)) continue;
+      site.forward_auth_key_headers.push_back(name);
+      site.actions.keyed_headers.push_back(name);
+    }
+  }
+  if (sources.empty()) return;
+  site.actions.variant_digest = std::to_string(hash_bytes(sources + site.actions.variant_digest));
+  site.selector = site.serialized_match = Site::kVariantDigestMark + site.actions.variant_digest;
+}
+
 void set_budget_share(Site& site, double share) {
   site.budget_share = share;
   upstream::set_origin_budget_share(*site.origins, share);
@@ -146,6 +170,10 @@ bool has_same_site_inputs(const Site& site, const std::shared_ptr<const Outbound
   if (has_tls_files &&
       files.content_hash({tls.ca_file, tls.certificate_file, tls.key_file}) != site.origin_options.tls_files)
     return false;
+  const auto has_new_ca = [&](const ForwardAuthService* service) {
+    return files.content_hash({service->config.ca_file}) != service->ca_file_hash;
+  };
+  if (site.access && std::ranges::any_of(site.access->forward_auth_services(), has_new_ca)) return false;
   if (site.redirect_map) {
     const auto map = files.load_redirect_map(site.config.redirect_map_file);
     if (!map || (*map)->content_hash() != site.redirect_map->content_hash()) return false;

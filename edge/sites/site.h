@@ -61,6 +61,8 @@ struct Site {
 
   // Access control requirements; nullptr if neither the site nor its rules have any.
   std::shared_ptr<const SiteAccessPolicy> access;
+  // The headers of `require.forward` that select a variant. Any other makes the request bypass the cache.
+  std::vector<std::string> forward_auth_key_headers;
   std::vector<limits::RateLimit> limits;
   // The rules from which this Site was derived. Set only in a derived Site, which is a configured site with
   // one request's matching rules applied.
@@ -84,6 +86,9 @@ struct Site {
 // Returns the options for the origins that a response rule of this site names in `next`.
 upstream::UpstreamGroupOptions next_origin_options(const Site& site, const config::NextAttemptConfig& next,
                                                    SiteFileCache& files);
+
+// Sets `access` and the members that depend on it. Call before adding the matched rules to `selector`.
+void set_access_policy(Site& site, std::shared_ptr<const SiteAccessPolicy> access);
 
 // Sets the share of the fleet-wide origin budgets for all origins of the site.
 void set_budget_share(Site& site, double share);

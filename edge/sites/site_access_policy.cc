@@ -26,7 +26,8 @@ void use_released_spelling(const config::RequireConfig& require, config::FlatCon
 
 void append_demands(const config::RequireConfig& require, const config::RuleConfig& rule, std::string& to) {
   config::FlatConfig demands = config::flatten_config(require);
-  for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"}) demands.erase(file);
+  for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users", "forward.ca"})
+    demands.erase(file);
   use_released_spelling(require, demands);
   for (const config::FlatConfig& keys :
        {demands, config::flatten_condition(rule.when), config::flatten_condition(rule.unless)}) {
@@ -43,7 +44,8 @@ void add_once(std::string_view name, std::vector<std::string_view>& to) {
 
 Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
     const config::SiteConfig& site, std::shared_ptr<const config::RuleSet> rules,
-    const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry) {
+    const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry,
+    SiteFileCache& files) {
   const config::RuleConfig whole_site;
   std::vector<std::pair<const config::RequireConfig*, const config::RuleConfig*>> required;
   if (site.require) required.emplace_back(&*site.require, &whole_site);
@@ -63,6 +65,13 @@ Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
     const bool is_conditional = config::has_conditions(rule->when) || config::has_conditions(rule->unless);
     made->entries_.push_back({*std::move(requirement), is_conditional ? rule : nullptr,
                               is_conditional ? static_cast<std::uint32_t>(rule - &made->rules_->at(0)) : 0});
+    if (require->forward) {
+      auto service = make_forward_auth_service(*require->forward, site.name, reach, files,
+                                               key_registry.accepts_bad_files());
+      if (!service) return Failure(service.error());
+      made->forward_auth_services_.push_back(service->get());
+      made->entries_.back().forward_auth = *std::move(service);
+    }
     if (rule->paths.empty()) patterns.push_back({"*", number});
     for (const std::string& path : rule->paths) patterns.push_back({path, number});
     append_demands(*require, *rule, demands);
@@ -96,6 +105,17 @@ void SiteAccessPolicy::collect_credential_names(const config::RequireConfig& req
     for (const config::HeaderValue& header : require.jwt->headers) add_once(header.name, identity_headers_);
   }
   if (require.login) add_once(require.login->user_header, identity_headers_);
+  if (!require.forward) return;
+  for (const std::string& name : require.forward->headers) {
+    // A client's own Authorization is a credential to verify, and no claim that the origin would trust.
+    if (http::field_id(name) != http::FieldId::kAuthorization) add_once(name, identity_headers_);
+  }
+}
+
+bool SiteAccessPolicy::has_upstream_group(const upstream::SharedUpstreamGroup& group) const {
+  return std::ranges::any_of(forward_auth_services_, [&](const ForwardAuthService* service) {
+    return service->servers.get() == &group;
+  });
 }
 
 bool SiteAccessPolicy::find_requirements(std::string_view target, http::UrlPathInterpretations& readings,

@@ -10,6 +10,7 @@
 #include "config/rules/protected_path_matcher.h"
 #include "config/rules/rule_set.h"
 #include "edge/access/requirement.h"
+#include "edge/sites/forward_auth_service.h"
 #include "lib/base/result.h"
 #include "lib/http/path_interpretations.h"
 
@@ -22,10 +23,11 @@ namespace meridian::edge {
 class SiteAccessPolicy {
  public:
   // Builds the policy. Returns nullptr if the site has no access requirements. `rules` may be nullptr.
-  // `reach` restricts the addresses of key servers; see make_access_requirement().
+  // `reach` restricts the addresses of key servers and other services; see make_access_requirement().
   [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
       const config::SiteConfig& site, std::shared_ptr<const config::RuleSet> rules,
-      const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry);
+      const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry,
+      SiteFileCache& files);
   SiteAccessPolicy(const SiteAccessPolicy&) = delete;
   SiteAccessPolicy& operator=(const SiteAccessPolicy&) = delete;
 
@@ -37,7 +39,8 @@ class SiteAccessPolicy {
     AccessRequirement requirement;
     // The rule whose conditions must match; nullptr if unconditional.
     const config::RuleConfig* rule = nullptr;
-    std::uint32_t rule_index = 0;  // the index of `rule` in the site's rules
+    std::uint32_t rule_index = 0;                                 // the index of `rule` in the site's rules
+    std::shared_ptr<const ForwardAuthService> forward_auth = {};  // nullptr without `forward`
   };
   // Sets `to` to the ascending indexes of the entries that cover this request target. Returns false if the
   // path is ambiguous.
@@ -55,6 +58,12 @@ class SiteAccessPolicy {
   // Returns the URL without the query parameters that may hold credentials, for logging.
   std::string url_without_credentials(std::string_view url) const;
 
+  // Returns the services of all `forward` requirements.
+  const std::vector<const ForwardAuthService*>& forward_auth_services() const {
+    return forward_auth_services_;
+  }
+  bool has_upstream_group(const upstream::SharedUpstreamGroup& group) const;
+
  private:
   SiteAccessPolicy() = default;
   void collect_credential_names(const config::RequireConfig& require);
@@ -62,6 +71,7 @@ class SiteAccessPolicy {
   std::shared_ptr<const config::RuleSet> rules_;
   std::vector<Entry> entries_;
   config::ProtectedPathMatcher paths_{std::vector<config::PathPatternMatcher::Pattern>()};
+  std::vector<const ForwardAuthService*> forward_auth_services_;
   std::string digest_;
   std::vector<std::string_view> identity_headers_;  // views into `entries_`, as are those in `parameters_`
   std::vector<std::string_view> parameters_;

@@ -113,16 +113,18 @@ Result<std::shared_ptr<const Site>> SiteTable::reuse_or_build_site(std::size_t i
     site->edits_responses = site->edits_responses || !site->rules->vary_names().empty();
     if (auto checked = effective_sites_->preload_rules(*site); !checked) return Failure(checked.error());
   }
-  auto access = SiteAccessPolicy::make(site->config, site->rules, context.reach, context.keys);
+  auto access = SiteAccessPolicy::make(site->config, site->rules, context.reach, context.keys, files);
   if (!access) return Failure(access.error());
-  site->access = *std::move(access);
+  set_access_policy(*site, *std::move(access));
   return std::shared_ptr<const Site>(std::move(site));
 }
 
 bool SiteTable::has_origin_group(const upstream::SharedUpstreamGroup& group) const {
   const auto found = by_name_.find(group.options().name);
-  return found != by_name_.end() &&
-         (sites_[found->second]->origins.get() == &group || effective_sites_->has_rule_origin_group(group));
+  if (found == by_name_.end()) return false;
+  const Site& site = *sites_[found->second];
+  return site.origins.get() == &group || effective_sites_->has_rule_origin_group(group) ||
+         (site.access && site.access->has_upstream_group(group));
 }
 
 void SiteTable::add(std::shared_ptr<const Site> site) {

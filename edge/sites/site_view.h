@@ -68,6 +68,9 @@ class WorkerSiteRegistry {
   void set_site_table(std::shared_ptr<const SiteTable> table);
   const std::shared_ptr<SiteView>& current_site_view() const { return view_; }
   RedirectTargetPool& redirect_targets() { return redirect_targets_; }
+  // Returns this worker's connections to an upstream group of a site in `view`.
+  std::shared_ptr<upstream::UpstreamGroup> connections_to(
+      const std::shared_ptr<upstream::SharedUpstreamGroup>& origins, const SiteView& view);
 
   // Returns the index in `view` of the site that serves this URI authority, or SiteTable::kNone.
   std::size_t find_site_index(std::string_view authority, SiteView& view);
@@ -97,8 +100,6 @@ class WorkerSiteRegistry {
 
   void build_site(SiteView& view, std::size_t index);
   std::unique_ptr<const WorkerSite> make_worker_site(std::shared_ptr<const Site> site, const SiteView& view);
-  std::shared_ptr<upstream::UpstreamGroup> connections_to(
-      const std::shared_ptr<upstream::SharedUpstreamGroup>& origins, const SiteView& view);
   // Destroys some sites of old views and some connections to removed origins. Repeats itself until done.
   void release_old_state();
 

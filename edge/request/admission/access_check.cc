@@ -85,6 +85,7 @@ Step AccessCheck::check_access_requirements() {
     return true;
   });
   if (entries_.empty()) return Step::kAdmit;
+  is_started_ = true;
   for (const std::uint32_t entry : entries_) {
     if (const CredentialChecker::Refusal refusal = check_network_and_country(requirement_at(entry).config))
       return deny_access(*refusal);
@@ -193,16 +194,24 @@ Step AccessCheck::on_password_checked(bool is_right) {
   return check_basic_auth_requirements();
 }
 
-Step AccessCheck::grant_access() {
-  AuthenticationResult& admission = credentials_.authentication_result();
-  // Reject a Connection header that lists an identity header, which would make the edge strip the header that
-  // it adds itself.
-  for (const http::Field& field : request_state_.head().fields) {
-    const auto is_listed = [&](const auto& header) { return http::list_contains(field.value, header.first); };
-    if (field.id == http::FieldId::kConnection &&
-        std::any_of(admission.headers.begin(), admission.headers.end(), is_listed))
-      return deny_access(AccessDenialReason::kIdentityHeader);
+// Such a Connection header would make the edge strip a header that it adds itself.
+bool AccessCheck::lists_identity_header_in_connection() const {
+  const http::FieldList& fields = request_state_.head().fields;
+  bool is_listed = false;
+  if (!fields.has(http::FieldId::kConnection)) return false;
+  for (const http::Field& field : fields) {
+    if (field.id != http::FieldId::kConnection) continue;
+    http::for_each_list_member(field.value, [&](std::string_view name) {
+      is_listed = is_listed || request_state_.site->access->is_identity_header(name);
+      return !is_listed;
+    });
   }
+  return is_listed;
+}
+
+Step AccessCheck::grant_access() {
+  if (lists_identity_header_in_connection()) return deny_access(AccessDenialReason::kIdentityHeader);
+  AuthenticationResult& admission = credentials_.authentication_result();
   for (const std::uint32_t entry : entries_) {
     const std::optional<config::RequireJwtConfig>& jwt = requirement_at(entry).config.jwt;
     if (jwt && jwt->passes_token) keep_token_in_request(*jwt, request_state_.head().fields, admission);
@@ -232,7 +241,8 @@ Step AccessCheck::grant_access() {
   request_state_.is_identified = admission.is_personal;
   request_state_.met_requirements = &entries_;
   request_state_.is_private = true;
-  return Step::kAdmit;
+  return request_state_.site->access->forward_auth_services().empty() ? Step::kAdmit
+                                                                      : forward_auth_.start(entries_);
 }
 
 void AccessCheck::remove_credential_cookies() {

@@ -16,7 +16,8 @@ namespace {
 
 // Returns true if the client may access `target`, the URL of a compression dictionary. This is checked
 // because a response compressed with a dictionary leaks information about it. A dictionary that requires a
-// signed URL is always denied: the request's signature covers only its own URL.
+// signed URL is always denied: the request's signature covers only its own URL. So does the answer of a
+// forward authentication service that receives the URL.
 bool has_access_to(std::string_view target, const RequestState& request_state) {
   const SiteAccessPolicy* const access = request_state.site->access.get();
   if (access == nullptr) return true;
@@ -24,7 +25,9 @@ bool has_access_to(std::string_view target, const RequestState& request_state) {
   std::vector<std::uint32_t> entries;
   return access->find_requirements(target, readings, entries) &&
          std::all_of(entries.begin(), entries.end(), [&](std::uint32_t entry) {
+           const ForwardAuthService* const service = access->requirement_at(entry).forward_auth.get();
            return request_state.met_requirements != nullptr &&
+                  (service == nullptr || !service->inputs.has_url) &&
                   !access->requirement_at(entry).requirement.signature_keys &&
                   std::binary_search(request_state.met_requirements->begin(),
                                      request_state.met_requirements->end(), entry);

@@ -174,7 +174,7 @@ void ResponseSender::send_head_with_edge_headers(int status, std::string_view bl
   }
   if (request_state_.is_private) {
     make_headers_private(block, private_);
-    block = private_;
+    block = private_.append(request_state_.auth_cookie_lines);
   }
   // The edge's lines come last, because Cache-Status lists the caches in order (RFC 9211 section 2).
   const std::string_view blocks[] = {block, lines_};
@@ -272,7 +272,7 @@ Step ResponseSender::send_grpc_error() {
   http::append_field(lines_, "Content-Type", http::kGrpcType);
   http::append_field(lines_, "X-Request-ID", caller_.ensure_request_id());
   edit_generated_headers();
-  const std::string_view blocks[] = {status, lines_};
+  const std::string_view blocks[] = {status, lines_, request_state_.auth_cookie_lines};
   http::OutgoingResponseHead start;
   start.blocks = blocks;
   request_state_.exchange->send_head(start);
@@ -328,6 +328,27 @@ Step ResponseSender::send_region_redirect() {
   edit_generated_headers();
   // The redirect must not be cached, whatever the site sets: it depends on the client and on the steering
   // map.
+  forbid_caching();
+  write_generated_head(0);
+  return Step::kFinish;
+}
+
+Step ResponseSender::send_forward_auth_refusal(int status, std::string_view lines, std::string_view body) {
+  outcome_.cache.record_error_page(rejection_.reason());
+  begin_response_head(status);
+  http::append_field(lines_, "Date", context_.http_date());
+  lines_.append(lines);
+  append_cache_status();
+  edit_generated_headers();
+  forbid_caching();
+  write_generated_head(body.size());
+  if (!body.empty() && request_state_.head().method != http::Method::kHead)
+    request_state_.exchange->send_body(SharedBytes::copy_of(body));
+  return Step::kFinish;
+}
+
+// Call after the site's edits, which may have set a lifetime.
+void ResponseSender::forbid_caching() {
   std::string lines;
   config::for_each_header_line(lines_, [&](std::string_view name, std::string_view line) {
     constexpr http::FieldIdSet kOfCaches = {http::FieldId::kCacheControl, http::FieldId::kCdnCacheControl,
@@ -336,8 +357,6 @@ Step ResponseSender::send_region_redirect() {
   });
   http::append_field(lines, "Cache-Control", "no-store");
   lines_ = std::move(lines);
-  write_generated_head(0);
-  return Step::kFinish;
 }
 
 Step ResponseSender::send_options_response() {
@@ -359,7 +378,8 @@ Step ResponseSender::send_text(int status, std::string_view type, std::string_vi
 }
 
 std::string ResponseSender::edit_upgrade_headers(std::string block) {
-  return should_edit_headers() ? std::string(editor_.edit_generated_headers(101, block)) : std::move(block);
+  if (should_edit_headers()) block = editor_.edit_generated_headers(101, block);
+  return block + request_state_.auth_cookie_lines;
 }
 
 // Records the status and the time to first byte, and resets the added headers. Called for every response
@@ -394,6 +414,7 @@ void ResponseSender::edit_generated_headers() {
 }
 
 void ResponseSender::write_generated_head(std::optional<std::uint64_t> length) {
+  lines_.append(request_state_.auth_cookie_lines);
   const std::string_view blocks[] = {lines_};
   http::OutgoingResponseHead start;
   start.status = outcome_.status;

@@ -68,6 +68,8 @@ class ResponseSender {
   // Answers a CORS preflight. Requires a site with `cors`.
   Step send_preflight_response();
   Step send_redirect(int status, std::string_view location);
+  // Sends a refusal or redirect of `require.forward`, which no cache may store. `lines` are its header lines.
+  Step send_forward_auth_refusal(int status, std::string_view lines, std::string_view body);
   // Redirects the client to its own region.
   Step send_region_redirect();
   // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
@@ -89,6 +91,7 @@ class ResponseSender {
   void begin_response_head(int status);
   Step send_generated_body(std::string_view body);
   void edit_generated_headers();
+  void forbid_caching();
   void send_generated_head(std::optional<std::uint64_t> length);
   void write_generated_head(std::optional<std::uint64_t> length);
   void append_cache_status();
