@@ -312,6 +312,7 @@ void apply_defaults_and_validate(EdgeConfig& config, Diagnostics& problems) {
                                   problems);
   check_listeners(config, problems);
   check_sites(config, FileLocation::kThisMachine, problems);
+  run_site_tests(config.sites, FileLocation::kThisMachine, problems);
   check_access_log(config.access_log, problems);
   if (config.tracing && !config.tracing->ca_file.empty())
     check_file_readable(config.tracing->ca_file, "tracing.ca", problems);

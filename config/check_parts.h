@@ -55,6 +55,8 @@ void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, co
 // (and are not checked).
 enum class FileLocation : std::uint8_t { kThisMachine, kOtherMachine };
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
+// Runs the `tests` of the sites. Does nothing if `problems` has an error.
+void run_site_tests(const std::vector<SiteConfig>& sites, FileLocation files, Diagnostics& problems);
 // Validates a site, either as configured or with one rule applied.
 //
 // An unchanged site is not validated again, so site_check_context() must cover what this reads of `config`.

@@ -103,9 +103,18 @@ void Diagnostics::replace_quoted_value(std::string_view value, std::string repla
     replacements_.emplace(quote_for_error_message(value), std::move(replacement));
 }
 
+const std::string* Diagnostics::find_replacement(std::string_view value) const {
+  const auto found = replacements_.find(quote_for_error_message(value));
+  return found == replacements_.end() ? nullptr : &found->second;
+}
+
+std::string Diagnostics::file_and_line(const std::string& path) const {
+  return find_file(path) + ":" + std::to_string(find_position(path).line);
+}
+
 std::string Diagnostics::describe_place(const std::string& path) const {
   if (files_.empty()) return path;
-  return path + " in " + find_file(path) + ":" + std::to_string(find_position(path).line);
+  return path + " in " + file_and_line(path);
 }
 
 std::string Diagnostics::message_prefix(const std::string& path) const {

@@ -22,8 +22,8 @@ struct FilePosition {
 struct ParsedSiteList;  // defined in config/parsed_site_list.h
 
 // The groups of checks that look at one site at a time.
-enum class SiteCheck : std::uint8_t { kOnOtherMachine, kOnThisMachine, kAbsolutePaths, kWarnings };
-inline constexpr std::size_t kSiteCheckCount = 4;
+enum class SiteCheck : std::uint8_t { kOnOtherMachine, kOnThisMachine, kAbsolutePaths, kWarnings, kTests };
+inline constexpr std::size_t kSiteCheckCount = 5;
 
 // Collects the errors and warnings of one configuration load, each with its file position. Validation after
 // parsing identifies a value by its path ("sites[1].hosts[0]"); the parser records the position of each path.
@@ -38,6 +38,10 @@ class Diagnostics {
   void record_included_file(const std::string& path, std::string file) { files_[path] = std::move(file); }
   // Makes messages show `replacement` wherever they would quote `value`.
   void replace_quoted_value(std::string_view value, std::string replacement);
+  // Returns the replacement of a value that an environment variable has supplied, or nullptr.
+  const std::string* find_replacement(std::string_view value) const;
+  // Returns "file:line" for the value at `path`.
+  std::string file_and_line(const std::string& path) const;
   // Returns `path`, followed by its file and line if the configuration has included files.
   std::string describe_place(const std::string& path) const;
   // Returns "file:line:column: path: ", the prefix of a message about the value at `path`.

@@ -157,6 +157,7 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
   EdgeConfig edge;
   edge.sites = std::move(config.sites);
   check_sites(edge, FileLocation::kOtherMachine, problems);
+  run_site_tests(edge.sites, FileLocation::kOtherMachine, problems);
   check_shield_regions(edge.sites, regions, "", problems);
   config.sites = std::move(edge.sites);
   check_place_configs(config.places, problems);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/http/path_interpretations.h"
+#include "lib/http/pattern.h"
 
 namespace meridian::config {
 namespace {
@@ -40,6 +41,23 @@ void ProtectedPathMatcher::find(std::span<const std::string_view> readings,
 void ProtectedPathMatcher::find_without_path_info(std::span<const std::string_view> readings,
                                                   std::vector<std::uint32_t>& to) const {
   find_each_once(spellings_, readings, to);
+}
+
+ExemptPaths::ExemptPaths(const std::vector<std::string>& patterns) : as_written_(patterns) {
+  for (const std::string& pattern : patterns) {
+    for (std::string& reading : http::normalize_path_pattern(pattern))
+      normalized_.push_back(std::move(reading));
+  }
+}
+
+bool ExemptPaths::contains(std::string_view path, std::span<const std::string_view> readings) const {
+  const auto matches_one_of = [](const std::vector<std::string>& patterns, std::string_view text) {
+    return std::ranges::any_of(patterns,
+                               [text](const std::string& each) { return http::matches_pattern(each, text); });
+  };
+  return matches_one_of(as_written_, path) && std::ranges::all_of(readings, [&](std::string_view each) {
+           return matches_one_of(normalized_, each);
+         });
 }
 
 }  // namespace meridian::config

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -27,6 +28,20 @@ class ProtectedPathMatcher {
   PathPatternMatcher spellings_;
   // Like `spellings_`, but also matches subpaths, such as "/login.php/x" for the pattern "/login.php".
   PathPatternMatcher with_path_info_;
+};
+
+// The `except` of a `require`. Immutable.
+class ExemptPaths {
+ public:
+  ExemptPaths() = default;
+  explicit ExemptPaths(const std::vector<std::string>& patterns);
+
+  // Returns true if the literal path, and every way in which an origin may normalize it, match a pattern.
+  bool contains(std::string_view path, std::span<const std::string_view> readings) const;
+
+ private:
+  std::vector<std::string> as_written_;
+  std::vector<std::string> normalized_;
 };
 
 }  // namespace meridian::config

@@ -24,14 +24,6 @@ bool may_be_handled_as(std::string_view method, std::string_view wanted) {
          std::none_of(wanted.begin(), wanted.end(), [](char c) { return c >= 'a' && c <= 'z'; });
 }
 
-bool has_host(std::string_view host, const HostPattern& wanted) {
-  using Kind = HostPattern::Kind;
-  if (wanted.kind == Kind::kAny) return true;
-  if (wanted.kind == Kind::kExact) return host == wanted.name;
-  return host.size() > wanted.name.size() + 1 && host.ends_with(wanted.name) &&
-         host[host.size() - wanted.name.size() - 1] == '.';
-}
-
 // Returns true if `wanted` lists the client's continent, or lists "unknown" and the continent is unknown.
 bool has_continent(const std::vector<std::string>& wanted, std::string_view continent) {
   return std::find(wanted.begin(), wanted.end(), continent.empty() ? kUnknown : continent) != wanted.end();
@@ -148,27 +140,41 @@ bool RuleCondition::has_parameter(std::string_view target) const {
   });
 }
 
-bool RuleCondition::any_key_is(bool wanted, const RuleMatchInput& subject) const {
+const char* RuleCondition::find_key_that_is(bool wanted, const RuleMatchInput& subject) const {
   const RuleConditionConfig& condition = *config_;
   const http::RequestHead& head = subject.head();
   const auto is = [&](bool is_set, const auto& test) { return is_set && test() == wanted; };
-  const auto is_host = [&](const HostPattern& host) { return has_host(subject.host(), host); };
+  const auto is_host = [&](const HostPattern& host) { return matches_host_pattern(subject.host(), host); };
   const auto has_client = [&](const Cidr& network) { return network.contains(subject.client()); };
-  return is(condition.scheme != SchemeCondition::kAny,
-            [&] { return show(Choice<SchemeCondition>{}, condition.scheme) == subject.scheme(); }) ||
-         is(!condition.methods.empty(), [&] { return has_method(head.method_name); }) ||
-         is(!condition.hosts.empty(), [&] { return has_any(condition.hosts, is_host); }) ||
-         is(paths_ != nullptr, [&] { return has_path(subject); }) ||
-         is(!headers_.empty(), [&] { return has_header(head.fields); }) ||
-         is(!cookies_.empty(), [&] { return has_cookie(head.fields); }) ||
-         is(!parameters_.empty(), [&] { return has_parameter(head.path); }) ||
-         is(!condition.networks.empty(), [&] { return has_any(condition.networks, has_client); }) ||
-         is(!condition.countries.empty(),
-            [&] { return has_entry(condition.countries, subject.client_location().country); }) ||
-         is(!condition.continents.empty(),
-            [&] { return has_continent(condition.continents, subject.client_location().continent); }) ||
-         is(!condition.systems.empty(),
-            [&] { return has_entry(condition.systems, subject.client_location().asn); });
+  if (is(condition.scheme != SchemeCondition::kAny,
+         [&] { return show(Choice<SchemeCondition>{}, condition.scheme) == subject.scheme(); }))
+    return "scheme";
+  if (is(!condition.methods.empty(), [&] { return has_method(head.method_name); })) return "method";
+  if (is(!condition.hosts.empty(), [&] { return has_any(condition.hosts, is_host); })) return "host";
+  if (is(paths_ != nullptr, [&] { return has_path(subject); })) return "path";
+  if (is(!headers_.empty(), [&] { return has_header(head.fields); })) return "header";
+  if (is(!cookies_.empty(), [&] { return has_cookie(head.fields); })) return "cookie";
+  if (is(!parameters_.empty(), [&] { return has_parameter(head.path); })) return "query";
+  if (is(!condition.networks.empty(), [&] { return has_any(condition.networks, has_client); }))
+    return "network";
+  if (is(!condition.countries.empty(),
+         [&] { return has_entry(condition.countries, subject.client_location().country); }))
+    return "country";
+  if (is(!condition.continents.empty(),
+         [&] { return has_continent(condition.continents, subject.client_location().continent); }))
+    return "continent";
+  if (is(!condition.systems.empty(),
+         [&] { return has_entry(condition.systems, subject.client_location().asn); }))
+    return "asn";
+  return nullptr;
+}
+
+bool matches_host_pattern(std::string_view host, const HostPattern& wanted) {
+  using Kind = HostPattern::Kind;
+  if (wanted.kind == Kind::kAny) return true;
+  if (wanted.kind == Kind::kExact) return host == wanted.name;
+  return host.size() > wanted.name.size() + 1 && host.ends_with(wanted.name) &&
+         host[host.size() - wanted.name.size() - 1] == '.';
 }
 
 bool has_conditions_outside_cache_key(const RuleConfig& rule) {

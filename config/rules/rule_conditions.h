@@ -35,8 +35,11 @@ class RuleCondition {
   // `condition` is a member of `rule`, which must outlive this object.
   RuleCondition(const RuleConfig& rule, const RuleConditionConfig& condition);
 
-  // Returns true if a key that is set has the result `wanted`.
-  bool any_key_is(bool wanted, const RuleMatchInput& subject) const;
+  // Returns the name of a key that is set and has the result `wanted`, or nullptr if there is none.
+  const char* find_key_that_is(bool wanted, const RuleMatchInput& subject) const;
+  bool any_key_is(bool wanted, const RuleMatchInput& subject) const {
+    return find_key_that_is(wanted, subject) != nullptr;
+  }
 
  private:
   // Whether a condition turns a protection (denial, authentication, rate limit) on or off when it matches.
@@ -67,6 +70,9 @@ class RuleCondition {
   std::shared_ptr<const PathMatchers> paths_;
   std::vector<NamedValue> headers_, cookies_, parameters_;
 };
+
+// `host` is in lower case, and has no port.
+bool matches_host_pattern(std::string_view host, const HostPattern& wanted);
 
 // Returns true if the rule's conditions use a request attribute that is not part of the cache key.
 bool has_conditions_outside_cache_key(const RuleConfig& rule);

@@ -249,6 +249,24 @@ bool RuleSet::matches_rule_conditions(std::uint32_t rule, const RuleMatchInput& 
                                     !conditions_[traits.conditions + 1].any_key_is(true, subject));
 }
 
+std::vector<RuleSet::Candidate> RuleSet::find_candidates(std::string_view path,
+                                                         const RuleMatchInput& subject) const {
+  Match by_path;
+  match_with_predicate(
+      path, [](std::uint32_t) { return true; }, by_path);
+  std::vector<Candidate> candidates;
+  for (const std::uint32_t rule : by_path.rules) {
+    std::string& failed = candidates.emplace_back(Candidate{rule, {}}).failed_condition;
+    if (!traits_[rule].is_conditional) continue;
+    const std::uint32_t when = traits_[rule].conditions;
+    if (const char* const unmet = conditions_[when].find_key_that_is(false, subject))
+      failed.append("when.").append(unmet);
+    else if (const char* const met = conditions_[when + 1].find_key_that_is(true, subject))
+      failed.append("unless.").append(met);
+  }
+  return candidates;
+}
+
 bool RuleSet::find_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
                                const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const {
   to.rules.clear();

@@ -81,6 +81,12 @@ class RuleSet {
   // Returns true if the request meets all of the rule's `when` conditions and none of its `unless`
   // conditions.
   bool matches_rule_conditions(std::uint32_t rule, const RuleMatchInput& subject) const;
+  // A rule whose `path` matches a request.
+  struct Candidate {
+    std::uint32_t rule = 0;
+    std::string failed_condition;  // such as "when.cookie" or "unless.path"; empty if the rule applies
+  };
+  std::vector<Candidate> find_candidates(std::string_view path, const RuleMatchInput& subject) const;
   // Returns the request headers by which rules choose between responses. The last of 64 elements may be a
   // list.
   const std::vector<std::string>& vary_names() const { return vary_names_; }

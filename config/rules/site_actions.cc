@@ -7,6 +7,7 @@
 #include "config/values.h"
 #include "lib/base/hash.h"
 #include "lib/http/chars.h"
+#include "lib/http/credential_names.h"
 
 namespace meridian::config {
 namespace {
@@ -163,6 +164,24 @@ bool append_keyed_header_lines(const SiteActions& actions, const TemplateInput& 
   const std::optional<std::string> target = actions.rewrite.apply(input, {});
   if (target) http::append_field(to, http::field_name(http::FieldId::kMeridianTarget), *target);
   return target.has_value();
+}
+
+void replace_keyed_headers(const SiteActions& actions, std::string_view lines, http::FieldList& fields) {
+  const HeaderEdits& edits = actions.request_headers;
+  fields.keep_if([&](const http::Field& field) {
+    return field.id != http::FieldId::kMeridianTarget &&
+           !(edits.is_keyed(field.name) && edits.removes(field.name));
+  });
+  for_each_header_line(lines, [&](std::string_view name, std::string_view line) {
+    fields.add(name, line.substr(name.size() + 2, line.size() - name.size() - 4));
+  });
+}
+
+bool is_unforwarded_header(const SiteActions& actions, const http::Field& field) {
+  const HeaderEdits& edits = actions.request_headers;
+  if (field.id == http::FieldId::kOrigin && actions.cors) return !edits.is_keyed(field.name);
+  return edits.removes(field.name) && !edits.is_keyed(field.name) &&
+         http::is_credential_like_name(field.name);
 }
 
 http::UriPolicy make_uri_policy(const CachePolicyConfig& cache) {

@@ -59,6 +59,14 @@ SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig
 [[nodiscard]] bool append_keyed_header_lines(const SiteActions& actions, const TemplateInput& input,
                                              std::string& to);
 
+// Puts the result of append_keyed_header_lines() in place of the client's headers. `fields` then points into
+// `lines`.
+void replace_keyed_headers(const SiteActions& actions, std::string_view lines, http::FieldList& fields);
+// Returns true for a header that the origin does not receive, but that would keep the request from the cache
+// or from other edges: a credential that `request_headers` removes or replaces, and Origin if the edge sets
+// the CORS headers.
+bool is_unforwarded_header(const SiteActions& actions, const http::Field& field);
+
 http::UriPolicy make_uri_policy(const CachePolicyConfig& cache);
 
 // The two uses of `cache.cookies.ignore`, which differ in the cookies of `cache.key_cookies`.

@@ -12,6 +12,7 @@
 #include "control-plane/cli/doctor_command.h"
 #include "control-plane/cli/edge_commands.h"
 #include "control-plane/cli/explain.h"
+#include "control-plane/cli/explain_request.h"
 #include "control-plane/cli/fleet_map.h"
 #include "control-plane/cli/geo_commands.h"
 #include "control-plane/cli/join_commands.h"
@@ -123,6 +124,7 @@ Result<void> run_cli_command(const CliOptions& options) {
   if (options.command == CliOptions::Command::kMapShow) return show_steering_map(options);
   if (options.command == CliOptions::Command::kMapDiff) return diff_steering_maps(options);
   if (options.command == CliOptions::Command::kExplain) return explain_steering(options);
+  if (options.command == CliOptions::Command::kExplainRequest) return explain_request(options);
   if (options.command == CliOptions::Command::kDrillRegion) return run_drill(options);
   if (options.command == CliOptions::Command::kBird) return print_bird_config(options);
   if (options.command == CliOptions::Command::kDoctor) return run_doctor(options);

@@ -74,6 +74,7 @@ struct CliOptions {
     kMapShow,
     kMapDiff,
     kExplain,
+    kExplainRequest,
     kDrillRegion,
     kBird,
     kRequests,
@@ -156,6 +157,12 @@ struct CliOptions {
   std::string access_log;
   bool areas = false;
   std::string url;
+  // Options of `meridian explain --config`, which also uses `url`, `address` and `databases`.
+  struct Explain {
+    std::string config_file, country;
+    std::string method = "GET";
+    std::vector<std::string> headers;
+  } explain;
   drill::DrillOptions drill;
   // API query parameters for `meridian logs` and `meridian top`; empty values are not sent.
   std::map<std::string, std::string> live;

@@ -25,13 +25,18 @@ std::size_t host_match_specificity(const config::HostPattern& pattern, const std
 
 }  // namespace
 
-Result<config::FleetDocument> read_fleet_document(const std::string& file) {
+Result<std::string> read_config_text(const std::string& file) {
   // The size limit for YAML files. A control node accepts less (wire::kMaxFleetConfigBytes).
   constexpr std::size_t kMaxBytes = 8 * config::kMiB;
-  const Result<std::string> text = file == "-"
-                                       ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
-                                       : read_bounded_file(file, kMaxBytes);
+  Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
+                                         : read_bounded_file(file, kMaxBytes);
   if (!text) return make_user_error(text.error().context);
+  return text;
+}
+
+Result<config::FleetDocument> read_fleet_document(const std::string& file) {
+  const Result<std::string> text = read_config_text(file);
+  if (!text) return Failure(text.error());
   return config::assemble_fleet_document(*text, file_display_name(file));
 }
 

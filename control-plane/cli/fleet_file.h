@@ -10,6 +10,8 @@
 // Reads a fleet configuration from a file, for commands that need no control plane.
 namespace meridian::cli {
 
+// Returns the content of `file`; "-" means standard input.
+[[nodiscard]] Result<std::string> read_config_text(const std::string& file);
 // Reads and validates `file` with the files that it includes; "-" means standard input.
 [[nodiscard]] Result<config::FleetDocument> read_fleet_document(const std::string& file);
 // Returns the name to use for `file` in messages.

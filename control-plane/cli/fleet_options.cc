@@ -283,6 +283,49 @@ void add_geo_commands(CLI::App& app, CliOptions& options) {
   lookup->callback([&] { options.command = Command::kGeoLookup; });
 }
 
+namespace {
+
+void add_explain_command(CLI::App& app, CliOptions& options) {
+  CLI::App* const explain = app.add_subcommand(
+      "explain", "show what an edge does with a request (--config), or to which region a client is sent");
+  explain->add_option("url", options.url, "URL or host that the client asks for")->required();
+  explain->add_option("--client", options.address, "address of the client; default with --config: 192.0.2.1")
+      ->type_name("IP");
+  CLI::Option* const config =
+      explain
+          ->add_option(
+              "-c,--config", options.explain.config_file,
+              "an edge's file or the fleet's document, whose rules are evaluated; - for standard input")
+          ->type_name("FILE");
+  explain
+      ->add_option("-H,--header", options.explain.headers,
+                   "a header of the request, as 'Name: value' (repeat for more)")
+      ->type_name("HEADER")
+      ->allow_extra_args(false)
+      ->needs(config);
+  explain->add_option("-X,--method", options.explain.method, "method of the request; default: GET")
+      ->needs(config);
+  explain
+      ->add_option("--country", options.explain.country,
+                   "country of the client, such as DE; default: by `places` and --geo")
+      ->type_name("CODE")
+      ->needs(config);
+  explain
+      ->add_option(
+          "--fleet", options.file,
+          "file with the fleet's document; - for standard input; default: the control plane's current one")
+      ->type_name("FILE")
+      ->excludes(config);
+  add_databases(*explain, options);
+  explain->callback([&] {
+    const bool has_config = !options.explain.config_file.empty();
+    if (!has_config && options.address.empty()) throw CLI::RequiredError("--config or --client");
+    options.command = has_config ? Command::kExplainRequest : Command::kExplain;
+  });
+}
+
+}  // namespace
+
 void add_map_commands(CLI::App& app, CliOptions& options) {
   CLI::App* const map = app.add_subcommand("map", "show which region serves which clients");
   map->require_subcommand(1);
@@ -316,16 +359,7 @@ void add_map_commands(CLI::App& app, CliOptions& options) {
       ->type_name("FILE");
   add_databases(*diff, options);
   diff->callback([&] { options.command = Command::kMapDiff; });
-  CLI::App* const explain = app.add_subcommand("explain", "show to which region a client is sent, and why");
-  explain->add_option("url", options.url, "URL or host that the client asks for")->required();
-  explain->add_option("--client", options.address, "address of the client")->required()->type_name("IP");
-  explain
-      ->add_option(
-          "--fleet", options.file,
-          "file with the fleet's document; - for standard input; default: the control plane's current one")
-      ->type_name("FILE");
-  add_databases(*explain, options);
-  explain->callback([&] { options.command = Command::kExplain; });
+  add_explain_command(app, options);
 }
 
 void add_bird_command(CLI::App& app, CliOptions& options) {

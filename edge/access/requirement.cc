@@ -3,15 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "lib/http/pattern.h"
-
 namespace meridian::edge {
 namespace {
-
-bool matches_one_of(const std::vector<std::string>& patterns, std::string_view path) {
-  return std::any_of(patterns.begin(), patterns.end(),
-                     [path](const std::string& pattern) { return http::matches_pattern(pattern, path); });
-}
 
 std::vector<AuthKeySource::Location> jwt_key_locations(
     const config::RequireJwtConfig& jwt,
@@ -36,9 +29,7 @@ std::vector<AuthKeySource::Location> jwt_key_locations(
 
 bool AccessRequirement::is_path_exempt(std::string_view path,
                                        const http::UrlPathInterpretations& readings) const {
-  return matches_one_of(config.except, path) &&
-         std::all_of(readings.interpreted_paths().begin(), readings.interpreted_paths().end(),
-                     [this](std::string_view reading) { return matches_one_of(exempt_patterns, reading); });
+  return exempt_paths.contains(path, readings.interpreted_paths());
 }
 
 Result<AccessRequirement> make_access_requirement(
@@ -62,10 +53,7 @@ Result<AccessRequirement> make_access_requirement(
     if (!source) return Failure(source.error());
     *to = *std::move(source);
   }
-  for (const std::string& pattern : config.except) {
-    for (std::string& reading : http::normalize_path_pattern(pattern))
-      made.exempt_patterns.push_back(std::move(reading));
-  }
+  made.exempt_paths = config::ExemptPaths(config.except);
   return made;
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
+#include "config/rules/protected_path_matcher.h"
 #include "edge/access/auth_key_source.h"
 #include "lib/base/result.h"
 #include "lib/http/path_interpretations.h"
@@ -21,7 +22,7 @@ struct AccessRequirement {
   // With discovery, one source for each of `jwt.issuers`, in the same order. Otherwise one source for all.
   std::vector<std::shared_ptr<AuthKeySource>> token_keys = {};
   std::shared_ptr<AuthKeySource> users = {};
-  std::vector<std::string> exempt_patterns = {};
+  config::ExemptPaths exempt_paths = {};
 
   // Returns true if the path is exempt from this requirement. Both the literal path and every way in which an
   // origin may normalize it must match an `except` pattern.

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/rules/cache_bypass.h"
 #include "lib/http/chars.h"
 #include "origin/upstream/pinned_connection_pool.h"
 
@@ -22,22 +23,12 @@ struct ConnectionLogins final : http::ConnectionData {
   std::vector<Login> logins;
 };
 
-// Matches the authentication scheme by prefix only, because origins differ in the separators that they accept
-// after it.
-bool is_connection_credential(const http::Field& field) {
-  if (field.id != http::FieldId::kAuthorization) return false;
-  constexpr std::string_view kSchemes[] = {"NTLM", "Negotiate", "Nego2", "Kerberos"};
-  return std::any_of(std::begin(kSchemes), std::end(kSchemes), [&](std::string_view scheme) {
-    return http::equals_ignoring_case(field.value.substr(0, scheme.size()), scheme);
-  });
-}
-
 }  // namespace
 
 bool uses_connection_auth(http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins) {
   const http::FieldList& fields = exchange.request().fields;
   if (fields.has(http::FieldId::kAuthorization) &&
-      std::any_of(fields.begin(), fields.end(), is_connection_credential))
+      std::any_of(fields.begin(), fields.end(), config::is_connection_credential))
     return true;
   const auto* const known = static_cast<const ConnectionLogins*>(exchange.connection_data().get());
   return known != nullptr &&

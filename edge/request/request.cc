@@ -6,11 +6,12 @@
 #include <string>
 #include <utility>
 
+#include "config/rules/cache_bypass.h"
+#include "config/rules/client_geo.h"
 #include "config/values.h"
 #include "edge/certificates/managed_certificates.h"
 #include "edge/fill/connection_login.h"
 #include "edge/request/admission/tls_requirement_checker.h"
-#include "edge/request/client/client_geo.h"
 #include "edge/request/request_pool.h"
 #include "edge/request/response/coding_policy.h"
 #include "edge/sites/traffic_evidence.h"
@@ -24,27 +25,6 @@
 namespace meridian::edge {
 namespace {
 
-// Returns true if the request asks for an allowed protocol upgrade: WebSocket (RFC 6455) or one in the site's
-// `upgrades`. Every protocol that the client offers must be allowed. The Upgrade header is ignored in
-// HTTP/1.0 (RFC 9110 section 7.8).
-bool wants_upgrade(const http::RequestHead& request, const config::SiteConfig& site) {
-  const http::FieldList& fields = request.fields;
-  if (!fields.has(http::FieldId::kUpgrade) || request.version == http::Version::kHttp10 ||
-      !http::ConnectionOptions(fields).has_upgrade())
-    return false;
-  bool may = false;
-  http::for_each_list_member(fields.value(http::FieldId::kUpgrade), [&](std::string_view protocol) {
-    const std::string_view name = protocol.substr(0, protocol.find('/'));
-    const auto is_it = [name](const std::string& allowed) {
-      return http::equals_ignoring_case(allowed, name);
-    };
-    may = (request.method == http::Method::kGet && http::equals_ignoring_case(protocol, "websocket")) ||
-          std::any_of(site.upgrades.begin(), site.upgrades.end(), is_it);
-    return may;
-  });
-  return may;
-}
-
 // Returns true if a cacheable fetch might change a part of the request that its client has signed.
 bool is_signed_for_origin(const RequestState& request_state) {
   const http::SignatureScope scope = http::signature_scope(request_state.head());
@@ -52,25 +32,17 @@ bool is_signed_for_origin(const RequestState& request_state) {
          (scope == http::SignatureScope::kUrl && request_state.worker_site_state().uri_policy.drop_query);
 }
 
-// Returns why the request bypasses the cache, or kNone if it may use the cache.
-http::MissReason cache_bypass_reason(const RequestState& request_state) {
-  const http::RequestHead& request = request_state.head();
-  if (wants_upgrade(request, request_state.site->config)) return http::MissReason::kUpgrade;
-  if (request.method != http::Method::kGet && request.method != http::Method::kHead)
-    return http::MissReason::kMethod;
-  if (!request_state.cache_config().enabled || !request_state.identity_lines.empty())
-    return http::MissReason::kBypass;
-  if (request_state.is_identified || request_state.is_signed ||
-      uses_connection_auth(*request_state.exchange, request_state.worker_site_state().group))
-    return http::MissReason::kIdentity;
-  if (request.fields.has(http::FieldId::kCookie) &&
-      http::has_cookie(request.fields, request_state.cache_config().cookies.personal))
-    return http::MissReason::kPersonalCookie;
-  if (request_state.exchange->has_request_body()) return http::MissReason::kRequestBody;
-  if (http::has_origin_only_precondition(request.fields.present_ids()))
-    return http::MissReason::kPrecondition;
-  return http::MissReason::kNone;
-}
+// Tells config::cache_bypass_reason() what the request's head does not show.
+struct BypassFacts {
+  const RequestState& state;
+
+  bool forwards_client_certificate() const { return !state.identity_lines.empty(); }
+  bool is_identified() const {
+    return state.is_identified || state.is_signed ||
+           uses_connection_auth(*state.exchange, state.worker_site_state().group);
+  }
+  bool has_body() const { return state.exchange->has_request_body(); }
+};
 
 Step deny(config::DenyStatus status, Rejection& refusal) {
   std::string_view why = "the site does not allow this request";
@@ -340,7 +312,8 @@ Step Request::admit_and_check_cache_bypass() {
   if (present.has(http::FieldId::kAuthorization) || (compresses && present.intersects(kEditedForCompression)))
     request_state_.is_signed = is_signed_for_origin(request_state_);
   if (compresses && !request_state_.is_signed) prepare_for_compression(request_state_);
-  request_state_.bypass = cache_bypass_reason(request_state_);
+  request_state_.bypass =
+      config::cache_bypass_reason(request_state_.head(), config, BypassFacts{request_state_});
   if (request_state_.site->has_request_actions) {
     if (const std::optional<Step> answer = actions_.answer_or_edit_request()) return *answer;
   }
@@ -353,7 +326,7 @@ Step Request::admit_and_check_cache_bypass() {
     }
     if (config.client_geo)
       request_state_.set_client_geo(
-          client_geo_header_value(caller_.client_location(), !request_state_.bypasses_cache()));
+          config::client_geo_header_value(caller_.client_location(), !request_state_.bypasses_cache()));
   }
   return Step::kKey;
 }

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "lib/http/credential_names.h"
-
 namespace meridian::edge {
 
 std::optional<Step> RequestActions::try_answer_before_access_check() {
@@ -45,15 +43,7 @@ std::optional<Step> RequestActions::answer_or_edit_request() {
   if (!request_state_.bypasses_cache()) remove_unforwarded_headers();
   if (!has_keyed_headers) return std::nullopt;
 
-  const config::HeaderEdits& edits = site.actions.request_headers;
-  http::FieldList& fields = request_state_.mutable_head().fields;
-  fields.keep_if([&](const http::Field& field) {
-    return field.id != http::FieldId::kMeridianTarget &&
-           !(edits.is_keyed(field.name) && edits.removes(field.name));
-  });
-  config::for_each_header_line(keyed_lines_, [&](std::string_view name, std::string_view line) {
-    fields.add(name, line.substr(name.size() + 2, line.size() - name.size() - 4));
-  });
+  config::replace_keyed_headers(site.actions, keyed_lines_, request_state_.mutable_head().fields);
   return std::nullopt;
 }
 
@@ -75,16 +65,10 @@ bool RequestActions::compute_keyed_headers() {
   return config::append_keyed_header_lines(actions, input_, keyed_lines_);
 }
 
-// Removes headers that the origin does not receive, but that would keep the request from the cache or from
-// other edges: credentials that `request_headers` removes or replaces, and Origin if the edge sets the CORS
-// headers.
 void RequestActions::remove_unforwarded_headers() {
   const config::SiteActions& actions = request_state_.site->actions;
   const auto is_unforwarded = [&](const http::Field& field) {
-    if (field.id == http::FieldId::kOrigin && actions.cors)
-      return !actions.request_headers.is_keyed(field.name);
-    return actions.request_headers.removes(field.name) && !actions.request_headers.is_keyed(field.name) &&
-           http::is_credential_like_name(field.name);
+    return config::is_unforwarded_header(actions, field);
   };
   if (std::ranges::any_of(request_state_.head().fields, is_unforwarded))
     request_state_.mutable_head().fields.keep_if(

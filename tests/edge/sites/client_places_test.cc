@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "edge/request/client/client_geo.h"
+#include "config/rules/client_geo.h"
 #include "edge/sites/client_location_cache.h"
 
 namespace meridian::edge {
@@ -38,10 +38,10 @@ TEST(ClientPlaces, FindsEachClientAmongMany) {
 TEST(ClientGeo, SaysLessWhereOthersShareTheResponse) {
   const geo::GeoLocation place =
       locator("0.0.0.0/0", "NO")->find(SocketAddress::from_ip("10.0.0.1", 1).value()).place;
-  EXPECT_EQ(client_geo_header_value(place, true), "country=NO, continent=EU");
-  EXPECT_EQ(client_geo_header_value(place, false),
+  EXPECT_EQ(config::client_geo_header_value(place, true), "country=NO, continent=EU");
+  EXPECT_EQ(config::client_geo_header_value(place, false),
             "country=NO, continent=EU, asn=64500, latitude=59.91, longitude=-10.70");
-  EXPECT_EQ(client_geo_header_value({}, false), "");
+  EXPECT_EQ(config::client_geo_header_value({}, false), "");
 }
 
 }  // namespace

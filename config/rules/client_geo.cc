@@ -1,13 +1,13 @@
-#include "edge/request/client/client_geo.h"
+#include "config/rules/client_geo.h"
 
 #include <array>
 #include <charconv>
 #include <string_view>
 
-namespace meridian::edge {
+namespace meridian::config {
 namespace {
 
-void append_member(std::string_view name, std::string_view value, std::string& to) {
+void append_geo_member(std::string_view name, std::string_view value, std::string& to) {
   if (value.empty()) return;
   if (!to.empty()) to += ", ";
   to.append(name).append("=").append(value);
@@ -25,15 +25,15 @@ std::string degrees_text(float degrees) {
 
 std::string client_geo_header_value(const geo::GeoLocation& place, bool is_for_others) {
   std::string value;
-  append_member("country", place.country.iso_code(), value);
-  append_member("continent", place.continent, value);
+  append_geo_member("country", place.country.iso_code(), value);
+  append_geo_member("continent", place.continent, value);
   if (is_for_others) return value;
-  if (place.asn != 0) append_member("asn", std::to_string(place.asn), value);
+  if (place.asn != 0) append_geo_member("asn", std::to_string(place.asn), value);
   if (place.coordinates) {
-    append_member("latitude", degrees_text(place.coordinates->latitude), value);
-    append_member("longitude", degrees_text(place.coordinates->longitude), value);
+    append_geo_member("latitude", degrees_text(place.coordinates->latitude), value);
+    append_geo_member("longitude", degrees_text(place.coordinates->longitude), value);
   }
   return value;
 }
 
-}  // namespace meridian::edge
+}  // namespace meridian::config

@@ -1,0 +1,110 @@
+#include "config/rules/predicted_origin_request.h"
+
+#include <algorithm>
+
+#include "lib/coding/cross_site.h"
+#include "lib/coding/media_types.h"
+#include "lib/http/cookies.h"
+#include "lib/http/forwarding.h"
+#include "lib/http/url_parts.h"
+#include "lib/http/vary.h"
+
+namespace meridian::config {
+namespace {
+
+// Returns the Accept-Encoding that replaces the client's, "" to send none, or nullopt to forward the
+// client's.
+std::optional<std::string> predict_accept_encoding(const SiteConfig& site, const AdmittedRequest& request) {
+  const auto is_it = [](const HeaderValue& each) {
+    return http::field_id(each.name) == http::FieldId::kAcceptEncoding;
+  };
+  if (std::ranges::any_of(site.request_headers, is_it)) return "";
+  const http::FieldList& fields = request.head.fields;
+  const bool is_cacheable = request.bypass == http::MissReason::kNone;
+  if (site.compress && !request.is_signed) {
+    const bool is_uncompressed = is_cacheable
+                                     ? !site.deltas.empty() || coding::is_web_text_target(request.head.path)
+                                     : (site.require || http::may_be_personalized(fields, {})) &&
+                                           coding::is_cross_site_subrequest(fields, request.authority);
+    if (is_uncompressed) return "identity";
+  }
+  if (!is_cacheable || !site.cache.normalise_accept_encoding || !fields.has(http::FieldId::kAcceptEncoding))
+    return std::nullopt;
+  std::string joined, reduced;
+  http::normalize_accept_encoding(fields.combined_value(http::FieldId::kAcceptEncoding, joined), {}, reduced);
+  return reduced;
+}
+
+std::string predict_header_lines(const EffectiveSettings& settings, const AdmittedRequest& request) {
+  const SiteConfig& site = settings.site;
+  const HeaderEdits& edits = settings.actions.request_headers;
+  const std::string& id_header = site.forwarding.request_id_header;
+  const bool is_cacheable = request.bypass == http::MissReason::kNone;
+  http::RequestHead head = request.head;
+  head.fields.keep_if([&](const http::Field& field) {
+    return !edits.is_keyed(field.name) && !edits.removes(field.name) &&
+           !http::equals_ignoring_case(field.name, id_header);
+  });
+
+  std::string lines;
+  http::FieldIdSet without = {http::FieldId::kXRequestId};
+  if (!site.client_geo) without.add(http::FieldId::kClientGeo);
+  if (is_cacheable) without.add({http::FieldId::kIfNoneMatch, http::FieldId::kIfModifiedSince});
+  if (const std::optional<std::string> codings = predict_accept_encoding(site, request)) {
+    without.add(http::FieldId::kAcceptEncoding);
+    if (!codings->empty()) http::append_field(lines, "Accept-Encoding", *codings);
+  }
+  const std::vector<std::string> removed_cookies = make_cookie_lists(site).removed;
+  const bool filters_cookies = is_cacheable && !removed_cookies.empty();
+  if (filters_cookies) without.add(http::FieldId::kCookie);
+  http::append_origin_request_fields(head,
+                                     {.via_name = request.cdn_name,
+                                      .forwarded = site.forwarding.forwarded,
+                                      .x_forwarded = site.forwarding.x_forwarded,
+                                      .for_cache = is_cacheable},
+                                     {.client_address = request.input.client,
+                                      .scheme = head.scheme,
+                                      .host = request.authority,
+                                      .request_id = {}},
+                                     without, lines);
+  if (std::string cookies;
+      filters_cookies && http::append_cookies_without(removed_cookies, head.fields, cookies))
+    http::append_field(lines, "Cookie", cookies);
+  if (!id_header.empty()) http::append_field(lines, id_header, kSampleRequestId);
+
+  for (const http::Field& field : request.head.fields) {
+    if (edits.is_keyed(field.name)) http::append_field(lines, field.name, field.value);
+  }
+  for (const HeaderEdits::Edit& edit : edits.edits()) {
+    if (!edits.is_keyed(edit.name)) edit.append_line(request.input, lines);
+  }
+  if (request.bypass == http::MissReason::kUpgrade && site.upgrade)
+    http::append_field(lines, "Upgrade", head.fields.value(http::FieldId::kUpgrade));
+  return lines;
+}
+
+PredictedOriginRequest::Server predict_server(const SiteConfig& site, const OriginConfig& origin,
+                                              const AdmittedRequest& request) {
+  const http::UrlParts url = http::split_url(origin.url);
+  PredictedOriginRequest::Server server{origin.url, origin.backup, site.host_header.name,
+                                        std::string(request.target)};
+  if (site.host_header.source == HostHeader::Source::kClient) server.host = request.authority;
+  if (site.host_header.source == HostHeader::Source::kOrigin)
+    server.host = url.has_scheme ? url.authority : "localhost";
+  if (url.has_scheme) server.target.insert(0, url.rest.substr(0, url.rest.find_last_not_of('/') + 1));
+  return server;
+}
+
+}  // namespace
+
+PredictedOriginRequest predict_origin_request(const EffectiveSettings& settings,
+                                              const AdmittedRequest& request) {
+  PredictedOriginRequest predicted;
+  for (const OriginConfig& origin : settings.site.origins)
+    predicted.servers.push_back(predict_server(settings.site, origin, request));
+  predicted.method = request.head.method_name;
+  predicted.header_lines = predict_header_lines(settings, request);
+  return predicted;
+}
+
+}  // namespace meridian::config

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string_view>
+
+#include "config/rules/request_evaluation.h"
+
+namespace meridian::config {
+
+// A request as it stands when the edge begins to fetch.
+struct AdmittedRequest {
+  const http::RequestHead& head;
+  const TemplateInput& input;
+  std::string_view authority;  // that of the cache key, if the request has one
+  std::string_view target;     // after the rewrite
+  std::string_view cdn_name;
+  http::MissReason bypass = http::MissReason::kNone;
+  bool is_signed = false;  // true if the client has signed the request for the origin
+};
+
+// Returns the request of a miss, as edge/fill/origin_request.cc builds it. tests/scenario/test_explain.py
+// compares the two.
+PredictedOriginRequest predict_origin_request(const EffectiveSettings& settings,
+                                              const AdmittedRequest& request);
+
+}  // namespace meridian::config
