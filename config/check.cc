@@ -152,6 +152,7 @@ void check_origins(const EdgeConfig& config, const std::vector<OriginConfig>& or
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
                 Diagnostics& problems) {
   check_origins(config, site.origins, path, problems);
+  check_bucket_health_check(site, path, problems);
   check_site_tls(config, site, path, files, problems);
   check_upstream_tls(site.upstream.tls, path + ".upstream.tls", files, problems);
   for (std::size_t j = 0; j < site.methods.size(); ++j) {

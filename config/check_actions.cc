@@ -217,6 +217,7 @@ void check_actions(const EdgeConfig& config, const SiteConfig& site, const RuleC
     problems.add_error(path, "has both `redirect` and `respond`; remove one");
   check_rewrite_target(values.rewrite, RewriteUse::kFirstAttempt, captures, path + ".rewrite", problems);
   check_short_rewrites(values, path, problems);
+  check_bucket_origins(values, path, files, problems);
   if (values.cors) check_cors(*values.cors, path + ".cors", problems);
   check_cache_overrides(site, values.cache, path + ".cache", problems);
   for (std::size_t i = 0; i < values.on_response.size(); ++i) {

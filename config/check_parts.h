@@ -64,6 +64,10 @@ void check_site(const EdgeConfig& config, const SiteConfig& site, const std::str
                 Diagnostics& problems);
 void check_origins(const EdgeConfig& config, const std::vector<OriginConfig>& origins,
                    const std::string& path, Diagnostics& problems);
+// Checks the buckets among the origins that a site or a rule sets, and among those of its `on_response`.
+void check_bucket_origins(const SiteConfig& values, const std::string& path, FileLocation files,
+                          Diagnostics& problems);
+void check_bucket_health_check(const SiteConfig& site, const std::string& path, Diagnostics& problems);
 // Checks the site's `https` and `client_certificate` settings.
 void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
                     FileLocation files, Diagnostics& problems);

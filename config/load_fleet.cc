@@ -41,6 +41,9 @@ void check_site_paths(const SiteConfig& site, const std::string& path, Diagnosti
   check_path(site.upstream.tls.ca_file, path + ".upstream.tls.ca", problems);
   check_path(site.upstream.tls.certificate_file, path + ".upstream.tls.certificate", problems);
   check_path(site.upstream.tls.key_file, path + ".upstream.tls.key", problems);
+  for_each_bucket_origin(site, [&](const OriginConfig& origin, const std::string& place) {
+    check_path(origin.s3->credentials_file, path + place + ".s3.credentials", problems);
+  });
   if (!site.require) return;
   for (const AccessRequirementFile& each : access_requirement_files(*site.require))
     check_path(each.file, path + ".require." + std::string(each.key), problems);
@@ -196,6 +199,7 @@ void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& confi
 
 #define PARAM(key, member, kind, value, allowed, doc) to.member = from.member;
 void copy_policy(const PeersPolicyConfig& from, PeersConfig& to) {
+#include "config/bucket_origins.h"
 #include "config/params/peers_policy.def"
 }
 #undef PARAM
@@ -422,7 +426,9 @@ Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::str
   EdgeConfig config = local;
   move_fleet_config(config, std::move(fleet), self, members);
   apply_defaults_and_validate(config, problems);
-  check_origin_addresses(config.sites, *origin_address_rules(config), problems);
+  const std::shared_ptr<const OutboundAddressRules> address_rules = origin_address_rules(config);
+  check_origin_addresses(config.sites, *address_rules, problems);
+  check_origin_sockets(config.sites, *address_rules, problems);
   if (!problems.empty()) return to_config_failure(problems);
   if (warnings != nullptr) *warnings = collect_rule_warnings(config.sites, problems);
   return config;

@@ -9,6 +9,7 @@
 #include "lib/http/authority.h"
 #include "lib/http/message.h"
 #include "lib/http/url_parts.h"
+#include "lib/net/unix_socket.h"
 
 namespace meridian::config {
 namespace {
@@ -26,7 +27,7 @@ bool is_localhost(std::string_view host) {
 SocketAddress url_ip_address(std::string_view url) {
   const bool is_tls = url.starts_with("https");
   const http::UrlParts parts = http::split_url(url);
-  if (!parts.has_scheme) return {};
+  if (!parts.has_scheme || !unix_socket_path(url).empty()) return {};
   std::string_view host, port_text;
   if (!http::split_authority(parts.authority, host, port_text)) return {};
   std::uint16_t port = is_tls ? 443 : 80;
@@ -79,29 +80,47 @@ void check_addresses(const std::vector<OriginConfig>& origins, const OutboundAdd
   }
 }
 
-void check_site_addresses(const SiteConfig& site, const OutboundAddressRules& rules, const std::string& path,
-                          Diagnostics& problems) {
-  check_addresses(site.origins, rules, path, problems);
-  for (std::size_t i = 0; i < site.on_response.size(); ++i) {
-    if (const std::optional<NextAttemptConfig>& next = site.on_response[i].next)
-      check_addresses(next->origins, rules, config_path_with_index(path + ".on_response", i) + ".next",
-                      problems);
+// Calls `fn(origins, path)` for the origins of all sites, rules and response rules.
+template <class Fn>
+void for_each_origin_list(const std::vector<SiteConfig>& sites, const Fn& fn) {
+  const auto visit_settings = [&](const SiteConfig& values, const std::string& path) {
+    fn(values.origins, path);
+    for (std::size_t i = 0; i < values.on_response.size(); ++i) {
+      if (const std::optional<NextAttemptConfig>& next = values.on_response[i].next)
+        fn(next->origins, config_path_with_index(path + ".on_response", i) + ".next");
+    }
+  };
+  for (std::size_t i = 0; i < sites.size(); ++i) {
+    const std::string path = config_path_with_index("sites", i);
+    visit_settings(sites[i], path);
+    for (std::size_t j = 0; j < sites[i].rules.size(); ++j) {
+      const SiteConfig& values = sites[i].rules[j].settings->values;
+      if (!values.origins.empty() || !values.on_response.empty())
+        visit_settings(values, config_path_with_index(path + ".rules", j));
+    }
   }
 }
 
 }  // namespace
 
+void check_origin_sockets(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
+                          Diagnostics& problems) {
+  for_each_origin_list(sites, [&](const std::vector<OriginConfig>& origins, const std::string& path) {
+    for (std::size_t i = 0; i < origins.size(); ++i) {
+      const std::string_view socket = unix_socket_path(origins[i].url);
+      if (socket.empty() || rules.allows_unix_socket(socket)) continue;
+      problems.add_error(config_path_with_index(path + ".origins", i) + ".url",
+                         "found " + quote_for_error_message(origins[i].url) +
+                             "; add its path to `allow_origin_sockets` in this edge's own file");
+    }
+  });
+}
+
 void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                             Diagnostics& problems) {
-  for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = config_path_with_index("sites", i);
-    check_site_addresses(sites[i], rules, path, problems);
-    for (std::size_t j = 0; j < sites[i].rules.size(); ++j) {
-      const SiteConfig& values = sites[i].rules[j].settings->values;
-      if (!values.origins.empty() || !values.on_response.empty())
-        check_site_addresses(values, rules, config_path_with_index(path + ".rules", j), problems);
-    }
-  }
+  for_each_origin_list(sites, [&](const std::vector<OriginConfig>& origins, const std::string& path) {
+    check_addresses(origins, rules, path, problems);
+  });
 }
 
 Result<void> check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,

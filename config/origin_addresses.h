@@ -21,6 +21,9 @@ std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfi
 std::shared_ptr<const OutboundAddressRules> origin_address_rules(const SocketAddress& listen,
                                                                  const std::vector<Cidr>& allowed);
 
+// Checks the Unix sockets among the sites' origins against an edge's `rules`. No other program uses them.
+void check_origin_sockets(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
+                          Diagnostics& problems);
 // Checks the IP literals in the sites' origin URLs against `rules`. Host names are not resolved here.
 void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                             Diagnostics& problems);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "config/bucket_origins.h"
 #include "config/check_parts.h"
 #include "config/site_overrides.h"
 #include "lib/base/private_file.h"
@@ -38,6 +39,9 @@ void visit_secrets_of_settings(Site& site, const Found& found) {
   file(".upstream.tls.ca", SecretUseKind::kServerCa, tls.ca_file);
   file(".upstream.tls.certificate", SecretUseKind::kCertificate, tls.certificate_file, tls.key_file);
   file(".upstream.tls.key", SecretUseKind::kPrivateKey, tls.key_file, tls.certificate_file);
+  for_each_bucket_origin(site, [&](auto& origin, const std::string& place) {
+    file((place + ".s3.credentials").c_str(), SecretUseKind::kBucketCredentials, origin.s3->credentials_file);
+  });
   if (!site.require) return;
   auto& require = *site.require;
   if (require.signature)

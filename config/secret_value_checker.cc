@@ -11,6 +11,7 @@
 #include "lib/net/revocation_lists.h"
 #include "lib/net/tls.h"
 #include "lib/net/tls_files.h"
+#include "lib/signing/aws_credentials.h"
 #include "lib/signing/key_file.h"
 #include "lib/signing/password_file.h"
 #include "lib/wire/secret.h"
@@ -158,6 +159,7 @@ Result<void> SecretValueChecker::check_value(const SecretReference& reference,
   using enum SecretReference::Use;
   if (reference.use == kUnknown) return {};
   if (reference.use == kKeyFile) return success_of(signing::parse_key_file(value));
+  if (reference.use == kBucketCredentials) return success_of(signing::parse_aws_credentials(value));
   if (reference.use == kPasswordFile) {
     const Result<signing::HtpasswdUsers> users = signing::HtpasswdUsers::parse(value);
     if (users && users->empty()) return unfit_value("found no user");

@@ -35,7 +35,7 @@ meridian_module(meridian_http UNIT lib_hot DIR http
 meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_http PkgConfig::NGHTTP2)
 meridian_module(meridian_coding UNIT lib_hot DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)
 meridian_module(meridian_signing UNIT lib_hot DIR signing
-  COLD key_file password_file
+  COLD aws_credentials key_file password_file
   LINK meridian_http meridian_wire OpenSSL::Crypto)
 meridian_module(meridian_probe UNIT lib_cold DIR probe LINK meridian_health meridian_http)
 meridian_module(meridian_acme UNIT lib_cold DIR acme LINK meridian_http meridian_wire)

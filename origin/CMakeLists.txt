@@ -1,6 +1,6 @@
 meridian_module(meridian_upstream UNIT edge_hot DIR upstream
   COLD group_connectivity_prober grpc_health health_check health_prober origin_url target_evidence tcp_reachability_prober
-  LINK meridian_http2 meridian_stats)
+  LINK meridian_http2 meridian_signing meridian_stats)
 meridian_module(meridian_origin_server UNIT origin DIR server
   LINK meridian_http meridian_stats meridian_config meridian_wire)
 add_executable(meridian-origin server/main.cc)

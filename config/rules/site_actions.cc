@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "config/bucket_origins.h"
 #include "config/site_overrides.h"
 #include "config/values.h"
 #include "lib/base/hash.h"
@@ -51,10 +52,17 @@ const HeaderValue* find_configured_header(const HeaderValues::Value& headers, st
   return found == headers.end() ? nullptr : &*found;
 }
 
+// A bucket's metadata headers are stored, so that tags and templates can use them, and removed on delivery.
+HeaderValues::Value effective_response_headers(const SiteConfig& site) {
+  HeaderValues::Value headers = site.response_headers;
+  if (has_bucket_origin(site)) headers.insert(headers.begin(), {"x-amz-*", ""});
+  return headers;
+}
+
 // Returns `response_headers` plus the HSTS header (RFC 6797 section 6.1), unless the former sets it.
 HeaderValues::Value with_hsts(const SiteConfig& site) {
   constexpr std::string_view kName = "Strict-Transport-Security";
-  HeaderValues::Value headers = site.response_headers;
+  HeaderValues::Value headers = effective_response_headers(site);
   if (site.https.hsts_s == 0 || find_configured_header(headers, kName) != nullptr) return headers;
   std::string value = "max-age=" + std::to_string(site.https.hsts_s);
   if (site.https.hsts_subdomains) value += "; includeSubDomains";
@@ -136,7 +144,7 @@ SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig
   made.request_headers = HeaderEdits(site.request_headers, Direction::kRequest,
                                      captures.of_header_in(&SiteConfig::request_headers));
   const HeaderEdits::FindPatterns of_response = captures.of_header_in(&SiteConfig::response_headers);
-  made.response_headers = HeaderEdits(site.response_headers, Direction::kResponse, of_response);
+  made.response_headers = HeaderEdits(effective_response_headers(site), Direction::kResponse, of_response);
   made.https_response_headers = HeaderEdits(with_hsts(site), Direction::kResponse, of_response);
   if (site.redirect) {
     RespondConfig respond;
@@ -146,6 +154,7 @@ SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig
   }
   if (site.respond) made.respond = make_fixed_response(*site.respond, captures.of_key("respond"));
   if (site.cors) made.cors.emplace(*site.cors);
+  made.has_only_buckets = has_only_bucket_origins(site);
   made.on_response = ResponseRuleList(site, captures.of_key("on_response"));
 
   made.response_placeholders = made.response_headers.placeholders();
@@ -180,7 +189,8 @@ void replace_keyed_headers(const SiteActions& actions, std::string_view lines, h
 bool is_unforwarded_header(const SiteActions& actions, const http::Field& field) {
   const HeaderEdits& edits = actions.request_headers;
   if (field.id == http::FieldId::kOrigin && actions.cors) return !edits.is_keyed(field.name);
-  return edits.removes(field.name) && !edits.is_keyed(field.name) &&
+  const bool is_withheld = actions.has_only_buckets && field.id != http::FieldId::kCookie;
+  return (is_withheld || edits.removes(field.name)) && !edits.is_keyed(field.name) &&
          http::is_credential_like_name(field.name);
 }
 
@@ -193,7 +203,8 @@ http::UriPolicy make_uri_policy(const CachePolicyConfig& cache) {
 CookieLists make_cookie_lists(const SiteConfig& site) {
   std::vector<std::string> ignored = site.cache.cookies.ignore;
   // If the client's Cookie header does not reach the origin, no response can depend on it.
-  if (find_configured_header(site.request_headers, "Cookie") != nullptr) ignored = {"*"};
+  if (find_configured_header(site.request_headers, "Cookie") != nullptr || has_only_bucket_origins(site))
+    ignored = {"*"};
   const auto is_exception = [](const std::string& name) { return name.starts_with('!'); };
   if (!ignored.empty() && std::ranges::all_of(ignored, is_exception)) ignored.emplace_back("*");
   CookieLists lists{ignored, ignored};

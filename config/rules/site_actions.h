@@ -37,6 +37,7 @@ struct SiteActions {
   std::optional<FixedResponse> respond;
   std::optional<CorsPolicy> cors;
   ResponseRuleList on_response;
+  bool has_only_buckets = false;  // true if no origin gets a client's credentials, cookies or query
 
   // The request headers whose values the edge computes from client input outside the cache key. Their values
   // are part of the variant key. Meridian-Target stands for a rewrite of this kind.
@@ -63,8 +64,8 @@ SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig
 // `lines`.
 void replace_keyed_headers(const SiteActions& actions, std::string_view lines, http::FieldList& fields);
 // Returns true for a header that the origin does not receive, but that would keep the request from the cache
-// or from other edges: a credential that `request_headers` removes or replaces, and Origin if the edge sets
-// the CORS headers.
+// or from other edges: a credential that `request_headers` removes or replaces or that no bucket gets, and
+// Origin if the edge sets the CORS headers.
 bool is_unforwarded_header(const SiteActions& actions, const http::Field& field);
 
 http::UriPolicy make_uri_policy(const CachePolicyConfig& cache);

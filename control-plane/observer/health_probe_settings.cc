@@ -4,6 +4,7 @@
 
 #include "config/health_rules.h"
 #include "config/probed_sites.h"
+#include "lib/net/unix_socket.h"
 
 namespace meridian::control {
 namespace {
@@ -15,7 +16,7 @@ std::vector<std::string> some_origins(const config::FleetConfig& fleet) {
   std::set<std::string> urls;
   for (const config::SiteConfig& site : fleet.sites) {
     for (const config::OriginConfig& origin : site.origins) {
-      if (urls.size() < kMaxOrigins) urls.insert(origin.url);
+      if (urls.size() < kMaxOrigins && unix_socket_path(origin.url).empty()) urls.insert(origin.url);
     }
   }
   return {urls.begin(), urls.end()};

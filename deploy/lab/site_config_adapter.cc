@@ -16,7 +16,7 @@ constexpr std::string_view kOriginIsPlain = "meridian-origin does not support it
 // Returns the index of the origin with this entry's URL, or `origins.size()` if there is none.
 std::size_t origin_index(const std::vector<OriginPlacement>& origins, const YamlTree& entry) {
   const YamlTree* const url = entry.find("url");
-  const auto parsed = config::parse(config::Url{}, url == nullptr ? entry.text : url->text);
+  const auto parsed = config::parse(config::OriginLocation{}, url == nullptr ? entry.text : url->text);
   const auto found = std::find_if(origins.begin(), origins.end(),
                                   [&](const OriginPlacement& each) { return parsed && each.url == *parsed; });
   return static_cast<std::size_t>(found - origins.begin());
@@ -65,6 +65,7 @@ void SiteConfigAdapter::replace_origins(YamlTree& keys, const std::string& where
   for (YamlTree& entry : list->items) {
     const LabService& server = *servers[std::min(origin_index(origins_, entry), servers.size() - 1)];
     entry.set("url", YamlTree::scalar(origin_url(layout_, server)));
+    drop_setting(&entry, "s3", where + "origins[].", "the origins of the lab are no buckets");
     const std::optional<UserApp>& app = layout_.origin_role(server).app;
     if (app && app->is_tls && tls_host.empty()) tls_host = app->host;
   }
@@ -75,6 +76,18 @@ void SiteConfigAdapter::replace_origins(YamlTree& keys, const std::string& where
   } else {
     drop_setting(keys.find("upstream"), "tls", where + "upstream.",
                  "the origins of the lab speak plain HTTP");
+  }
+}
+
+// Makes further attempts go to the site's own origins, because the lab cannot reach any others.
+void SiteConfigAdapter::drop_next_origins(YamlTree& keys, const std::string& where) {
+  YamlTree* const rules = keys.find("on_response");
+  if (rules == nullptr) return;
+  for (YamlTree& rule : rules->items) {
+    YamlTree* const next = rule.find("next");
+    if (next != nullptr && config::parse(config::OriginLocation{}, next->text))
+      next->set("origins", YamlTree::list());
+    drop_setting(next, "origins", where + "on_response[].next.", "the lab cannot reach them");
   }
 }
 
@@ -113,6 +126,7 @@ void SiteConfigAdapter::adapt_site_or_rule_settings(YamlTree& keys, const std::s
       drop_setting(upstream, "tls", where + "upstream.", kFileIsAbsent);
   }
   replace_origins(keys, where);
+  drop_next_origins(keys, where);
   adapt_access_rules(keys, where);
   if (refers_to_missing_file(keys.find("error_pages"), {"directory"}))
     drop_setting(keys.find("error_pages"), "directory", where + "error_pages.", kFileIsAbsent);

@@ -27,6 +27,7 @@ class SiteConfigAdapter {
   // In these functions, `keys` is the YAML mapping of a site or of one of its rules.
   void adapt_site_or_rule_settings(config::YamlTree& keys, const std::string& where, bool has_app);
   void replace_origins(config::YamlTree& keys, const std::string& where);
+  void drop_next_origins(config::YamlTree& keys, const std::string& where);
   void adapt_access_rules(config::YamlTree& keys, const std::string& where);
   // Returns true if `block` names a missing file, either as a scalar or under one of `keys`.
   bool refers_to_missing_file(const config::YamlTree* block,

@@ -6,6 +6,7 @@
 #include "edge/fill/origin_request.h"
 #include "lib/http/pattern.h"
 #include "lib/http/url_parts.h"
+#include "lib/net/unix_socket.h"
 
 namespace meridian::edge {
 namespace {
@@ -38,7 +39,7 @@ bool matches_follow_pattern(std::string_view pattern, const http::UrlCacheKey& u
 
 std::string_view base_path_of(const upstream::UpstreamGroup& group) {
   const std::string_view url = group.options().targets.front().url;
-  std::string_view path = url.starts_with("unix:") ? std::string_view() : http::split_url(url).rest;
+  std::string_view path = http::split_url(http_url_of_server(url)).rest;
   while (path.ends_with('/')) path.remove_suffix(1);
   return path;
 }
@@ -185,14 +186,12 @@ std::optional<FurtherAttemptFetch::Destination> FurtherAttemptFetch::redirect_de
     return std::nullopt;
   const Destination& from = current_destination();
   const std::vector<upstream::UpstreamTargetOptions>& servers = from.group->options().targets;
-  const http::UrlParts server = http::split_url(servers.front().url);
+  const http::UrlParts server = http::split_url(http_url_of_server(servers.front().url));
   const std::string_view base_path = base_path_of(*from.group);
   const std::string path = std::string(base_path) + from.target;
   http::RequestHead base;
-  base.scheme = server.has_scheme ? server.scheme : "http";
-  base.authority = !from.authority.empty() ? from.authority
-                   : server.has_scheme     ? server.authority
-                                           : "localhost";
+  base.scheme = server.scheme;
+  base.authority = from.authority.empty() || servers.front().bucket ? server.authority : from.authority;
   base.path = path;
   http::ResolvedUri location;
   http::UrlCacheKey url;
@@ -204,7 +203,7 @@ std::optional<FurtherAttemptFetch::Destination> FurtherAttemptFetch::redirect_de
   const bool is_same_origin =
       !from.is_foreign &&
       (location.authority == base.authority || std::ranges::any_of(servers, [&](const auto& each) {
-         return http::split_url(each.url).authority == location.authority;
+         return http::split_url(http_url_of_server(each.url)).authority == location.authority;
        }));
   if (is_same_origin && std::ranges::count(allowed, "self") != 0) {
     if (!location.path.starts_with(std::string(base_path) + "/")) return std::nullopt;

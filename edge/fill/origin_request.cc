@@ -17,6 +17,7 @@
 #include "lib/http/forwarding.h"
 #include "lib/http/location.h"
 #include "lib/http/url_parts.h"
+#include "lib/net/unix_socket.h"
 #include "lib/steering/map.h"
 #include "lib/wire/rendezvous_hash.h"
 #include "origin/upstream/attempt_tracer.h"
@@ -61,8 +62,9 @@ void OriginRequest::make_destination_relative(std::optional<http::RequestHead>& 
   bool is_known_otherwise = site.host_header.source != config::HostHeader::Source::kClient;
   const std::string scheme = std::string(request_.scheme) + "://";
   for (const config::OriginConfig& origin : site.origins) {
-    is_known_otherwise = is_known_otherwise || !origin.url.starts_with(scheme);
-    if (!http::split_url(origin.url).rest.empty()) return;
+    const std::string_view url = http_url_of_server(origin.url);
+    is_known_otherwise = is_known_otherwise || !url.starts_with(scheme);
+    if (!http::split_url(url).rest.empty()) return;
   }
   const auto path =
       http::strip_origin_prefix(destination->value, scheme + std::string(request_.authority), {});
@@ -249,6 +251,7 @@ upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead&
   upstream_request.web_rpc = request_.web_rpc;
   upstream_request.client_connection = request_.client_connection;
   upstream_request.pinned = request_.pinned;
+  upstream_request.configured_headers = scope_.site().bucket_headers;
   upstream_request.hash = plan.hash;
   upstream_request.tracer = request_.attempt_tracer;
   return upstream_request;

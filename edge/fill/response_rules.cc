@@ -13,6 +13,7 @@
 #include "lib/http/range.h"
 #include "lib/http/reuse.h"
 #include "lib/http/vary.h"
+#include "lib/net/unix_socket.h"
 
 namespace meridian::edge {
 namespace {
@@ -138,7 +139,8 @@ void ResponseCachingRules::rewrite_location(std::string& lines) const {
   if (location == nullptr) return;
   const http::RequestHead head = request_.head_with_cache_key_host();
   for (const config::OriginConfig& origin : scope_.site().config.origins) {
-    const auto rest = http::strip_origin_prefix(location->value, origin.url, head.authority);
+    const auto rest =
+        http::strip_origin_prefix(location->value, http_url_of_server(origin.url), head.authority);
     if (!rest) continue;
     std::string changed;
     for (const http::Field& field : fields) {

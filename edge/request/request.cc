@@ -28,6 +28,7 @@ namespace {
 // Returns true if a cacheable fetch might change a part of the request that its client has signed.
 bool is_signed_for_origin(const RequestState& request_state) {
   const http::SignatureScope scope = http::signature_scope(request_state.head());
+  if (scope == http::SignatureScope::kNone || request_state.site->actions.has_only_buckets) return false;
   return scope == http::SignatureScope::kHeaders ||
          (scope == http::SignatureScope::kUrl && request_state.worker_site_state().uri_policy.drop_query);
 }
@@ -39,7 +40,8 @@ struct BypassFacts {
   bool forwards_client_certificate() const { return !state.identity_lines.empty(); }
   bool is_identified() const {
     return state.is_identified || state.is_signed ||
-           uses_connection_auth(*state.exchange, state.worker_site_state().group);
+           (uses_connection_auth(*state.exchange, state.worker_site_state().group) &&
+            !state.site->actions.has_only_buckets);
   }
   bool has_body() const { return state.exchange->has_request_body(); }
 };

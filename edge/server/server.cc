@@ -194,6 +194,9 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
                                                 .rebuild_sites = [this] { return replace_sites(config()); },
                                                 .is_draining = [this] { return is_draining(); },
                                                 .logger = logger_});
+  bucket_credentials_ = std::make_unique<BucketCredentialsReloader>(
+      main_loop_, BucketCredentialsReloader::Dependencies{sites_, [this] { return replace_sites(config()); },
+                                                          [this] { return is_draining(); }, logger_});
   auto opened = listeners_->open_pending_listeners(sites_.site_table(), inherited);
   if (!opened) return Failure(opened.error());
   listeners_->activate_pending_listeners(*std::move(opened));

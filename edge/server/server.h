@@ -18,6 +18,7 @@
 #include "edge/server/active_sites.h"
 #include "edge/server/admission_control_state.h"
 #include "edge/server/background_config_reader.h"
+#include "edge/server/bucket_credentials_reloader.h"
 #include "edge/server/config_loader.h"
 #include "edge/server/geo_databases.h"
 #include "edge/server/graceful_shutdown.h"
@@ -172,6 +173,7 @@ class Server {
   PasswordChecker passwords_;
   CertificateThread certificates_;
   std::unique_ptr<TlsFileReloader> tls_files_;
+  std::unique_ptr<BucketCredentialsReloader> bucket_credentials_;
   std::unique_ptr<GeoDatabases> geo_;
   std::unique_ptr<SteeringUpdater> steering_;
   std::unique_ptr<GracefulShutdown> drain_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "config/bucket_origins.h"
 #include "config/site_overrides.h"
 #include "lib/http/path_interpretations.h"
 #include "origin/upstream/shared_upstream_group.h"
@@ -42,6 +43,7 @@ bool changes_origins(const config::SiteOverrides& settings) {
 }
 
 bool names_files(const config::SiteOverrides& settings) {
+  if (config::has_bucket_origin(settings.values)) return true;
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
     return key == "error_pages.directory" || key == "redirect_map" || key.starts_with("upstream.tls.");
   });

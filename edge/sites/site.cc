@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <tuple>
 
+#include "config/bucket_origins.h"
 #include "config/site_overrides.h"
 #include "edge/purge/purge_hash.h"
 #include "lib/base/hash.h"
 #include "lib/http/hop_by_hop.h"
 #include "lib/http/url_parts.h"
+#include "lib/net/unix_socket.h"
+#include "origin/upstream/bucket_access.h"
 
 namespace meridian::edge {
 namespace {
@@ -54,6 +57,12 @@ upstream::UpstreamGroupOptions group_options(const config::SiteConfig& site,
     target.requests_per_s = origin.budget.requests;
     target.connections = origin.budget.connections;
     target.limits = {from.response_line_bytes, from.response_header_bytes, from.response_header_count};
+    if (origin.s3) {
+      // make_site() has loaded the file.
+      target.bucket = std::make_shared<upstream::BucketAccess>(
+          *files.load_bucket_credentials(origin.s3->credentials_file), config::bucket_region(origin),
+          process_logger());
+    }
     to.targets.push_back(std::move(target));
   }
   to.balance = from.balance == config::LoadBalancingPolicy::kConsistentHash
@@ -114,14 +123,33 @@ void add_actions(std::span<const config::RuleConfig* const> applied_rules, Site&
   config.cache.cookies.ignore = std::move(cookies.impersonal);
   site.removed_cookies = std::move(cookies.removed);
   site.edits_responses = actions.edits_responses();
-  site.has_request_actions = actions.redirect || actions.respond || actions.cors || site.redirect_map ||
-                             !actions.request_headers.empty() || actions.rewrite.is_keyed() ||
-                             config.origins.empty();
+  site.has_request_actions = actions.has_only_buckets || actions.redirect || actions.respond ||
+                             actions.cors || site.redirect_map || !actions.request_headers.empty() ||
+                             actions.rewrite.is_keyed() || config.origins.empty();
   site.may_make_aliases = !actions.rewrite.empty() || actions.on_response.has_further_attempts();
   site.serves_stale_despite_s_maxage = std::ranges::count(config.cache.stale_despite, "s-maxage") != 0;
   site.serves_stale_for_500 = std::ranges::count(config.cache.stale_despite, "500") != 0;
   if (!actions.variant_digest.empty())
     site.selector = site.serialized_match = Site::kVariantDigestMark + actions.variant_digest;
+}
+
+Result<void> add_bucket_settings(SiteFileCache& files, Site& site) {
+  for (const std::string& file : config::bucket_credentials_files(site.config)) {
+    Result<signing::AwsCredentials> credentials = files.load_bucket_credentials(file);
+    if (!credentials) return Failure(credentials.error());
+    site.bucket_credentials.emplace(file, *std::move(credentials));
+  }
+  if (site.bucket_credentials.empty()) return {};
+  // A name with "+" matches no header. Such a header keeps the client's values, so a bucket must not get it.
+  for (const config::HeaderValue& header : site.config.request_headers) {
+    if (!header.value.empty()) site.bucket_headers.push_back(header.name);
+  }
+  return {};
+}
+
+// The path of a request to a bucket is checked more strictly; see upstream::bucket_object_path().
+bool needs_base_path_check(const config::OriginConfig& origin) {
+  return !origin.s3 && !http::split_url(http_url_of_server(origin.url)).rest.empty();
 }
 
 bool is_same_reach(const OutboundAddressRules* a, const OutboundAddressRules* b) {
@@ -174,6 +202,10 @@ bool has_same_site_inputs(const Site& site, const std::shared_ptr<const Outbound
     return files.content_hash({service->config.ca_file}) != service->ca_file_hash;
   };
   if (site.access && std::ranges::any_of(site.access->forward_auth_services(), has_new_ca)) return false;
+  for (const auto& [file, credentials] : site.bucket_credentials) {
+    const Result<signing::AwsCredentials> current = files.load_bucket_credentials(file);
+    if (!current || *current != credentials) return false;
+  }
   if (site.redirect_map) {
     const auto map = files.load_redirect_map(site.config.redirect_map_file);
     if (!map || (*map)->content_hash() != site.redirect_map->content_hash()) return false;
@@ -202,6 +234,7 @@ bool same_origin_options(const upstream::UpstreamGroupOptions& a, const upstream
   const auto same_target = [](const upstream::UpstreamTargetOptions& x,
                               const upstream::UpstreamTargetOptions& y) {
     return x.url == y.url && x.weight == y.weight && x.backup == y.backup &&
+           upstream::is_same_bucket_access(x.bucket.get(), y.bucket.get()) &&
            x.requests_per_s == y.requests_per_s && x.connections == y.connections &&
            x.limits.line_bytes == y.limits.line_bytes && x.limits.header_bytes == y.limits.header_bytes &&
            x.limits.header_count == y.limits.header_count;
@@ -231,15 +264,14 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
   site->id = site_id_from_name(config.name);
   site->uri_policy = config::make_uri_policy(config.cache);
   site->request_id_field = http::field_id(config.forwarding.request_id_header);
+  if (auto added = add_bucket_settings(files, *site); !added) return Failure(added.error());
   site->origin_options = group_options(config, reach, files);
   site->needs_geolocation = config.client_geo || config.region_redirect.enabled;
   site->is_compression_enabled =
       config.compress &&
       std::none_of(config.response_headers.begin(), config.response_headers.end(), forbids_compression);
   site->limits = limits::RateLimit::build_for_site(config, nullptr);
-  site->has_base_path = std::any_of(
-      config.origins.begin(), config.origins.end(),
-      [](const config::OriginConfig& origin) { return !http::split_url(origin.url).rest.empty(); });
+  site->has_base_path = std::ranges::any_of(config.origins, needs_base_path_check);
   auto authority =
       files.load_client_ca(config.client_certificate.ca_file, config.client_certificate.crl_file);
   if (!authority) return Failure(authority.error());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,7 +47,9 @@ struct Site {
   bool serves_stale_for_500 = false;
   // True if an origin URL includes a path prefix; request paths must stay below it.
   bool has_base_path = false;
-  SiteFileCache::ErrorPages error_pages;  // the site's custom error pages
+  std::map<std::string, signing::AwsCredentials> bucket_credentials;  // by file
+  std::vector<std::string> bucket_headers;  // see upstream::UpstreamRequest::configured_headers
+  SiteFileCache::ErrorPages error_pages;    // the site's custom error pages
   config::SiteActions actions;
   std::shared_ptr<const config::RedirectMap> redirect_map;  // nullptr if the site has none
   // The cookies that a cacheable request to the origin lacks. In `config`, `cache.cookies.ignore` holds those

@@ -76,6 +76,15 @@ Result<std::shared_ptr<const ClientCaStore>> SiteFileCache::load_client_ca(const
   return loaded;
 }
 
+Result<signing::AwsCredentials> SiteFileCache::load_bucket_credentials(const std::string& file) {
+  const MutexLock lock(mutex_);
+  if (const auto known = bucket_credentials_.find(file); known != bucket_credentials_.end())
+    return known->second;
+  Result<signing::AwsCredentials> read = signing::read_aws_credentials(file);
+  if (read) bucket_credentials_.emplace(file, *read);
+  return read;
+}
+
 Result<std::shared_ptr<const config::RedirectMap>> SiteFileCache::load_redirect_map(const std::string& file) {
   if (file.empty()) return std::shared_ptr<const config::RedirectMap>();
   const MutexLock lock(mutex_);

@@ -12,6 +12,7 @@
 #include "lib/base/mutex.h"
 #include "lib/base/result.h"
 #include "lib/net/client_ca_store.h"
+#include "lib/signing/aws_credentials.h"
 
 namespace meridian::edge {
 
@@ -35,6 +36,8 @@ class SiteFileCache {
   // Returns nullptr if `file` is not set.
   [[nodiscard]] Result<std::shared_ptr<const config::RedirectMap>> load_redirect_map(const std::string& file)
       EXCLUDES(mutex_);
+  [[nodiscard]] Result<signing::AwsCredentials> load_bucket_credentials(const std::string& file)
+      EXCLUDES(mutex_);
 
  private:
   // Guards the cached contents. Held for lookups, and during file reads, which happen before requests are
@@ -42,6 +45,7 @@ class SiteFileCache {
   Mutex mutex_;
   std::map<std::string, std::uint64_t, std::less<>> hashes_ GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<const config::RedirectMap>> redirect_maps_ GUARDED_BY(mutex_);
+  std::map<std::string, signing::AwsCredentials> bucket_credentials_ GUARDED_BY(mutex_);
   std::map<std::string, ErrorPages, std::less<>> pages_ GUARDED_BY(mutex_);
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const ClientCaStore>> client_cas_
       GUARDED_BY(mutex_);

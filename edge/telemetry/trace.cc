@@ -8,6 +8,7 @@
 #include "edge/telemetry/span_json_builder.h"
 #include "lib/http/authority.h"
 #include "lib/http/url_parts.h"
+#include "lib/net/unix_socket.h"
 
 // Attribute names and values follow OpenTelemetry's semantic conventions for HTTP where possible.
 namespace meridian::edge {
@@ -141,9 +142,14 @@ void Trace::export_attempt_span(const http::TraceParent& parent, const upstream:
                         .ended_ns = to_unix_ns(attempt.ended_us)},
                        SpanJsonBuilder::Kind::kClient, name_of_span(method_));
   add_method(method_, span);
-  const http::UrlParts parts = http::split_url(attempt.target);
-  span.add_string("url.full", std::string(attempt.target).append(path_));
-  add_server(parts.authority, parts.scheme, span);
+  const std::string_view url = http_url_of_server(attempt.target);
+  span.add_string("url.full", std::string(url).append(path_));
+  if (const std::string_view socket = unix_socket_path(attempt.target); !socket.empty()) {
+    span.add_string("server.address", socket);
+  } else {
+    const http::UrlParts parts = http::split_url(url);
+    add_server(parts.authority, parts.scheme, span);
+  }
   if (attempt.status != 0) span.add_int("http.response.status_code", attempt.status);
   if (attempt.repeats > 0) span.add_int("http.request.resend_count", attempt.repeats);
   span.add_string("meridian.tier", attempt.tier);

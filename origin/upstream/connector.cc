@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/net/connect_any.h"
+#include "lib/net/unix_socket.h"
 
 namespace meridian::upstream {
 
@@ -26,10 +27,28 @@ Connector::Connector(EventLoop& loop, Resolver& resolver, SharedTargetState& tar
                 }),
       soon_(loop, [this] { connect_to_resolved_addresses(); }),
       last_error_{ErrorCode::kUnresolved, ErrorSource::kOrigin, true, "has no address"} {
+  if (!target.url().socket_path.empty()) {
+    connect_to_socket(group.connect_timeout_ms);
+    return;
+  }
   deadline_.arm(group.connect_timeout_ms);
   operation_ =
       resolver.resolve(target.url().host, target.url().port,
                        [this](Result<std::vector<SocketAddress>> found) { on_resolved(std::move(found)); });
+}
+
+void Connector::connect_to_socket(std::int64_t timeout_ms) {
+  const std::string& path = target_.url().socket_path;
+  if (address_rules_ != nullptr && !address_rules_->allows_unix_socket(path)) {
+    last_error_ = {ErrorCode::kRefused, ErrorSource::kOrigin, false,
+                   "is not allowed: " + path + " is not in `allow_origin_sockets`"};
+    target_.counters().forbidden.fetch_add(1, std::memory_order_relaxed);
+    return soon_.schedule();
+  }
+  has_tried_address_ = true;
+  operation_ = connect_to_unix_socket(
+      loop_, path, timeout_ms,
+      [this](Result<std::unique_ptr<Stream>> stream) { deliver_connect_result(std::move(stream)); });
 }
 
 void Connector::on_resolved(Result<std::vector<SocketAddress>> addresses) {

@@ -31,6 +31,7 @@ class Connector {
   bool has_tried_address() const { return has_tried_address_; }
 
  private:
+  void connect_to_socket(std::int64_t timeout_ms);
   void on_resolved(Result<std::vector<SocketAddress>> addresses);
   // Removes the resolved addresses that the outbound address rules forbid.
   void remove_forbidden_addresses();

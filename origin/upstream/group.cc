@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "origin/upstream/bucket_fetch.h"
 #include "origin/upstream/group_connectivity_prober.h"
 #include "origin/upstream/per_worker_upstream_state.h"
 #include "origin/upstream/running_fetch.h"
@@ -18,6 +19,7 @@ class WorkerGroup final : public UpstreamGroup {
   WorkerGroup& operator=(const WorkerGroup&) = delete;
 
   std::unique_ptr<UpstreamFetch> start_fetch(const UpstreamRequest& request, FetchHandler& handler) override {
+    if (core_->shared_group().has_buckets()) return std::make_unique<BucketFetch>(core_, request, handler);
     return std::make_unique<RunningFetch>(core_, request, handler);
   }
   const UpstreamGroupOptions& options() const override { return core_->options(); }

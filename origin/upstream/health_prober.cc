@@ -34,7 +34,8 @@ void HealthProber::sync_checks() {
 // Divides each server's check rate among all edges and all distinct checks of that server.
 void HealthProber::update_min_intervals() {
   const auto authority_of = [](const HealthCheck& check) -> const std::string& {
-    return check.server_health()->health_check_group()->target(0).url().authority;
+    const OriginUrl& url = check.server_health()->health_check_group()->target(0).url();
+    return url.socket_path.empty() ? url.authority : url.socket_path;
   };
   std::unordered_map<std::string, std::size_t> checks_per_server;
   for (const auto& check : checks_) ++checks_per_server[authority_of(*check)];

@@ -5,6 +5,7 @@
 
 #include "lib/http/url_parts.h"
 #include "lib/net/service_records.h"
+#include "lib/net/unix_socket.h"
 
 namespace meridian::upstream {
 namespace {
@@ -40,6 +41,12 @@ bool is_path_character(char c) { return c > ' ' && c < 0x7f && c != '?' && c != 
 
 Result<OriginUrl> OriginUrl::parse(std::string_view url) {
   OriginUrl out;
+  out.socket_path = unix_socket_path(url);
+  if (!out.socket_path.empty()) {
+    if (!out.socket_path.starts_with('/')) return refused(url, "the path of the socket must be absolute");
+    out.authority = out.name = kUnixSocketHost;
+    return out;
+  }
   const http::UrlParts parts = http::split_url(url);
   out.tls = parts.scheme == "https";
   if (!out.tls && parts.scheme != "http") return refused(url, "the url must begin with http:// or https://");

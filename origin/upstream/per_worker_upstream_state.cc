@@ -38,6 +38,7 @@ void PerWorkerUpstreamState::collect_eligible_targets(Rank rank, Health health,
   const std::int64_t now_ms = loop_.now_ms();
   const auto is_eligible = [&](SharedTargetState& target) {
     if (skips_down_targets_ && target.is_down()) return false;
+    if (skips_buckets_ && target.options().bucket) return false;
     if (path != 0 && target.failing_path_tracker().should_avoid_path(path, now_ms)) return false;
     if (health == Health::kAny) return true;
     if (health == Health::kBreakerOnly) return target.is_allowed_by_breaker(now_ms);
@@ -103,6 +104,7 @@ std::optional<TargetChoice> PerWorkerUpstreamState::choose_target(const Selectio
   if (shared_->target_count() == 1) return choose_single_target();
   handle_unreachable_targets();
   skips_down_targets_ = true;
+  skips_buckets_ = input.avoids_buckets;
   hash_ = input.hash;
   draw_ = -1;
   collect_best_candidates(tried, input.path);
@@ -133,8 +135,8 @@ std::optional<TargetChoice> PerWorkerUpstreamState::choose_target(const Selectio
   collect_last_resort_targets(tried);
   if (candidates_.empty()) collect_last_resort_targets({});
   if (candidates_.empty()) {
-    // There is no candidate only if the last healthy target went down during this call. Repeat the search,
-    // including targets that are down.
+    // There is no candidate only if the last healthy target went down during this call, or is a skipped
+    // bucket. Repeat the search, including targets that are down.
     skips_down_targets_ = false;
     collect_last_resort_targets({});
   }

@@ -48,6 +48,7 @@ class PerWorkerUpstreamState {
     std::uint64_t hash = 0;         // key for consistent hashing
     std::uint64_t path = 0;         // hash of the URL path; see SharedUpstreamGroup::needs_path_hash()
     bool last_unreachable = false;  // true if this request's previous attempt could not reach its target
+    bool avoids_buckets = false;    // skips the buckets; some target must be no bucket
   };
   // Selects a target, avoiding those in `tried` if possible. The order of preference is:
   // 1. healthy primaries; one in slow start gets only part of the traffic
@@ -121,6 +122,7 @@ class PerWorkerUpstreamState {
   SplitMix64Rng random_;
   std::vector<BalanceCandidate> candidates_;  // scratch space for choose_target()
   bool skips_down_targets_ = true;  // whether the current selection skips targets that fail health checks
+  bool skips_buckets_ = false;      // whether the current selection skips buckets
   std::uint64_t hash_ = 0;          // request hash of the current selection
 
   // Random number in [0, 1) that decides whether targets in slow start may get this request; negative until

@@ -19,10 +19,11 @@ constexpr std::int64_t kUnaryDeadlineMs = 10'000;
 }  // namespace
 
 RunningFetch::RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const UpstreamRequest& request,
-                           FetchHandler& handler)
+                           FetchHandler& handler, BucketRequest* bucket)
     : core_(std::move(core)),
       pinned_(request.pinned),
       handler_(handler),
+      bucket_(bucket),
       quota_(core_->client_fetch_counts(), request.client_connection),
       outgoing_(request, core_->acquire_head_buffer()),
       reporter_(request),
@@ -89,7 +90,7 @@ std::optional<TargetChoice> RunningFetch::select_target() {
   }
   const std::uint64_t path =
       core_->shared_group().needs_path_hash(AttemptOutcome::kGood) ? outgoing_.path_hash() : 0;
-  return core_->choose_target({hash_, path, last_unreachable_}, tried_);
+  return core_->choose_target({hash_, path, last_unreachable_, must_avoid_buckets()}, tried_);
 }
 
 // Returns true for an RPC that the target is known to serve, unless a short deadline shows that it is unary.
@@ -205,7 +206,7 @@ void RunningFetch::start_exchange_on_transport() {
   begin_phase(stats::OriginPhase::kFirstByte);
   info_.is_sent = true;
   active_transport()->start_exchange({.callbacks = this,
-                                      .request = &outgoing_,
+                                      .request = &request_for_attempt(),
                                       .is_head_request = is_head_request_,
                                       .upgrade = upgrade_,
                                       .timeouts = request_timeouts(options, is_rpc()),

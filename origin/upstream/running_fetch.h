@@ -9,6 +9,7 @@
 #include "lib/base/free_list_allocated.h"
 #include "origin/upstream/attempt_phase_timer.h"
 #include "origin/upstream/attempt_reporter.h"
+#include "origin/upstream/bucket_request.h"
 #include "origin/upstream/connector.h"
 #include "origin/upstream/http1_origin_connection.h"
 #include "origin/upstream/open_stream_tracker.h"
@@ -53,8 +54,9 @@ class RunningFetch final : public UpstreamFetch,
                            private OpenStreamTracker::Owner,
                            public FreeListAllocated<RunningFetch> {
  public:
+  // `bucket` is required if the group has buckets, and must outlive the fetch.
   RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const UpstreamRequest& request,
-               FetchHandler& handler);
+               FetchHandler& handler, BucketRequest* bucket = nullptr);
   ~RunningFetch() override;
   RunningFetch(const RunningFetch&) = delete;
   RunningFetch& operator=(const RunningFetch&) = delete;
@@ -119,6 +121,11 @@ class RunningFetch final : public UpstreamFetch,
     return core_->options().http2 && !call_ && chosen_target().requires_http1(core_->loop().now_ms());
   }
   bool may_be_rpc_stream();
+  bool must_avoid_buckets() const { return bucket_ != nullptr && bucket_->refusal_status() != 0; }
+  OutgoingRequest& request_for_attempt() {
+    if (bucket_ == nullptr) return outgoing_;
+    return bucket_->begin_attempt(chosen_target(), outgoing_, core_->loop().wall_ms() / 1000);
+  }
   void begin_attempt();
   std::optional<TargetChoice> select_target();
   // Pinned TLS requests other than gRPC use HTTP/1.1: IIS rejects NTLM and Negotiate over HTTP/2.
@@ -173,6 +180,7 @@ class RunningFetch final : public UpstreamFetch,
   const std::shared_ptr<PerWorkerUpstreamState> core_;
   const std::shared_ptr<PinnedConnectionPool> pinned_;
   FetchHandler& handler_;
+  BucketRequest* const bucket_;
   PerConnectionFetchQuota quota_;
   FetchDiagnostics info_;
   AttemptPhaseTimer phase_{info_.phases};

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "lib/base/digest.h"
+#include "origin/upstream/bucket_access.h"
 #include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::upstream {
@@ -44,6 +46,11 @@ std::string health_check_key(const UpstreamGroupOptions& check_group, const Heal
         std::int64_t{check.fall}, std::int64_t{check.rise}, std::int64_t{check.rate},
         std::int64_t{check_group.http2}})
     text.append(std::to_string(number)) += ' ';
+  if (const BucketAccess* const bucket = check_group.targets.front().bucket.get()) {
+    const signing::AwsCredentials& key = bucket->credentials();
+    text += sha256_hex(bucket->region() + ' ' + key.access_key_id + ' ' + key.secret_access_key + ' ' +
+                       key.session_token);
+  }
   return text + std::to_string(check_group.tls_files);
 }
 

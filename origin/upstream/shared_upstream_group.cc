@@ -72,6 +72,7 @@ Result<std::shared_ptr<SharedUpstreamGroup>> SharedUpstreamGroup::make(
     Result<OriginUrl> url = OriginUrl::parse(target.url);
     if (!url) return Failure(std::move(url.error()));
     any_tls = any_tls || url->tls;
+    group->has_buckets_ = group->has_buckets_ || target.bucket != nullptr;
     group->has_backups_ = group->has_backups_ || target.backup;
     group->targets_.push_back(std::make_unique<SharedTargetState>(options, target, *std::move(url)));
   }

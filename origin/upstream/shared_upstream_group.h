@@ -167,6 +167,7 @@ class SharedUpstreamGroup {
   const std::shared_ptr<TlsClientContext>& http1_tls_context() const {
     return http1_tls_ ? http1_tls_ : tls_;
   }
+  bool has_buckets() const { return has_buckets_; }
   bool has_backups() const { return has_backups_; }
   // Returns true if no backup has been tried yet and some backup is not down, ejected, or behind an open
   // breaker.
@@ -211,6 +212,7 @@ class SharedUpstreamGroup {
   std::shared_ptr<TlsClientContext> tls_;
   // HTTP/1.1-only TLS context; nullptr if `tls_` already offers only HTTP/1.1.
   std::shared_ptr<TlsClientContext> http1_tls_;
+  bool has_buckets_ = false;
   bool has_backups_ = false;
   std::atomic<bool> has_failing_path_{false};  // set once a failure has been attributed to a URL path
 

@@ -30,7 +30,7 @@ inline const std::vector<Room> kRooms = {
     {"config",
      {"lib/base", "lib/stats", "lib/wire", "lib/health", "lib/net", "lib/dns", "lib/geo", "lib/http",
       "lib/coding", "lib/signing", "lib/acme"}},
-    {"origin/upstream", {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http"}},
+    {"origin/upstream", {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http", "lib/signing"}},
     {"origin/server", {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http", "config"}},
     {"edge/tiers/ssd", {"lib/base", "lib/stats", "lib/net", "edge/tiers"}},
     {"edge/tiers/memcached", {"lib/base", "lib/stats", "lib/net", "edge/tiers"}},

@@ -8,6 +8,7 @@
 #include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
 #include "lib/http/url_parts.h"
+#include "lib/net/unix_socket.h"
 
 // Lists the servers named in a configuration, with the connection settings that the program would use.
 namespace meridian::doctor {
@@ -84,6 +85,7 @@ class OriginCollector {
                   const std::shared_ptr<TlsClientContext>& context) {
     ConfiguredServer& added = to_.emplace_back();
     added.name = url;
+    added.probe.socket_path = unix_socket_path(url);
     auto server = parse_server_endpoint(url, context);
     if (!server) return;
     apply_srv_name(url, *server);
@@ -166,7 +168,9 @@ std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& confi
   for (const config::RegionConfig& region : config.regions) {
     if (region.name != config.region) add_peers(region.edges, self, servers);
   }
-  std::erase_if(servers, [](const ConfiguredServer& each) { return each.probe.server.host.empty(); });
+  std::erase_if(servers, [](const ConfiguredServer& each) {
+    return each.probe.server.host.empty() && each.probe.socket_path.empty();
+  });
   return servers;
 }
 

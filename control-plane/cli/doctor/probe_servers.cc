@@ -6,6 +6,7 @@
 
 #include "lib/http/date.h"
 #include "lib/net/connect_any.h"
+#include "lib/net/unix_socket.h"
 
 namespace meridian::doctor {
 namespace {
@@ -21,6 +22,12 @@ class RunningProbe {
       : loop_(loop), resolver_(resolver), probe_(probe), on_done_(std::move(on_done)) {}
 
   void begin() {
+    if (!probe_.socket_path.empty()) {
+      connection_ = connect_to_unix_socket(
+          loop_, probe_.socket_path, kProbeTimeoutMs,
+          [this](Result<std::unique_ptr<Stream>> stream) { end(stream ? "" : stream.error().context); });
+      return;
+    }
     if (!probe_.target.empty()) return send_request();
     // The resolver may call the callback synchronously.
     lookup_ =

@@ -13,7 +13,8 @@ namespace meridian::doctor {
 
 struct ServerProbeRequest {
   http::ServerEndpoint server;
-  std::string target = {};  // request target of the probe's GET request; "" means only open a connection
+  std::string target = {};       // request target of the probe's GET request; "" means only open a connection
+  std::string socket_path = {};  // if set, only connect to this Unix socket, and ignore `server`
 };
 
 struct ProbeResponse {

@@ -202,7 +202,7 @@ ClientRequest RequesterInfo::make_client_request() {
       (request_state_.site->actions.request_headers.placeholders() & config::kRequestIdPlaceholder) != 0 ||
       !request_state_.site->config.forwarding.request_id_header.empty())
     request.request_id = ensure_request_id();
-  if (request_state_.bypasses_cache() &&
+  if (request_state_.bypasses_cache() && !request_state_.site->actions.has_only_buckets &&
       uses_connection_auth(*request_state_.exchange, request_state_.worker_site_state().group)) {
     const std::string client = client_ip_text();
     request.pinned =
