@@ -42,7 +42,7 @@ meridian_module(meridian_edge_telemetry UNIT edge_hot DIR telemetry
   LINK meridian_live meridian_upstream meridian_config meridian_http meridian_stats)
 meridian_module(meridian_edge_request UNIT edge_hot DIR request
   LINK meridian_edge_body meridian_edge_certificates meridian_edge_telemetry)
-foreach(subject admission cache client forward peer purge response tunnel)
+foreach(subject admission cache client esi forward peer purge response tunnel)
   meridian_module(meridian_edge_request_${subject} UNIT edge_hot DIR request/${subject})
 endforeach()
 meridian_module(meridian_edge_origins UNIT edge_cold DIR origins LINK meridian_edge_sites)

@@ -122,6 +122,8 @@ void describe_variants(const SiteConfig& site, SiteActions& to) {
     text.append(site.rewrite) += '\n';
   }
   for (const std::string& name : site.cache.key_cookies) text.append(name) += ';';
+  // A response with ESI markup must not be served after `esi` is turned off, or by an edge that has it off.
+  if (site.esi) text.append("\nesi");
   if (!text.empty()) to.variant_digest = std::to_string(hash_bytes(text));
 }
 

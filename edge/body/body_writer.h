@@ -45,6 +45,7 @@ class BodyWriter {
   // Call when the client's queue has drained. Returns true if write_until_blocked() must be called next.
   bool on_drained();
 
+  bool is_started() const { return state_ != State::kIdle; }
   const std::string& error() const { return error_; }
   void reset() {
     range_cursor_.reset();

@@ -23,6 +23,11 @@
 #include "origin/upstream/attempt_tracer.h"
 
 namespace meridian::edge {
+namespace {
+
+constexpr std::string_view kSurrogateCapability = "Surrogate-Capability";
+
+}  // namespace
 
 void OriginRequest::set_background_request(ClientRequest&& request) {
   set_client_request(std::move(request));
@@ -96,6 +101,11 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
     changed->fields.remove(forwarding.request_id_header);
   }
   if (!to_edge && request_.head->method == http::Method::kOther) make_destination_relative(changed);
+  // A client must not make the origin put ESI markup into a response that is not processed but stored.
+  if ((site.esi || (plan.validate && !request_.trusts_client)) &&
+      request_.head->fields.find(kSurrogateCapability) != nullptr)
+    (changed ? *changed : changed.emplace(*request_.head)).fields.remove(kSurrogateCapability);
+  if (site.esi && !to_edge) http::append_field(lines, kSurrogateCapability, "meridian=\"ESI/1.0\"");
   std::string etags;
   if (!to_edge && needs_origin_etags(scope_, request_))
     restore_origin_etags((changed ? *changed : changed.emplace(*request_.head)).fields, etags);
@@ -124,7 +134,11 @@ void OriginRequest::append_request_headers(Receiver receiver, std::string& lines
     if (!request_.attempt_tracer->tracestate().empty())
       http::append_field(lines, "tracestate", request_.attempt_tracer->tracestate());
   }
-  if (plan.validate && !plan.client_validates) {
+  // A 304 for an ESI template would say nothing about its fragments. The edge evaluates the conditions itself
+  // if the response has no markup.
+  const bool may_be_template = site.esi && !request_.is_signed &&
+                               (head.method == http::Method::kGet || head.method == http::Method::kHead);
+  if ((plan.validate && !plan.client_validates) || may_be_template) {
     without.add(http::FieldId::kIfNoneMatch);
     without.add(http::FieldId::kIfModifiedSince);
   }

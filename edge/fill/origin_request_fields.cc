@@ -33,7 +33,8 @@ bool append_accept_encoding(const FetchContext& scope, const ClientRequest& requ
     return true;
   }
   const http::FieldList& fields = request.head->fields;
-  if (!scope.plan.validate || !site.cache.normalise_accept_encoding ||
+  // With `esi`, the origin must not choose a coding that the edge cannot decompress.
+  if (!(scope.plan.validate || (site.esi && !request.is_signed)) || !site.cache.normalise_accept_encoding ||
       !fields.has(http::FieldId::kAcceptEncoding))
     return false;
   std::string joined;

@@ -12,6 +12,7 @@
 #include "edge/certificates/managed_certificates.h"
 #include "edge/fill/connection_login.h"
 #include "edge/request/admission/tls_requirement_checker.h"
+#include "edge/request/esi/esi_processor.h"
 #include "edge/request/request_pool.h"
 #include "edge/request/response/coding_policy.h"
 #include "edge/sites/traffic_evidence.h"
@@ -90,6 +91,8 @@ Request::Request(LoopContext& context, RequestPool& pool)
       cache_(context, request_state_, caller_, limits_, peer_service_, response_, outcome_, rejection_,
              *this) {}
 
+Request::~Request() = default;
+
 void Request::begin(http::Exchange& exchange) {
   request_state_.begin(exchange);
   exchange.set_handler(this);
@@ -137,6 +140,8 @@ constexpr Request::StepFunction Request::handler_for_step(Step step) {
       return [](Request& self) { return self.cache_.deliver_from_cache(); };
     case Step::kStream:
       return [](Request& self) { return self.cache_.stream_from_fill(); };
+    case Step::kEsi:
+      return [](Request& self) { return self.process_esi(); };
     case Step::kEncode:
       return [](Request& self) { return self.cache_.select_content_encoding(); };
     case Step::kBody:
@@ -322,7 +327,8 @@ Step Request::admit_and_check_cache_bypass() {
   if (request_state_.bypasses_cache()) outcome_.cache.record_miss(request_state_.bypass);
   // Skip geolocation for a peer request: the requesting edge has already done it for its client.
   if (request_state_.site->needs_geolocation && !caller_.peer_request_header()) {
-    if (config.region_redirect.enabled && region_.should_redirect()) {
+    if (config.region_redirect.enabled && request_state_.esi_fragment == nullptr &&
+        region_.should_redirect()) {
       if (config.region_redirect.min_body_bytes == 0) return response_.send_region_redirect();
       request_state_.may_redirect_to_region = true;
     }
@@ -380,6 +386,15 @@ Step Request::discard_and_refetch() {
   return cache_.discard_and_refetch();
 }
 
+Step Request::process_esi() {
+  if (!esi_) {
+    StepRunner& runner = *this;
+    esi_ = std::make_unique<EsiProcessor>(context_, pool_, request_state_, caller_, cache_, outcome_,
+                                          rejection_, runner);
+  }
+  return esi_->run();
+}
+
 Step Request::send_error_response() {
   cache_.forwarder().leave_fill();
   return response_.send_error();
@@ -427,7 +442,20 @@ void Request::end_outside_check() {
   request_state_.is_outside_check = false;
 }
 
+void Request::begin_esi_fragment(EsiFragment& fragment, std::string_view request_id) {
+  request_state_.esi_fragment = &fragment;
+  caller_.set_request_id(request_id);
+  begin(fragment);
+}
+
+void Request::end_esi_fragment() {
+  cache_.forwarder().on_closed();
+  reset();
+  request_state_.esi_fragment = nullptr;
+}
+
 void Request::reset() {
+  if (esi_) esi_->reset();
   peer_service_.reset();
   caller_.reset();
   rules_.reset();

@@ -24,6 +24,7 @@
 
 namespace meridian::edge {
 
+class EsiProcessor;
 class RequestPool;
 
 // Runs the steps of one request (steps.def). The steps up to the cache key fill in RequestState, and
@@ -32,6 +33,7 @@ class RequestPool;
 class Request final : public http::ExchangeHandler, private StepRunner {
  public:
   Request(LoopContext& context, RequestPool& pool);
+  ~Request();
   Request(const Request&) = delete;
   Request& operator=(const Request&) = delete;
 
@@ -40,6 +42,10 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   // End it by end_outside_check(), not by on_closed().
   [[gnu::cold]] void begin_outside_check(http::Exchange& exchange);
   [[gnu::cold]] void end_outside_check();
+  // Like begin(), for a request that bypasses rate limits, and is neither logged nor counted. End it by
+  // end_esi_fragment().
+  void begin_esi_fragment(EsiFragment& fragment, std::string_view request_id);
+  void end_esi_fragment();
   // Called when the purges that the request waited for have been applied, or the wait has timed out; see
   // PurgeWaitQueue.
   void on_purges_caught_up() { resume(Step::kSite); }
@@ -64,6 +70,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   Step make_cache_key();
   Step fetch();
   Step discard_and_refetch();
+  Step process_esi();
   Step open_tunnel();
   Step send_error_response();
 
@@ -97,6 +104,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   PurgeRequestHandler purge_;
   PeerQueryHandler peer_query_;
   CacheTransaction cache_;
+  std::unique_ptr<EsiProcessor> esi_;  // created for the first response on a site with `esi`
   // Created on the first request from an edge that accepts digests.
   std::unique_ptr<BodyDigestSender> digest_sender_;
 };

@@ -109,6 +109,20 @@ void RequestPool::end_outside_check(Request& request) {
   free_.push_back(&request);
 }
 
+Request& RequestPool::begin_esi_fragment(EsiFragment& fragment, std::string_view request_id) {
+  if (free_.empty())
+    free_.push_back(requests_.emplace_back(std::make_unique<Request>(context_, *this)).get());
+  Request& request = *free_.back();
+  free_.pop_back();
+  request.begin_esi_fragment(fragment, request_id);
+  return request;
+}
+
+void RequestPool::end_esi_fragment(Request& request) {
+  request.end_esi_fragment();
+  free_.push_back(&request);
+}
+
 void RequestPool::release(Request& request, bool completed) {
   record_metrics(request, completed);
   if (context_.tracer() != nullptr) finish_trace(request, completed);

@@ -7,6 +7,7 @@
 
 #include "edge/access/credential_cache.h"
 #include "edge/fill/loop_context.h"
+#include "edge/request/esi/esi_template_cache.h"
 #include "edge/request/peer/purge_wait_queue.h"
 #include "edge/request/request.h"
 #include "edge/request/tunnel/open_tunnels.h"
@@ -38,6 +39,9 @@ class RequestPool {
   // Start and end the request of an outside check; see Request::begin_outside_check().
   [[gnu::cold]] Request& begin_outside_check(http::Exchange& exchange);
   [[gnu::cold]] void end_outside_check(Request& request);
+  // Start and end the request of an ESI fragment; see Request::begin_esi_fragment().
+  Request& begin_esi_fragment(EsiFragment& fragment, std::string_view request_id);
+  void end_esi_fragment(Request& request);
   // Logs a request that was rejected before it was fully read.
   void log_rejected_request(const http::BadRequest& bad, const SocketAddress& client);
   // Hands the buffered lines to the access log.
@@ -49,6 +53,7 @@ class RequestPool {
 
   // Per-loop state that Request objects use.
   PurgeWaitQueue& purge_wait_queue() { return purge_wait_queue_; }
+  EsiTemplateCache& esi_templates() { return esi_templates_; }
   OpenTunnels& tunnels() { return tunnels_; }
   CredentialCache& credential_cache() { return credential_cache_; }
   ForwardAuthState& forward_auth_state() { return forward_auth_state_; }
@@ -69,6 +74,7 @@ class RequestPool {
   PurgeWaitQueue purge_wait_queue_;
   CredentialCache credential_cache_;
   ForwardAuthState forward_auth_state_;
+  EsiTemplateCache esi_templates_{context_};
   // Owns every request object that this event loop has created.
   std::vector<std::unique_ptr<Request>> requests_;
   std::vector<Request*> free_;

@@ -19,6 +19,8 @@
 
 namespace meridian::edge {
 
+class EsiFragment;
+
 // The client's request, and the results of authenticating the client.
 class ClientRequestState {
  public:
@@ -43,6 +45,9 @@ class ClientRequestState {
   bool is_signed = false;
   // True for the edge's own request of a site's `outside_check.path`. reset() leaves the flag unchanged.
   bool is_outside_check = false;
+  // Set in the edge's own request of an ESI fragment, where it equals `exchange`. reset() leaves it
+  // unchanged.
+  EsiFragment* esi_fragment = nullptr;
 
   void begin(http::Exchange& new_exchange) {
     exchange = &new_exchange;

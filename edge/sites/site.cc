@@ -123,6 +123,7 @@ void add_actions(std::span<const config::RuleConfig* const> applied_rules, Site&
   config.cache.cookies.ignore = std::move(cookies.impersonal);
   site.removed_cookies = std::move(cookies.removed);
   site.edits_responses = actions.edits_responses();
+  site.inspects_responses = config.esi || actions.on_response.changes_delivery();
   site.has_request_actions = actions.has_only_buckets || actions.redirect || actions.respond ||
                              actions.cors || site.redirect_map || !actions.request_headers.empty() ||
                              actions.rewrite.is_keyed() || config.origins.empty();

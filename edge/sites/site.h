@@ -39,7 +39,8 @@ struct Site {
   bool needs_geolocation = false;       // every request needs a geolocation lookup
   bool is_compression_enabled = false;  // `compress` is on and `response_headers` does not forbid compression
   bool checks_connection = false;       // `https.only` or `client_certificate` is configured
-  bool edits_responses = false;  // true if the headers that clients get may differ from the stored ones
+  bool edits_responses = false;     // true if the headers that clients get may differ from the stored ones
+  bool inspects_responses = false;  // true if `esi` is on, or `on_response` changes the delivery
   // True if the site or its rule answers some requests itself, edits them, or has no origin.
   bool has_request_actions = false;
   bool may_make_aliases = false;  // true if an origin may be asked for another URL than the client's

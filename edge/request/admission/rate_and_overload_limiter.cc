@@ -14,6 +14,8 @@ using Stage = limits::RateLimit::Stage;
 }  // namespace
 
 bool RateAndOverloadLimiter::check_request_limits() {
+  // The page has been admitted, and shedding one of its fragments would waste the work for all others.
+  if (request_state_.esi_fragment != nullptr) return true;
   if (should_shed(context_.shed_level().hits)) {
     count_shed_request(stats::Shed::kAny);
     reject_as_overloaded();
@@ -126,7 +128,7 @@ void RateAndOverloadLimiter::collect_applicable_limits(Stage stage) {
 
 bool RateAndOverloadLimiter::check_limits_at_stage(Stage stage) {
   if (caller_.peer_request_header() != nullptr || context_.rate_limit_counters() == nullptr ||
-      request_state_.is_outside_check)
+      request_state_.is_outside_check || request_state_.esi_fragment != nullptr)
     return true;
   const std::size_t before = applied_.size();
   collect_applicable_limits(stage);

@@ -5,6 +5,7 @@
 
 #include "edge/encodings/origin_coding.h"
 #include "edge/request/cache/cached_range_match.h"
+#include "edge/request/esi/esi_headers.h"
 #include "edge/request/response/coding_policy.h"
 #include "lib/base/check.h"
 
@@ -122,8 +123,11 @@ Step CacheTransaction::look_up_partial_response() {
       reuse.can_serve_from_cache() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
   outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
-  if ((part.object->meta().flags & kMayNeedDecoding) != 0 && caller_.peer_request_header() == nullptr &&
-      coding_to_decode(request_state_, match->fields) != coding::Coding::kPlain) {
+  const bool needs_esi_step = processes_esi() && (classify_for_esi(match->fields) != EsiLikelihood::kNone ||
+                                                  match->fields.has(http::FieldId::kSurrogateControl));
+  if (needs_esi_step ||
+      ((part.object->meta().flags & kMayNeedDecoding) != 0 && caller_.peer_request_header() == nullptr &&
+       coding_to_decode(request_state_, match->fields) != coding::Coding::kPlain)) {
     outcome_.record_miss(http::MissReason::kPartial);
     return on_miss();
   }
@@ -201,9 +205,37 @@ void CacheTransaction::record_hit() {
 Step CacheTransaction::deliver_from_cache() {
   if (!outcome_.has_result()) record_hit();
   ResponseSender::Head head = response_.head_from_cached_object(*stored_.object, stored_.purge_check);
-  if (const std::optional<Step> page = apply_response_rules(head)) return *page;
-  const auto kind =
-      stored_.is_partial ? ResumingBodySource::Kind::kPartial : ResumingBodySource::Kind::kComplete;
+  if (request_state_.site->inspects_responses) {
+    if (const std::optional<Step> instead = inspect_response(head)) return *instead;
+  }
+  return send_stored_response(head);
+}
+
+std::optional<Step> CacheTransaction::inspect_response(ResponseSender::Head& head) {
+  if (const std::optional<Step> page = apply_response_rules(head)) return page;
+  if (!processes_esi()) return std::nullopt;
+  held_head_ = head;
+  fill_step_ = Step::kEsi;
+  return Step::kEsi;
+}
+
+Step CacheTransaction::send_held_response(const ResponseSender::Head& head, const Fill* fill) {
+  fill_step_ = Step::kWait;
+  if (fill == nullptr) return send_stored_response(head);
+  // The scan may have continued from another source; see ResumingBodySource.
+  return fill_.is_subscribed() && &fill_.fill() == fill ? send_fetched_response(head)
+                                                        : delivery_.send_from_fill(head);
+}
+
+void CacheTransaction::release_held_response() {
+  fill_step_ = Step::kWait;
+  forwarder_.on_finished();
+  delivery_.close_scanned_body();
+  release_cached_response();
+}
+
+[[gnu::always_inline]] inline Step CacheTransaction::send_stored_response(const ResponseSender::Head& head) {
+  const ResumingBodySource::Kind kind = stored_body_kind();
   // A response has kObjectHitForMiss if the edge has compressed it; see is_stored_compressed().
   const bool may_change_coding = (stored_.object->meta().flags & (kObjectHitForMiss | kMayNeedDecoding)) != 0;
   const Step next = request_state_.site->is_compression_enabled || may_change_coding
@@ -224,8 +256,15 @@ Step CacheTransaction::stream_from_fill() {
         {fetched.edge_fields.lines, fetched.edge_fields.tag_hashes(), 0, fetched.edge_fields.aliases},
         fetched.is_cacheable);
   ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
-  if (const std::optional<Step> page = apply_response_rules(head)) return *page;
-  if (request_state_.site->is_compression_enabled || (fetched.meta.flags & kMayNeedDecoding) != 0)
+  if (request_state_.site->inspects_responses) {
+    if (const std::optional<Step> instead = inspect_response(head)) return *instead;
+  }
+  return send_fetched_response(head);
+}
+
+Step CacheTransaction::send_fetched_response(const ResponseSender::Head& head) {
+  const Fill& fill = fill_.fill();
+  if (request_state_.site->is_compression_enabled || (fill.head().meta.flags & kMayNeedDecoding) != 0)
     return encoding_.set_fetched_response_to_encode(head);
   // If this request started the fetch and no body byte has arrived, wait instead of running Step::kBody,
   // which would have nothing to write. The first byte resumes the request. Requests that joined the fetch

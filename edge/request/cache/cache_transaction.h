@@ -50,6 +50,16 @@ class CacheTransaction final : private FillReader {
   }
   Step finish();
 
+  // During Step::kEsi the transaction holds a response whose head is not sent yet. It is either a cached
+  // object or a fill; the other one is empty.
+  const ResponseSender::Head& held_head() const { return held_head_; }
+  const Ref<const Object>& held_object() const { return stored_.object; }
+  std::shared_ptr<Fill> held_fill() { return stored_ ? nullptr : fill_.fill().shared_from_this(); }
+  BodySource& open_held_body() { return delivery_.open_body_for_scan(stored_.object, stored_body_kind()); }
+  // Continues as without `esi`. `fill` is the result of held_fill().
+  Step send_held_response(const ResponseSender::Head& head, const Fill* fill);
+  void release_held_response();
+
   // Returns true if the discarded response was a range that the client cannot decode.
   bool needs_whole_body() const { return encoding_.needs_whole_body(); }
   RequestForwarder& forwarder() { return forwarder_; }
@@ -62,6 +72,14 @@ class CacheTransaction final : private FillReader {
     if (!request_state_.site->actions.on_response.changes_delivery()) return std::nullopt;
     return response_.apply_response_rules(head);
   }
+  // Returns the next step if a response rule or ESI takes over the response.
+  std::optional<Step> inspect_response(ResponseSender::Head& head);
+  bool processes_esi() const { return request_state_.site->config.esi && !response_.is_for_peer(); }
+  ResumingBodySource::Kind stored_body_kind() const {
+    return stored_.is_partial ? ResumingBodySource::Kind::kPartial : ResumingBodySource::Kind::kComplete;
+  }
+  Step send_stored_response(const ResponseSender::Head& head);
+  Step send_fetched_response(const ResponseSender::Head& head);
   bool is_body_available();
   Step on_miss();
   void record_hit();
@@ -92,6 +110,7 @@ class CacheTransaction final : private FillReader {
   RemainderFetcher remainder_;
   ResponseDelivery delivery_;
   EncodingSelector encoding_;
+  ResponseSender::Head held_head_;
 };
 
 }  // namespace meridian::edge

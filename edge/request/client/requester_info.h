@@ -55,6 +55,7 @@ class RequesterInfo {
   const std::string& request_id() const { return request_id_; }
   // Returns the request ID. On the first call, generates it or adopts the ID from a trusted sender.
   const std::string& ensure_request_id();
+  void set_request_id(std::string_view id) { request_id_ = id; }
 
   // Returns the request's trace, or nullptr if none has been started.
   const Trace* trace() const { return trace_.get(); }

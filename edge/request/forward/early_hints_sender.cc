@@ -39,7 +39,8 @@ bool EarlyHintsSender::is_eligible_client(config::EarlyHintsAudience clients) co
 // edge sends its own Early Hints.
 bool EarlyHintsSender::is_page_request() const {
   return request_state_.head().method == http::Method::kGet && caller_.peer_request_header() == nullptr &&
-         !request_state_.exchange->has_request_body() && request_state_.bypass != http::MissReason::kUpgrade;
+         !request_state_.exchange->has_request_body() &&
+         request_state_.bypass != http::MissReason::kUpgrade && request_state_.esi_fragment == nullptr;
 }
 
 // Sets the page identifier from the request target exactly as sent, because a query parameter that the cache

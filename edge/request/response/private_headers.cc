@@ -8,15 +8,6 @@ namespace meridian::edge {
 
 namespace {
 
-// Returns true for headers that give shared caches their own lifetime, such as CDN-Cache-Control (RFC 9213).
-bool is_for_shared_caches(std::string_view name) {
-  constexpr std::string_view kEnd = "-Cache-Control";
-  return name.size() > kEnd.size() &&
-         (http::equals_ignoring_case(name.substr(name.size() - kEnd.size()), kEnd) ||
-          http::equals_ignoring_case(name, "Surrogate-Control") ||
-          http::equals_ignoring_case(name, "X-Accel-Expires"));
-}
-
 void append_browser_directives(std::string_view value, std::string& to) {
   http::for_each_list_member(value, [&](std::string_view directive) {
     const std::string_view name = directive.substr(0, directive.find('='));
@@ -28,6 +19,14 @@ void append_browser_directives(std::string_view value, std::string& to) {
 }
 
 }  // namespace
+
+bool is_for_shared_caches(std::string_view name) {
+  constexpr std::string_view kEnd = "-Cache-Control";
+  return name.size() > kEnd.size() &&
+         (http::equals_ignoring_case(name.substr(name.size() - kEnd.size()), kEnd) ||
+          http::equals_ignoring_case(name, "Surrogate-Control") ||
+          http::equals_ignoring_case(name, "X-Accel-Expires"));
+}
 
 // Each Cache-Control line gets a `private` of its own: some caches read only one of them.
 void make_headers_private(std::string_view block, std::string& to) {

@@ -41,8 +41,37 @@ Step ResponseDelivery::start_cached_body(Step next, Ref<const Object>&& object,
 Step ResponseDelivery::send_from_fill(const ResponseSender::Head& head) {
   const Step next = response_.send_response_head(head, writer_.range_cursor());
   if (next != Step::kBody) return next;
+  writer_.start(*request_state_.exchange, open_fill(), head.length);
+  return next;
+}
+
+BodySource& ResponseDelivery::open_fill() {
+  if (replay_ != nullptr) return *replay_;
   source_.open_subscribed_fill();
-  writer_.start(*request_state_.exchange, source_, head.length);
+  return source_;
+}
+
+BodySource& ResponseDelivery::open_body_for_scan(Ref<const Object> object, ResumingBodySource::Kind kind) {
+  replay_ = nullptr;
+  is_scanning_ = true;
+  if (!object) return open_fill();
+  source_.open_cached_object(std::move(object), kind);
+  return source_;
+}
+
+void ResponseDelivery::close_scanned_body() {
+  replay_fill_from(nullptr);
+  source_.reset();
+}
+
+Step ResponseDelivery::send_assembled(const ResponseSender::Head& head, BodySource& body,
+                                      std::shared_ptr<StreamingCompressor> compressor) {
+  const Step next = response_.send_response_head(head, writer_.range_cursor());
+  if (next != Step::kBody) return next;
+  BodyListener& listener = *this;
+  if (compressor)
+    recoder_ = std::make_shared<CompressingBodySource>(context_, listener, body, std::move(compressor));
+  writer_.start(*request_state_.exchange, recoder_ ? *recoder_ : body, head.length);
   return next;
 }
 
@@ -51,12 +80,10 @@ Step ResponseDelivery::send_recoded(const ResponseSender::Head& head, Ref<const 
                                     ResumingBodySource::Kind kind, Context& context, Codec codec) {
   const Step next = response_.send_response_head(head, writer_.range_cursor());
   if (next != Step::kBody) return next;
-  if (object)
-    source_.open_cached_object(std::move(object), kind);
-  else
-    source_.open_subscribed_fill();
+  BodySource& input = object ? source_ : open_fill();
+  if (object) source_.open_cached_object(std::move(object), kind);
   BodyListener& listener = *this;
-  recoder_ = std::make_shared<Source>(context, listener, source_, std::move(codec));
+  recoder_ = std::make_shared<Source>(context, listener, input, std::move(codec));
   writer_.start(*request_state_.exchange, *recoder_, std::nullopt);
   return next;
 }
@@ -86,9 +113,9 @@ Step ResponseDelivery::write_body() {
   return Step::kFinish;
 }
 
-// Another edge is not paced, because it paces its own clients.
+// Another edge is not paced, because it paces its own clients. Nor is a fragment, because its page is.
 BodyWriter::Progress ResponseDelivery::write_paced(std::uint64_t bytes_per_s) {
-  if (response_.is_for_peer()) return writer_.write_until_blocked();
+  if (response_.is_for_peer() || request_state_.esi_fragment != nullptr) return writer_.write_until_blocked();
   if (!pacer_)
     pacer_ = std::make_unique<DownloadPacer>(context_.loop(), bytes_per_s, [this] { on_body_ready(); });
   return pacer_->write(writer_);

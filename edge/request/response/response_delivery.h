@@ -37,6 +37,20 @@ class ResponseDelivery final : private BodyListener {
   Step send_decompressed(const ResponseSender::Head& head, Ref<const Object> object,
                          ResumingBodySource::Kind kind, EncoderPool::Decoder decoder);
 
+  // Opens the body of `object`, or of the subscribed fill if `object` is empty, before the head is sent. New
+  // data resumes the request at Step::kEsi.
+  BodySource& open_body_for_scan(Ref<const Object> object, ResumingBodySource::Kind kind);
+  void close_scanned_body();
+  // Makes the send functions read the fill's body from `recording`, because the scan has consumed it. nullptr
+  // undoes this.
+  void replay_fill_from(BodySource* recording) {
+    replay_ = recording;
+    is_scanning_ = false;
+  }
+  // Sends a body that the edge has assembled, through `compressor` unless that is nullptr.
+  Step send_assembled(const ResponseSender::Head& head, BodySource& body,
+                      std::shared_ptr<StreamingCompressor> compressor);
+
   // Writes as much of the response body as the client accepts (Step::kBody).
   Step write_body();
   // Ends the response (Step::kFinish). Also used for responses that the edge generates itself.
@@ -48,7 +62,10 @@ class ResponseDelivery final : private BodyListener {
   void reset();
 
  private:
-  void on_body_ready() override { runner_.resume(Step::kBody); }
+  void on_body_ready() override {
+    runner_.resume(writer_.is_started() ? Step::kBody : is_scanning_ ? Step::kEsi : Step::kWait);
+  }
+  BodySource& open_fill();
   Step start_cached_body(Step next, Ref<const Object>&& object, ResumingBodySource::Kind kind);
   template <class Source, class Context, class Codec>
   Step send_recoded(const ResponseSender::Head& head, Ref<const Object> object, ResumingBodySource::Kind kind,
@@ -64,6 +81,8 @@ class ResponseDelivery final : private BodyListener {
   ResumingBodySource source_;
   // Compresses or decompresses `source_` while it streams; may be nullptr.
   std::shared_ptr<BodySource> recoder_;
+  BodySource* replay_ = nullptr;
+  bool is_scanning_ = false;
   BodyWriter writer_;
   std::unique_ptr<DownloadPacer> pacer_;  // nullptr without `download_rate`
   std::string trailers_;

@@ -207,7 +207,8 @@ Step ResponseSender::send_error() {
   const int status = rejection_.status();
   const Error& error = rejection_.error();
   const stats::Side fault = fault_label_for_error_source(error.source);
-  if (!request_state_.is_outside_check) context_.counters().add(stats::kErrorAnswers, fault);
+  if (!request_state_.is_outside_check && request_state_.esi_fragment == nullptr)
+    context_.counters().add(stats::kErrorAnswers, fault);
   outcome_.fault = fault;
   outcome_.error = error.context;
   outcome_.cache.record_error_page(rejection_.reason().empty() ? name_of(error.code) : rejection_.reason());

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/body/body_source.h"
+#include "edge/fill/loop_context.h"
+#include "edge/fill/slow_reader_budget.h"
+
+namespace meridian::edge {
+
+// A body whose beginning, or all of it, is a list of pieces in memory. The pieces are either appended by the
+// owner or recorded from another source, so that a body can be inspected before it is sent.
+class BufferedBodySource final : public BodySource {
+ public:
+  explicit BufferedBodySource(LoopContext& context) : context_(context) {}
+
+  // Both functions begin a body. `fill_bytes` is `cache.fills`, a share of which stalled clients may hold.
+  void open_empty(std::uint64_t fill_bytes);
+  // Reads beyond the pieces go to `rest`, and add to the pieces until stop_recording().
+  void open_recording(BodySource& rest, std::uint64_t fill_bytes);
+  void stop_recording() { is_recording_ = false; }
+  void append(SharedBytes piece);
+  std::uint64_t buffered_bytes() const { return size_; }
+  // Releases the pieces, and keeps the allocated memory.
+  void reset();
+
+  BodyReadResult read(const BodyReadRequest& wanted) override;
+  ClientQueueLimits client_queue_limits() const override;
+  StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
+  std::string_view trailers() const override { return rest_ != nullptr ? rest_->trailers() : ""; }
+  std::string error() const override;
+
+ private:
+  BodyReadResult read_rest(const BodyReadRequest& wanted);
+
+  LoopContext& context_;
+  std::vector<SharedBytes> pieces_;
+  std::uint64_t size_ = 0;
+  std::size_t piece_ = 0;  // index at which the search for the next piece starts
+  std::uint64_t piece_offset_ = 0;
+  BodySource* rest_ = nullptr;
+  bool is_recording_ = false;
+  bool is_complete_ = true;
+  bool is_over_budget_ = false;
+  std::uint64_t fill_bytes_ = 0;
+  std::optional<SlowReaderBudget> budget_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,83 @@
+#include "edge/request/esi/esi_fragment.h"
+
+#include <utility>
+
+#include "edge/encodings/variant_headers.h"
+#include "edge/request/request_pool.h"
+#include "lib/http/credential_names.h"
+#include "lib/http/freshness.h"
+
+namespace meridian::edge {
+
+bool is_unshared_personal_response(const RequestState& request_state, const RequestOutcome& outcome) {
+  using Result = stats::CacheResult;
+  const Result result = outcome.cache.result();
+  const bool is_unshared =
+      result == Result::kLocal || result == Result::kPass ||
+      ((result == Result::kMiss || result == Result::kHitForMiss) && !outcome.cache.cache_status().stored);
+  return is_unshared && request_state.site != nullptr &&
+         (request_state.is_identified || !request_state.identity_lines.empty() ||
+          request_state.may_be_user_specific() ||
+          http::has_credential_like_header(request_state.head().fields));
+}
+
+void EsiFragment::start(const RequestState& page, const http::RequestHead& head, std::string_view target,
+                        std::string_view request_id, EsiBudget& budget) {
+  reset();
+  page_ = &page;
+  budget_ = &budget;
+  started_us_ = context_.loop().now_us();
+  head_ = head;
+  head_.path = target_.assign(target);
+  request_ = &pool_.begin_esi_fragment(*this, request_id);
+}
+
+bool EsiFragment::try_complete() {
+  if (!is_done_) return false;
+  const RequestOutcome& outcome = request_->outcome();
+  is_from_cache_ = !outcome.cache.is_forwarded();
+  if (is_unshared_personal_response(request_->request_state(), outcome)) policy_.make_private();
+  if (!error_.empty() && !outcome.error.empty()) error_ = outcome.error;
+  pool_.end_esi_fragment(*std::exchange(request_, nullptr));
+  if (error_.empty()) return true;
+  if (!is_charged_) budget_->bytes += total_size(body_);
+  body_.clear();
+  return true;
+}
+
+void EsiFragment::reset() {
+  if (request_ != nullptr) pool_.end_esi_fragment(*std::exchange(request_, nullptr));
+  body_.clear();
+  error_.clear();
+  policy_.reset();
+  is_done_ = is_charged_ = false;
+}
+
+void EsiFragment::send_head(const http::OutgoingResponseHead& start) {
+  if (start.status / 100 != 2 || start.status == 206) return fail("status " + std::to_string(start.status));
+  if (start.is_event_stream) return fail("the response is an event stream");
+  response_fields_.clear();
+  for (const std::string_view block : start.blocks) http::parse_header_block(block, response_fields_);
+  if (has_content_encoding(response_fields_)) return fail("the response cannot be decompressed");
+  policy_.add_response(response_fields_, http::parse_age_header(response_fields_).value_or(0),
+                       context_.now_s());
+}
+
+void EsiFragment::send_body(SharedBytes bytes) {
+  if (is_done_) return;
+  if (is_charged_ || budget_->try_consume_bytes(bytes.size)) return body_.push_back(std::move(bytes));
+  context_.counters().add(stats::kLimits, stats::Limit::kEsiPage);
+  fail("the page is larger than limits.esi_page");
+}
+
+void EsiFragment::fail(std::string_view error) {
+  if (!is_done_) error_ = error;
+  end_response();
+}
+
+void EsiFragment::end_response() {
+  is_done_ = true;
+  if (request_ != nullptr) on_done_.schedule();
+}
+
+}  // namespace meridian::edge

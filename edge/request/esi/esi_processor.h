@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "edge/body/buffered_body_source.h"
+#include "edge/encodings/variant_headers.h"
+#include "edge/request/cache/cache_transaction.h"
+#include "edge/request/esi/esi_assembler.h"
+#include "edge/request/esi/esi_body_reader.h"
+#include "edge/request/esi/esi_headers.h"
+
+namespace meridian::edge {
+
+// Runs Step::kEsi; see docs/serve/esi.md. Scans the response that CacheTransaction holds. A response without
+// markup goes back to that transaction. Otherwise the page is assembled in memory before its head is sent,
+// because status and cache headers depend on every fragment.
+class EsiProcessor final : private BodyListener {
+ public:
+  EsiProcessor(LoopContext& context, RequestPool& pool, RequestState& request_state, RequesterInfo& caller,
+               CacheTransaction& cache, RequestOutcome& outcome, Rejection& refusal, StepRunner& runner);
+
+  Step run();
+  // Prepares for the next request. Call while the request's exchange is still set.
+  void reset();
+
+ private:
+  void on_body_ready() override { runner_.resume(Step::kEsi); }
+  Step inspect_head();
+  bool is_worth_scanning(std::optional<std::uint64_t> length) const;
+  Step refetch_whole_body();
+  void restore_client_request();
+  Step start_scan();
+  Step scan();
+  void end_scan();
+  Step send_unchanged();
+  Step start_assembly(std::shared_ptr<const EsiTemplate> parsed);
+  Step assemble();
+  Step send_page();
+  coding::Coding choose_coding();
+  Step fail(int status, std::string cause);
+  Step fail_as_too_large();
+  EsiBudget& budget();
+
+  LoopContext& context_;
+  RequestPool& pool_;
+  RequestState& request_state_;
+  RequesterInfo& caller_;
+  CacheTransaction& cache_;
+  RequestOutcome& outcome_;
+  Rejection& rejection_;
+  StepRunner& runner_;
+
+  enum class Phase : std::uint8_t { kIdle, kScanning, kAssembling, kSent };
+  Phase phase_ = Phase::kIdle;
+  bool has_refetched_ = false;
+  bool is_stream_wait_over_ = false;
+  std::string_view removed_range_;  // the client's Range, while the whole body is being fetched
+  ResponseSender::Head head_;
+  std::shared_ptr<Fill> fill_;  // keeps alive the fetched head that `head_` points into
+  http::FieldList fields_;      // the parsed `head_.block`
+  EsiLikelihood likelihood_ = EsiLikelihood::kNone;
+  EsiBudget own_budget_;     // unused in a fragment's request
+  BufferedBodySource body_;  // first the scanned body, then the assembled page
+  std::optional<EsiBodyReader> reader_;
+  Timer stream_timer_;
+  EsiAssembler assembler_;
+  EsiCachePolicy policy_;
+  std::string lines_;
+  VariantHeaders page_headers_;
+};
+
+}  // namespace meridian::edge
