@@ -55,6 +55,15 @@ std::set<std::string> bucket_credentials_files(const SiteConfig& site) {
   return files;
 }
 
+std::vector<std::string> bucket_header_names(const SiteConfig& site) {
+  std::vector<std::string> names;
+  for (const HeaderValue& header : site.request_headers) {
+    // A header with "+" keeps the client's values.
+    if (!header.value.empty() && !header.name.starts_with('+')) names.push_back(header.name);
+  }
+  return names;
+}
+
 std::string bucket_region(const OriginConfig& origin) {
   if (!origin.s3->region.empty()) return origin.s3->region;
   const std::vector<std::string> labels = host_labels_of_url(origin.url);

@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/edge_config.h"
 
@@ -29,6 +30,9 @@ void for_each_bucket_origin(Site& site, const Fn& fn) {
 bool has_bucket_origin(const SiteConfig& site);
 bool has_only_bucket_origins(const SiteConfig& site);
 std::set<std::string> bucket_credentials_files(const SiteConfig& site);
+
+// Returns the names of the `request_headers` that a bucket gets.
+std::vector<std::string> bucket_header_names(const SiteConfig& site);
 
 // Returns `s3.region`, or else the region in the url's host name, or else "us-east-1". Requires `s3`.
 std::string bucket_region(const OriginConfig& origin);

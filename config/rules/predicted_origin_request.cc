@@ -2,12 +2,16 @@
 
 #include <algorithm>
 
+#include "config/bucket_origins.h"
 #include "lib/coding/cross_site.h"
 #include "lib/coding/media_types.h"
 #include "lib/http/cookies.h"
 #include "lib/http/forwarding.h"
+#include "lib/http/percent_decoding.h"
 #include "lib/http/url_parts.h"
 #include "lib/http/vary.h"
+#include "lib/signing/aws_sigv4.h"
+#include "lib/signing/s3_request_filter.h"
 
 namespace meridian::config {
 namespace {
@@ -92,7 +96,23 @@ PredictedOriginRequest::Server predict_server(const SiteConfig& site, const Orig
   if (site.host_header.source == HostHeader::Source::kOrigin)
     server.host = url.has_scheme ? url.authority : "localhost";
   if (url.has_scheme) server.target.insert(0, url.rest.substr(0, url.rest.find_last_not_of('/') + 1));
+  if (!origin.s3) return server;
+  server.host = url.authority;
+  const std::string base = http::percent_decode(url.rest.substr(0, url.rest.find_last_not_of('/') + 1));
+  server.target = signing::encode_s3_path(base) + signing::bucket_object_path(request.target).value_or("");
   return server;
+}
+
+// Omits the headers of the signature.
+std::string header_lines_for_bucket(const SiteConfig& site, std::string_view lines) {
+  const std::vector<std::string> configured = bucket_header_names(site);
+  http::FieldList fields;
+  http::parse_header_block(lines, fields);
+  std::string kept;
+  for (const http::Field& field : fields) {
+    if (signing::is_header_for_bucket(field, configured)) http::append_field(kept, field.name, field.value);
+  }
+  return kept;
 }
 
 }  // namespace
@@ -100,10 +120,16 @@ PredictedOriginRequest::Server predict_server(const SiteConfig& site, const Orig
 PredictedOriginRequest predict_origin_request(const EffectiveSettings& settings,
                                               const AdmittedRequest& request) {
   PredictedOriginRequest predicted;
-  for (const OriginConfig& origin : settings.site.origins)
-    predicted.servers.push_back(predict_server(settings.site, origin, request));
+  bool has_only_buckets = true;
+  for (const OriginConfig& origin : settings.site.origins) {
+    has_only_buckets = has_only_buckets && origin.s3;
+    if (!origin.s3 || request.bucket_refusal_status == 0)
+      predicted.servers.push_back(predict_server(settings.site, origin, request));
+  }
   predicted.method = request.head.method_name;
   predicted.header_lines = predict_header_lines(settings, request);
+  if (has_only_buckets)
+    predicted.header_lines = header_lines_for_bucket(settings.site, predicted.header_lines);
   return predicted;
 }
 

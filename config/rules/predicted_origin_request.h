@@ -14,7 +14,8 @@ struct AdmittedRequest {
   std::string_view target;     // after the rewrite
   std::string_view cdn_name;
   http::MissReason bypass = http::MissReason::kNone;
-  bool is_signed = false;  // true if the client has signed the request for the origin
+  bool is_signed = false;         // true if the client has signed the request for the origin
+  int bucket_refusal_status = 0;  // see signing::bucket_refusal_status()
 };
 
 // Returns the request of a miss, as edge/fill/origin_request.cc builds it. tests/scenario/test_explain.py

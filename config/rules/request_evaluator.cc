@@ -18,6 +18,7 @@
 #include "lib/http/query_and_cookies.h"
 #include "lib/http/request_signature.h"
 #include "lib/http/url_parts.h"
+#include "lib/signing/s3_request_filter.h"
 
 namespace meridian::config {
 namespace {
@@ -104,6 +105,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     return parse(Bytes{}, head_.fields.value(http::FieldId::kContentLength)).value_or(0);
   }
   bool is_signed() const {
+    if (actions().has_only_buckets) return false;
     const http::SignatureScope scope = http::signature_scope(head_);
     return scope == http::SignatureScope::kHeaders ||
            (scope == http::SignatureScope::kUrl && site().cache.query == QueryPolicy::kDrop);
@@ -271,7 +273,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     http::make_cache_key(head_, policy_, key_);
     const auto has_base_path = [](const OriginConfig& origin) {
       const http::UrlParts url = http::split_url(origin.url);
-      return url.has_scheme && !url.rest.empty();
+      return !origin.s3 && url.has_scheme && !url.rest.empty();
     };
     if (std::ranges::any_of(site().origins, has_base_path) && http::has_traversal_above_root(head_.path))
       return refuse(400, "the path leads out of the site");
@@ -288,11 +290,17 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     else if (!actions().rewrite.empty())
       target = actions().rewrite.apply(input, client_target);
     if (!target) return static_cast<void>(refuse(400, unacceptable_rewrite_error().context));
+    const int bucket_status = signing::bucket_refusal_status(
+        head_.method, content_length() != 0, signing::bucket_object_path(*target).has_value());
+    const auto is_bucket = [](const OriginConfig& origin) { return origin.s3.has_value(); };
+    if (bucket_status != 0 && std::ranges::all_of(site().origins, is_bucket))
+      return static_cast<void>(
+          refuse(bucket_status, "a bucket gets only GET and HEAD requests for an object"));
 
     result_.outcome = bypasses_cache() ? Outcome::kPass : Outcome::kCache;
     result_.origin_request = predict_origin_request(
         *result_.settings, {head_, input, bypasses_cache() ? head_.authority : key_.authority(), *target,
-                            evaluator_.environment_.cdn_name, result_.bypass, is_signed()});
+                            evaluator_.environment_.cdn_name, result_.bypass, is_signed(), bucket_status});
     if (bypasses_cache()) return;
     result_.key = key_.text;
     describe_variant();

@@ -140,15 +140,11 @@ Result<void> add_bucket_settings(SiteFileCache& files, Site& site) {
     if (!credentials) return Failure(credentials.error());
     site.bucket_credentials.emplace(file, *std::move(credentials));
   }
-  if (site.bucket_credentials.empty()) return {};
-  // A name with "+" matches no header. Such a header keeps the client's values, so a bucket must not get it.
-  for (const config::HeaderValue& header : site.config.request_headers) {
-    if (!header.value.empty()) site.bucket_headers.push_back(header.name);
-  }
+  if (!site.bucket_credentials.empty()) site.bucket_headers = config::bucket_header_names(site.config);
   return {};
 }
 
-// The path of a request to a bucket is checked more strictly; see upstream::bucket_object_path().
+// The path of a request to a bucket is checked more strictly; see signing::bucket_object_path().
 bool needs_base_path_check(const config::OriginConfig& origin) {
   return !origin.s3 && !http::split_url(http_url_of_server(origin.url)).rest.empty();
 }

@@ -10,14 +10,7 @@
 
 namespace meridian::upstream {
 
-// Returns the path of the object that a request target names, encoded for S3 and without the query. Returns
-// nullopt if some server could take the target for a listing or for a place outside the base path.
-std::optional<std::string> bucket_object_path(std::string_view target);
-
 // The part of an upstream request that a bucket may get, and its signed form for the current attempt.
-//
-// Headers are chosen by an allow-list, because storage services act on many headers of their own, and would
-// do so with the edge's authority.
 class BucketRequest {
  public:
   explicit BucketRequest(const UpstreamRequest& request);
@@ -35,8 +28,8 @@ class BucketRequest {
   void add_allowed_fields(const http::FieldList& fields, std::span<const std::string> configured);
 
   const http::Method method_;
-  int refusal_status_ = 0;
-  std::string object_path_;
+  const std::string object_path_;
+  const int refusal_status_;
   std::string signed_lines_;
   std::string unsigned_lines_;
   const UpstreamTargetOptions* current_bucket_ = nullptr;
