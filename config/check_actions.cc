@@ -49,8 +49,18 @@ void check_response_condition(const SiteConfig& site, const ResponseConditionCon
         return http::equals_ignoring_case(each, other);
       });
     };
+    const std::string_view cookie =
+        name == entry ? "" : compared_request_cookie(entry.substr(name.size() + 1));
+    const auto has_cookie_in_key = [cookie](const SiteConfig& values) {
+      return std::ranges::count(values.cache.key_cookies, cookie) != 0;
+    };
     if (!http::is_token(name))
       problems.add_invalid_value(path + ".header", quote_for_error_message(entry), "Name or Name=pattern");
+    else if (!cookie.empty() && !http::equals_ignoring_case(name, "Set-Cookie"))
+      problems.add_error(path + ".header", "only Set-Cookie can be compared with a cookie of the request");
+    else if (!cookie.empty() && !holds_in_site_or_rule(site, has_cookie_in_key))
+      problems.add_error(path + ".header", "compares with a cookie that is not part of the cache key; add " +
+                                               quote_for_error_message(cookie) + " to cache.key_cookies");
     else if (!other.empty() && !holds_in_site_or_rule(site, has_it_in_key))
       problems.add_error(path + ".header",
                          "compares with a request header that is not part of the cache key; add " +

@@ -2,20 +2,46 @@
 
 #include <algorithm>
 
+#include "lib/http/query_and_cookies.h"
+
 namespace meridian::config {
+namespace {
+
+std::string_view name_in_sole_placeholder(std::string_view pattern, std::string_view opening) {
+  if (!pattern.starts_with(opening) || pattern.find('}') != pattern.size() - 1) return {};
+  return pattern.substr(opening.size(), pattern.size() - opening.size() - 1);
+}
+
+// Returns true if a Set-Cookie value repeats the request's cookie `name`, and the request has no second
+// value.
+bool renews_request_cookie(std::string_view set_cookie, std::string_view name,
+                           const http::FieldList& request) {
+  const std::string_view pair = http::trim(set_cookie.substr(0, set_cookie.find(';')));
+  bool has_same = false;
+  bool has_other = false;
+  http::for_each_cookie(request, [&](std::string_view each, std::string_view, std::string_view whole) {
+    if (each == name) (whole == pair ? has_same : has_other) = true;
+  });
+  return has_same && !has_other;
+}
+
+}  // namespace
 
 std::string_view compared_request_header(std::string_view pattern) {
-  constexpr std::string_view kBegin = "{header:";
-  if (!pattern.starts_with(kBegin) || pattern.find('}') != pattern.size() - 1) return {};
-  return pattern.substr(kBegin.size(), pattern.size() - kBegin.size() - 1);
+  return name_in_sole_placeholder(pattern, "{header:");
+}
+
+std::string_view compared_request_cookie(std::string_view pattern) {
+  return name_in_sole_placeholder(pattern, "{cookie:");
 }
 
 ResponseCondition::ResponseCondition(const ResponseConditionConfig& config) : statuses_(config.statuses) {
   for (const std::string_view entry : config.headers) {
     const std::string_view name = entry.substr(0, entry.find('='));
     const std::string_view value = name == entry ? "*" : entry.substr(name.size() + 1);
-    headers_.push_back(
-        {std::string(name), http::TextPattern(value), std::string(compared_request_header(value))});
+    headers_.push_back({std::string(name), http::TextPattern(value),
+                        std::string(compared_request_header(value)),
+                        std::string(compared_request_cookie(value))});
   }
 }
 
@@ -29,6 +55,8 @@ bool ResponseCondition::any_key_is(bool wanted, int status, const http::FieldLis
         test.request_header.empty() ? nullptr : request.find(test.request_header);
     return std::any_of(response.begin(), response.end(), [&](const http::Field& field) {
       if (!http::equals_ignoring_case(field.name, test.name)) return false;
+      if (!test.request_cookie.empty())
+        return renews_request_cookie(field.value, test.request_cookie, request);
       return test.request_header.empty() ? test.value.matches(field.value)
                                          : other != nullptr && other->value == field.value;
     });

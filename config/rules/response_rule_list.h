@@ -14,6 +14,9 @@ namespace meridian::config {
 // Returns NAME if a pattern is exactly "{header:NAME}", and "" otherwise.
 std::string_view compared_request_header(std::string_view pattern);
 
+// Returns NAME if a pattern is exactly "{cookie:NAME}", and "" otherwise.
+std::string_view compared_request_cookie(std::string_view pattern);
+
 // The `when` or the `unless` of a response rule. Immutable.
 class ResponseCondition {
  public:
@@ -29,6 +32,7 @@ class ResponseCondition {
     std::string name;
     http::TextPattern value;
     std::string request_header;  // if not empty, the value must equal this header of the request
+    std::string request_cookie;  // if not empty, the value must set this cookie as the request has it
   };
   std::vector<StatusRange> statuses_;
   std::vector<HeaderTest> headers_;
