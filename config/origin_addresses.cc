@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "config/check_parts.h"
+#include "config/forward_auth.h"
 #include "config/site_overrides.h"
 #include "config/yaml_reader.h"
 #include "lib/http/authority.h"
@@ -65,37 +66,30 @@ std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfi
 
 namespace {
 
-void check_addresses(const std::vector<OriginConfig>& origins, const OutboundAddressRules& rules,
-                     const std::string& path, Diagnostics& problems) {
-  for (std::size_t i = 0; i < origins.size(); ++i) {
-    const std::string& url = origins[i].url;
-    const SocketAddress address = url_ip_address(url);
-    if (!address.is_valid()) continue;
-    const std::string_view refusal = rules.refusal_reason(address);
-    if (refusal.empty()) continue;
-    problems.add_error(
-        config_path_with_index(path + ".origins", i) + ".url",
-        "found " + quote_for_error_message(url) + ", which " + std::string(refusal) +
-            "; use another address, or add this one to `allow_origins` in this program's own file");
-  }
-}
-
-// Calls `fn(origins, path)` for the origins of all sites, rules and response rules.
+// Calls `fn(url, path)` for the origins and forward authentication services of all sites, rules and response
+// rules.
 template <class Fn>
-void for_each_origin_list(const std::vector<SiteConfig>& sites, const Fn& fn) {
+void for_each_server_url(const std::vector<SiteConfig>& sites, const Fn& fn) {
+  const auto visit_origins = [&](const std::vector<OriginConfig>& origins, const std::string& path) {
+    for (std::size_t i = 0; i < origins.size(); ++i)
+      fn(origins[i].url, config_path_with_index(path + ".origins", i) + ".url");
+  };
   const auto visit_settings = [&](const SiteConfig& values, const std::string& path) {
-    fn(values.origins, path);
+    visit_origins(values.origins, path);
     for (std::size_t i = 0; i < values.on_response.size(); ++i) {
       if (const std::optional<NextAttemptConfig>& next = values.on_response[i].next)
-        fn(next->origins, config_path_with_index(path + ".on_response", i) + ".next");
+        visit_origins(next->origins, config_path_with_index(path + ".on_response", i) + ".next");
     }
+    if (!values.require || !values.require->forward) return;
+    if (const std::optional<ForwardAuthUrl> url = parse_forward_auth_url(values.require->forward->url))
+      fn(url->server, path + ".require.forward.url");
   };
   for (std::size_t i = 0; i < sites.size(); ++i) {
     const std::string path = config_path_with_index("sites", i);
     visit_settings(sites[i], path);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j) {
       const SiteConfig& values = sites[i].rules[j].settings->values;
-      if (!values.origins.empty() || !values.on_response.empty())
+      if (!values.origins.empty() || !values.on_response.empty() || values.require)
         visit_settings(values, config_path_with_index(path + ".rules", j));
     }
   }
@@ -105,21 +99,24 @@ void for_each_origin_list(const std::vector<SiteConfig>& sites, const Fn& fn) {
 
 void check_origin_sockets(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                           Diagnostics& problems) {
-  for_each_origin_list(sites, [&](const std::vector<OriginConfig>& origins, const std::string& path) {
-    for (std::size_t i = 0; i < origins.size(); ++i) {
-      const std::string_view socket = unix_socket_path(origins[i].url);
-      if (socket.empty() || rules.allows_unix_socket(socket)) continue;
-      problems.add_error(config_path_with_index(path + ".origins", i) + ".url",
-                         "found " + quote_for_error_message(origins[i].url) +
-                             "; add its path to `allow_origin_sockets` in this edge's own file");
-    }
+  for_each_server_url(sites, [&](const std::string& url, const std::string& path) {
+    const std::string_view socket = unix_socket_path(url);
+    if (socket.empty() || rules.allows_unix_socket(socket)) return;
+    problems.add_error(path, "found " + quote_for_error_message(url) +
+                                 "; add its path to `allow_origin_sockets` in this edge's own file");
   });
 }
 
 void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                             Diagnostics& problems) {
-  for_each_origin_list(sites, [&](const std::vector<OriginConfig>& origins, const std::string& path) {
-    check_addresses(origins, rules, path, problems);
+  for_each_server_url(sites, [&](const std::string& url, const std::string& path) {
+    const SocketAddress address = url_ip_address(url);
+    if (!address.is_valid()) return;
+    const std::string_view refusal = rules.refusal_reason(address);
+    if (refusal.empty()) return;
+    problems.add_error(
+        path, "found " + quote_for_error_message(url) + ", which " + std::string(refusal) +
+                  "; use another address, or add this one to `allow_origins` in this program's own file");
   });
 }
 

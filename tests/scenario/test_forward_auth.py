@@ -38,6 +38,7 @@ rules:
     cache: { key_headers: [X-Role] }
     request_headers: { X-Login: "{header:Remote-User}" }
   - { path: /user/two/*, require: { forward: { url: SERVICE/two, send: ["header:Remote-User"], headers: [X-Plan] } } }
+  - { path: /composed, esi: true }
   - { path: /office/*, require: { network: [192.0.2.0/24], forward: SERVICE/office } }
 """
 PUBLIC = {"Cache-Control": "public, max-age=3600"}
@@ -250,6 +251,14 @@ def test_several_services_are_asked_in_order_and_all_must_admit(stage):
     assert [(asked.target, asked["Remote-User"]) for asked in stage.service.asked] == [("/user", ""), ("/two", "ann")]
     got = stage.get("/user/two/a")
     assert (got.status, got["Set-Cookie"]) == (402, "a=1")
+
+
+def test_esi_fragment_is_checked_like_a_request(stage):
+    stage.service.say("/user", give(user="Remote-User"), give(user="Remote-User"), Say(401, body="who?"))
+    stage.app.say("/composed", Say(200, PUBLIC | {"Content-Type": "text/html"}, '[<esi:include src="/user/name" onerror="continue"/>]'))
+    stage.app.say("/user/name", echo("Remote-User"))
+    pages = [stage.get("/composed", {"Cookie": f"user={name}", "Remote-User": "root"}).body for name in ("ann", "bob", "eve")]
+    assert pages == [b"[ann]", b"[bob]", b"[]"]
 
 
 def test_answers_are_cached_by_exactly_their_inputs(stage):
