@@ -32,7 +32,8 @@ std::optional<std::string> predict_accept_encoding(const SiteConfig& site, const
                                            coding::is_cross_site_subrequest(fields, request.authority);
     if (is_uncompressed) return "identity";
   }
-  if (!is_cacheable || !site.cache.normalise_accept_encoding || !fields.has(http::FieldId::kAcceptEncoding))
+  const bool is_normalized = is_cacheable || (site.esi && !request.is_signed);
+  if (!is_normalized || !site.cache.normalise_accept_encoding || !fields.has(http::FieldId::kAcceptEncoding))
     return std::nullopt;
   std::string joined, reduced;
   http::normalize_accept_encoding(fields.combined_value(http::FieldId::kAcceptEncoding, joined), {}, reduced);
@@ -51,9 +52,14 @@ std::string predict_header_lines(const EffectiveSettings& settings, const Admitt
   });
 
   std::string lines;
+  if (site.esi || is_cacheable) head.fields.remove("Surrogate-Capability");
+  if (site.esi) http::append_field(lines, "Surrogate-Capability", "meridian=\"ESI/1.0\"");
   http::FieldIdSet without = {http::FieldId::kXRequestId};
   if (!site.client_geo) without.add(http::FieldId::kClientGeo);
-  if (is_cacheable) without.add({http::FieldId::kIfNoneMatch, http::FieldId::kIfModifiedSince});
+  const bool may_be_template = site.esi && !request.is_signed &&
+                               (head.method == http::Method::kGet || head.method == http::Method::kHead);
+  if (is_cacheable || may_be_template)
+    without.add({http::FieldId::kIfNoneMatch, http::FieldId::kIfModifiedSince});
   if (const std::optional<std::string> codings = predict_accept_encoding(site, request)) {
     without.add(http::FieldId::kAcceptEncoding);
     if (!codings->empty()) http::append_field(lines, "Accept-Encoding", *codings);

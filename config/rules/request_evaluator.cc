@@ -90,7 +90,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
   }
   bool is_identified() const {
     return is_personal_ || credentials_.is_personal() || is_signed() ||
-           std::ranges::any_of(head_.fields, is_connection_credential);
+           (!actions().has_only_buckets && std::ranges::any_of(head_.fields, is_connection_credential));
   }
   bool has_body() const { return content_length() > 0 || head_.fields.has(http::FieldId::kTransferEncoding); }
 

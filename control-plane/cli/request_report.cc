@@ -142,8 +142,8 @@ RequestReport::Headers RequestReport::request_headers() const {
 
 std::vector<std::string> RequestReport::removed_response_headers() const {
   std::vector<std::string> names;
-  for (const config::HeaderValue& header : result_.settings->site.response_headers) {
-    if (header.value.empty()) names.push_back(header.name);
+  for (const config::HeaderEdits::Edit& edit : result_.settings->actions.response_headers.edits()) {
+    if (edit.value.empty()) names.push_back(edit.name);
   }
   return names;
 }
@@ -155,6 +155,8 @@ std::vector<std::string> RequestReport::notes() const {
   if (result_.is_protected() && result_.outcome != config::RequestEvaluation::Outcome::kRefused)
     all.emplace_back(
         "the client is assumed to have valid credentials; its response gets `Cache-Control: private`");
+  if (result_.origin_request && result_.settings->actions.has_only_buckets)
+    all.emplace_back("the edge signs each request to the bucket");
   if (result_.origin_request && result_.settings->site.esi)
     all.emplace_back("`esi` is on; each fragment is a request of its own");
   return all;

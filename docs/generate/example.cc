@@ -192,11 +192,18 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"sites.rules.unless.asn", "[64500]"},
 };
 
-// Optional keys that are not commented out, because a mapping needs at least one key and a list item needs a
-// first key.
-const std::set<std::string, std::less<>> kShown = {
-    "admin.address", "sites.name",    "sites.purge.networks", "sites.cache.cookies.ignore",
-    "sites",         "peers.members", "places.country",       "sites.require.network"};
+// Optional keys that are not commented out, because a mapping needs at least one key, a list item needs a
+// first key, a response rule an action, and a test an expectation.
+const std::set<std::string, std::less<>> kShown = {"admin.address",
+                                                   "sites.name",
+                                                   "sites.purge.networks",
+                                                   "sites.cache.cookies.ignore",
+                                                   "sites",
+                                                   "peers.members",
+                                                   "places.country",
+                                                   "sites.require.network",
+                                                   "sites.on_response.response_headers",
+                                                   "sites.tests.expect.response_headers"};
 
 template <class Kind>
 std::string format_yaml_value(Kind kind, const typename Kind::Value& value) {
