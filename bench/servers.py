@@ -62,6 +62,7 @@ class Server:
 
     def words(self):
         return {
+            "rules": "",
             **self.settings,
             "dir": self.folder,
             "storage": self.storage,

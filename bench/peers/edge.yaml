@@ -10,3 +10,4 @@ cache: { ram: @cache_mib@MiB@cold_tiers@ }
 sites:
   - hosts: ["*"]
     origins: [ { url: "http://127.0.0.1:@origin@" } ]
+    @rules@

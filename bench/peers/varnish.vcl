@@ -5,3 +5,4 @@ backend origin {
   .port = "@origin@";
   .max_connections = 1000;
 }
+@rules@
