@@ -14,6 +14,28 @@ std::string_view value_of_header_line(std::string_view line) {
   return line.substr(0, line.find('\r'));
 }
 
+// Returns a bit for the first character of a header name, in which case does not matter.
+std::uint32_t bit_of_initial(char initial) { return 1U << (static_cast<unsigned>(initial) & 31U); }
+
+// Appends the lines of `block` to `to`, but passes those with one of the `initials` to `edit_line` instead.
+// Most lines of a hit need no edit, and are copied in runs.
+template <class EditLine>
+void copy_header_lines(std::string_view block, std::uint32_t initials, std::string& to,
+                       const EditLine& edit_line) {
+  std::size_t run = 0;
+  for (std::size_t at = 0; at < block.size();) {
+    const std::size_t end = std::min(block.find('\n', at), block.size() - 1) + 1;
+    if ((bit_of_initial(block[at]) & initials) != 0) {
+      to.append(block.data() + run, at - run);
+      const std::string_view line = block.substr(at, end - at);
+      edit_line(line.substr(0, line.find(':')), line);
+      run = end;
+    }
+    at = end;
+  }
+  to.append(block.data() + run, block.size() - run);
+}
+
 }  // namespace
 
 bool ResponseHeaderEditor::is_removed(std::string_view name, std::size_t first_list, int status) const {
@@ -25,7 +47,10 @@ bool ResponseHeaderEditor::is_removed(std::string_view name, std::size_t first_l
 
 void ResponseHeaderEditor::add_to_vary(std::string_view names) {
   http::for_each_list_member(names, [this](std::string_view name) {
-    if (!http::list_contains(vary_, name)) vary_.append(vary_.empty() ? "" : ", ").append(name);
+    if (vary_.empty())
+      vary_.append(name);
+    else if (!http::list_contains(vary_, name))
+      vary_.append(", ").append(name);
     return true;
   });
 }
@@ -44,18 +69,25 @@ std::string_view ResponseHeaderEditor::edit(const SiteActions& actions, const Re
   for (std::size_t i = 0; i < actions.on_response.rules().size(); ++i) {
     if ((response.editing_rules >> i & 1U) != 0) lists_.push_back(&actions.on_response.rules()[i].headers);
   }
-  const auto edits_vary = [](const HeaderEdits* list) {
-    return std::ranges::any_of(list->edits(), is_vary_name, &HeaderEdits::Edit::name);
-  };
-  merges_vary_ = !actions.vary.empty() || response.vary_mask != 0 || std::ranges::any_of(lists_, edits_vary);
+  bool edits_vary = false;
+  std::uint32_t initials = 0;  // of the headers that may be removed or merged
+  for (const HeaderEdits* const list : lists_) {
+    for (const HeaderEdits::Edit& edit : list->edits()) {
+      edits_vary = edits_vary || is_vary_name(edit.name);
+      initials |= edit.name[0] == '*' ? ~0U : bit_of_initial(edit.name[0]);
+    }
+  }
+  merges_vary_ = !actions.vary.empty() || response.vary_mask != 0 || edits_vary;
+  if (merges_vary_) initials |= bit_of_initial('V');
   lines_.clear();
   vary_.clear();
 
   constexpr std::string_view kCorsPrefix = "Access-Control-";
   const bool replaces_cors = actions.cors && response.is_from_origin;
+  if (replaces_cors) initials |= bit_of_initial(kCorsPrefix[0]);
   std::string_view removed_vary;
   for (const std::string_view block : blocks) {
-    for_each_header_line(block, [&](std::string_view name, std::string_view line) {
+    copy_header_lines(block, initials, lines_, [&](std::string_view name, std::string_view line) {
       if (replaces_cors && http::equals_ignoring_case(name.substr(0, kCorsPrefix.size()), kCorsPrefix))
         return;
       if (!is_removed(name, 0, response.status)) return keep_line(name, line);
@@ -73,7 +105,7 @@ std::string_view ResponseHeaderEditor::edit(const SiteActions& actions, const Re
     keep_added(0);
   }
   for (std::size_t i = 0; i < lists_.size(); ++i) {
-    const bool is_final = !merges_vary_ && i + 1 == lists_.size();
+    const bool is_final = !edits_vary && i + 1 == lists_.size();
     for (const HeaderEdits::Edit& edit : lists_[i]->edits()) {
       if (edit.applies_to_status(response.status)) edit.append_line(input, is_final ? lines_ : added_);
     }
@@ -82,13 +114,15 @@ std::string_view ResponseHeaderEditor::edit(const SiteActions& actions, const Re
   if (!merges_vary_) return lines_;
 
   for (const std::string_view name : {"Accept-Encoding", "Available-Dictionary"}) {
-    if (response.keeps_encoding_vary && http::list_contains(removed_vary, name)) add_to_vary(name);
+    if (response.keeps_encoding_vary && !removed_vary.empty() && http::list_contains(removed_vary, name))
+      add_to_vary(name);
   }
   for (const std::string& name : actions.vary) add_to_vary(name);
   for (std::size_t i = 0; i < response.rule_vary.size(); ++i) {
     if ((response.vary_mask >> i & 1U) != 0) add_to_vary(response.rule_vary[i]);
   }
-  if (!vary_.empty()) http::append_field(lines_, "Vary", http::list_contains(vary_, "*") ? "*" : vary_);
+  if (vary_.find('*') != std::string::npos && http::list_contains(vary_, "*")) vary_ = "*";
+  if (!vary_.empty()) http::append_field(lines_, "Vary", vary_);
   return lines_;
 }
 

@@ -109,7 +109,7 @@ void append_url_encoded(std::string_view text, std::string_view kept, std::strin
 }
 
 void append_header_text(std::string_view text, std::string& to) {
-  if (std::ranges::all_of(text, http::is_value_char)) {
+  if (std::ranges::all_of(text, [](char c) { return http::is_value_char(c); })) {
     to.append(text);
     return;
   }

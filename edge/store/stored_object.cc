@@ -103,7 +103,7 @@ CacheLookupResult look_up_variant(const LookupContext& place, const Ref<const Ob
     found.purge_result = one.purge_check;
     if (found.object && !is_hit_for_miss(found.object->meta()) && !lists_variant(place.tier, index, variant))
       found.object.reset();
-    if (first.empty()) first = variant;
+    if (!found.object && first.empty()) first = variant;
   }
   if (found.object) return found;
   variant = first;

@@ -24,12 +24,16 @@ constexpr std::string_view kNonCredentialHeaders[] = {
 
 bool is_credential_like_name(std::string_view name) {
   constexpr std::string_view kWords[] = {"token", "auth", "api-key", "apikey", "session"};
-  const auto has_word = [name](std::string_view word) {
-    const auto same = [](char a, char b) { return to_lower(a) == b; };
-    return std::search(name.begin(), name.end(), word.begin(), word.end(), same) != name.end();
-  };
+  bool has_word = false;
+  for (std::size_t at = 0; at < name.size() && !has_word; ++at) {
+    const char initial = to_lower(name[at]);
+    if (initial != 't' && initial != 'a' && initial != 's') continue;
+    has_word = std::ranges::any_of(kWords, [&](std::string_view word) {
+      return equals_ignoring_case(name.substr(at, word.size()), word);
+    });
+  }
   const auto is_name = [name](std::string_view known) { return equals_ignoring_case(name, known); };
-  return std::any_of(std::begin(kWords), std::end(kWords), has_word) &&
+  return has_word &&
          std::none_of(std::begin(kNonCredentialHeaders), std::end(kNonCredentialHeaders), is_name);
 }
 

@@ -279,10 +279,12 @@ std::optional<std::int64_t> parse_http_date(std::string_view text, std::int64_t 
 }
 
 void format_http_date(std::int64_t unix_s, char* out) {
-  unix_s = std::clamp(unix_s, kFirstSecond, kLastSecond);
-  std::int64_t days = unix_s / kDayS;
-  int second_of_day = static_cast<int>(unix_s % kDayS);
-  if (second_of_day < 0) second_of_day += static_cast<int>(kDayS), --days;
+  // Counting from the first supported midnight allows unsigned division, which is cheaper.
+  static_assert(kFirstSecond % kDayS == 0);
+  const auto since_first_s =
+      static_cast<std::uint64_t>(std::clamp(unix_s, kFirstSecond, kLastSecond) - kFirstSecond);
+  const std::int64_t days = static_cast<std::int64_t>(since_first_s / kDayS) + kFirstSecond / kDayS;
+  const auto second_of_day = static_cast<unsigned>(since_first_s % kDayS);
   thread_local FormattedDay last;
   if (days != last.days) {
     format_day(days, last.text.data());
@@ -290,9 +292,9 @@ void format_http_date(std::int64_t unix_s, char* out) {
   }
   std::copy_n(last.text.data(), last.text.size(), out);
   std::copy_n("08:49:37 GMT", 12, out + 17);
-  put_two_digits(out + 17, second_of_day / 3600);
-  put_two_digits(out + 20, second_of_day / 60 % 60);
-  put_two_digits(out + 23, second_of_day % 60);
+  put_two_digits(out + 17, static_cast<int>(second_of_day / 3600));
+  put_two_digits(out + 20, static_cast<int>(second_of_day / 60 % 60));
+  put_two_digits(out + 23, static_cast<int>(second_of_day % 60));
 }
 
 }  // namespace meridian::http

@@ -1,6 +1,7 @@
 #include "lib/http/storability.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "lib/http/cookies.h"
 #include "lib/http/forwarding.h"
@@ -235,8 +236,9 @@ bool is_rate_limit_header(std::string_view name) {
 }
 
 std::vector<std::string> names_to_strip(const StoreContext& c) {
-  std::vector<std::string> names = c.control().no_cache_fields;
-  names.insert(names.end(), c.control().private_fields.begin(), c.control().private_fields.end());
+  std::vector<std::string> names;
+  std::ranges::copy(c.control().no_cache_fields, std::back_inserter(names));
+  std::ranges::copy(c.control().private_fields, std::back_inserter(names));
   if ((c.policy.set_cookie == SetCookiePolicy::kStrip || c.ignores_privacy) &&
       c.fields().has(FieldId::kSetCookie)) {
     names.emplace_back(field_name(FieldId::kSetCookie));

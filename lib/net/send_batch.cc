@@ -5,6 +5,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "lib/net/socket_calls.h"
+
 namespace meridian {
 namespace {
 
@@ -20,7 +22,7 @@ IoResult to_io_result(long sent) {
 IoResult send_alone(int socket, const BatchedSend::Message& message) {
   IoRing::VectoredMessage pieces;
   pieces.set(message.first, message.second);
-  const ssize_t sent = ::sendmsg(socket, &pieces.header, MSG_NOSIGNAL | MSG_DONTWAIT);
+  const ssize_t sent = socket_sendmsg(socket, pieces.header, MSG_NOSIGNAL | MSG_DONTWAIT);
   return to_io_result(sent < 0 ? -errno : sent);
 }
 

@@ -10,6 +10,7 @@
 #include <climits>
 
 #include "lib/base/check.h"
+#include "lib/net/socket_calls.h"
 
 namespace meridian {
 
@@ -88,7 +89,7 @@ const SocketAddress& TcpSocket::local_address() const {
 
 IoResult TcpSocket::read(char* to, std::size_t size) {
   for (;;) {
-    const ssize_t got = ::recv(fd_, to, size, 0);
+    const ssize_t got = socket_recv(fd_, to, size);
     if (got > 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(got), 0};
     if (got == 0 && size != 0 && was_reset_) return {IoResult::Kind::kError, 0, ECONNRESET};
     if (got == 0) return {size == 0 ? IoResult::Kind::kOk : IoResult::Kind::kEof, 0, 0};
@@ -105,7 +106,7 @@ IoResult TcpSocket::handle_write_error() {
 
 IoResult TcpSocket::write(const iovec* parts, int count) {
   for (;;) {
-    const ssize_t sent = count == 1 ? ::send(fd_, parts->iov_base, parts->iov_len, MSG_NOSIGNAL)
+    const ssize_t sent = count == 1 ? socket_send(fd_, parts->iov_base, parts->iov_len, MSG_NOSIGNAL)
                                     : ::writev(fd_, parts, std::min(count, IOV_MAX));
     if (sent >= 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(sent), 0};
     if (errno != EINTR) return handle_write_error();

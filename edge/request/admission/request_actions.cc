@@ -51,7 +51,8 @@ std::optional<Step> RequestActions::answer_or_edit_request() {
 bool RequestActions::compute_keyed_headers() {
   const config::SiteActions& actions = request_state_.site->actions;
   const config::PlaceholderSet used =
-      actions.request_headers.placeholders() | actions.rewrite.target_template().placeholders();
+      actions.request_headers.placeholders() |
+      (actions.rewrite.is_keyed() ? actions.rewrite.target_template().placeholders() : 0);
   input_.request = &request_state_.head();
   caller_.set_template_values(used, input_);
   if ((used & config::kUrlPlaceholders) != 0 || actions.rewrite.is_keyed()) {
