@@ -75,6 +75,21 @@ void check_request_header_value(std::string_view name, PlaceholderSet used, cons
     problems.add_error(path, "cannot depend on the request; use `cache.normalise_accept_encoding`");
 }
 
+// Replaces each placeholder with a letter. An empty value would turn "/{1}.{2}" into a dot segment.
+std::string with_sample_values(std::string_view text) {
+  std::string sample;
+  int depth = 0;
+  for (const char c : text) {
+    if (c == '{' && depth++ == 0)
+      sample += sample.empty() ? "/a" : "a";
+    else if (depth == 0)
+      sample += c;
+    else if (c == '}')
+      --depth;
+  }
+  return sample;
+}
+
 }  // namespace
 
 void check_header_edits(const HeaderValues::Value& headers, bool is_request, const CapturePatterns& captures,
@@ -152,11 +167,9 @@ void check_rewrite_target(std::string_view rewrite, RewriteUse use, const Captur
                                  : "can use only the parts of the URL, {1} to {9}, and {response:NAME}");
   }
   // With harmless values, a refusal can only be due to the template's own text.
-  http::RequestHead request;
   TemplateInput input;
-  input.request = &request;
   if (input.set_url("https", "host", "/a") && !problems.has_error_at(path) &&
-      !TargetRewrite(rewrite, captures, {}, {}).apply(input, {})) {
+      !TargetRewrite(with_sample_values(expand_short_target(rewrite)), nullptr, {}, {}).apply(input, {})) {
     problems.add_invalid_value(path, quote_for_error_message(rewrite),
                                "a path and query without spaces, \"#\", \"..\" or \".\" segments");
   }

@@ -1,12 +1,22 @@
 #include "edge/request/response/client_header_editor.h"
 
+#include <array>
+#include <charconv>
+
 namespace meridian::edge {
 
-config::ResponseRuleList::DeliveryEffect ClientHeaderEditor::select_response_rules(int status,
-                                                                                   std::string_view block) {
+config::ResponseRuleList::DeliveryEffect ClientHeaderEditor::select_response_rules(
+    int status, std::string_view block, std::optional<std::uint64_t> length) {
   const config::ResponseRuleList& rules = request_state_.site->actions.on_response;
   fields_.clear();
-  if (rules.delivery_reads_headers()) http::parse_header_block(block, fields_);
+  std::array<char, 20> digits;
+  if (rules.delivery_reads_headers()) {
+    http::parse_header_block(block, fields_);
+    // A stored head has no Content-Length, but a rule may ask for it, as for an error without a body.
+    if (length)
+      fields_.add(http::FieldId::kContentLength,
+                  {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), *length).ptr});
+  }
   const auto effect = rules.delivery_effect(status, fields_, request_state_.head().fields);
   editing_rules_ = effect.editing_rules;
   return effect;

@@ -18,7 +18,8 @@ class ClientHeaderEditor {
 
   // Evaluates `on_response`. Call before edit_origin_headers() if the site has rules that change the
   // delivery.
-  config::ResponseRuleList::DeliveryEffect select_response_rules(int status, std::string_view block);
+  config::ResponseRuleList::DeliveryEffect select_response_rules(int status, std::string_view block,
+                                                                 std::optional<std::uint64_t> length);
   // `own_lines` are those that the edge adds to the origin's.
   std::string_view edit_origin_headers(int status, std::string_view block, std::string_view own_lines);
   std::string_view edit_generated_headers(int status, std::string_view block);

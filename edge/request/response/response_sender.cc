@@ -228,7 +228,7 @@ Step ResponseSender::send_error() {
 std::optional<Step> ResponseSender::apply_response_rules(Head& head) {
   if (caller_.peer_request_header() != nullptr) return std::nullopt;
   const config::ResponseRuleList::DeliveryEffect effect =
-      editor_.select_response_rules(head.status, head.block);
+      editor_.select_response_rules(head.status, head.block, head.length);
   if (std::exchange(head.status, effect.status) != effect.status) {
     head.phrase = {};
     if (head.no_body && !head.length) head.length = 0;
