@@ -190,7 +190,8 @@ void warn_of_rewrite_past_guard(const SiteConfig& site, const RuleConfig& rule, 
       const auto covers = [&](const std::string& pattern) {
         return http::TextPattern(pattern).matches(other);
       };
-      if (std::ranges::any_of(guard.paths, covers)) continue;
+      const bool is_rewritten = rule.paths.empty() || std::ranges::any_of(rule.paths, covers);
+      if (!is_rewritten || std::ranges::any_of(guard.paths, covers)) continue;
       return problems.warn(
           path, std::string("lets clients reach ")
                     .append(guarded)

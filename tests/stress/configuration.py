@@ -5,6 +5,7 @@ wake-up shows as a hang.
 """
 
 from catalog import DOMAIN, H1, H2, SITES, SLICE_BYTES
+from routes import rules_of_routes
 
 NEVER = "10m"
 SHIELD = "eu"
@@ -43,6 +44,7 @@ def _site(fleet, site, origin_urls, number, rng):
         {"path": "/oversized/*", "cache": {"max_object": "512KiB"}},
         {"path": "/uncached/*", "cache": {"enabled": False}},
         {"path": f"/pages/{rng.randint(1, 3)}*", "when": {"header": ["Sec-Fetch-Mode"]}, "request_headers": {"X-Rule": str(number % 3)}},
+        *rules_of_routes(number),
     ]
     if site is H2:
         rules.append({"path": "/stress.Echo/*", "grpc": True})

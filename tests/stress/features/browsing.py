@@ -10,6 +10,7 @@ import re
 import time
 
 import oracle
+import routes
 from activities import traffic
 from catalog import SLICE_BYTES
 from client import PROTOCOLS, WINDOWS, Pace, Request
@@ -39,6 +40,7 @@ async def visit(run, rng, resource):
                       window=rng.choice(windows), pace=Pace.draw(rng, resource.size))
     expected = oracle.Expectation(resource)
     _negotiate(rng, request, expected)
+    route = routes.choose(rng, request, resource)
     if resource.folder in ("members", "me"):
         _log_in(rng, request, expected, run.fleet.jwt_key)
     if request.method == "POST":
@@ -49,6 +51,7 @@ async def visit(run, rng, resource):
     async with run.clients.tracked(request):
         response = await run.clients.fetch(request)
         run.journal.counts[oracle.check(request, response, expected)] += 1
+        routes.check(route, request, response)
         if response.is_complete and response.status == 200 and request.method == "GET":
             _remember(response, expected)
 

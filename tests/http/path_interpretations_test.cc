@@ -1,23 +1,24 @@
+#include "lib/http/path_interpretations.h"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <random>
 
-#include "lib/http/path_interpretations.h"
 #include "lib/http/pattern.h"
 
-namespace meridian::edge {
+namespace meridian::http {
 namespace {
 
 // An ambiguous path is refused, which protects too.
 bool is_protected(std::string_view pattern, std::string_view path) {
-  http::UrlPathInterpretations readings;
+  UrlPathInterpretations readings;
   if (!readings.compute_for_path(path)) return true;
-  const std::vector<std::string> patterns = http::normalize_pattern_with_subpaths(pattern);
+  const std::vector<std::string> patterns = normalize_pattern_with_subpaths(pattern);
   return std::any_of(readings.interpreted_paths().begin(), readings.interpreted_paths().end(),
                      [&](std::string_view reading) {
                        return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& each) {
-                         return http::matches_pattern(each, reading);
+                         return matches_pattern(each, reading);
                        });
                      });
 }
@@ -64,4 +65,4 @@ TEST(PathReadings, NoSpellingOfAPathIsLeftOut) {
 }
 
 }  // namespace
-}  // namespace meridian::edge
+}  // namespace meridian::http

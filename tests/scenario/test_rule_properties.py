@@ -1,0 +1,151 @@
+"""Seeded properties of random rule sets: no rule poisons the cache, and no rewritten object escapes a purge."""
+
+import collections
+import json
+import random
+
+import pytest
+
+from conftest import until
+from edge_fixtures import *  # noqa: F401,F403  (fixtures)
+from fleet import fleet  # noqa: F401  (fixture)
+from rule_fixtures import LOCAL_PURGES, ONE_HOUR
+from scripted_origin import Gate, Say
+
+CLIENT_TEXTS = ["{cookie:lang}", "{header:X-Tenant}", "{query:utm_id}", "{query:id}", "{header:X-Tenant|lower}",
+                "{cookie:lang|default en}", "{header:X-Tenant|replace [0-9]+ n}", "{1}", "{host}", "fixed"]
+CONDITIONS = [{}, {}, {"cookie": ["lang=de"]}, {"header": ["X-Tenant=~*^a"]}, {"query": ["utm_id"]}, {"header": ["X-Beta"]}]
+# The headers that random rules set. The origin's response depends on them and on the target, and it sends no Vary.
+RULE_HEADERS = ["X-One", "X-Two"]
+
+
+def random_rule(rng):
+    def text():
+        return rng.choice(CLIENT_TEXTS)
+
+    actions = rng.choice([
+        {"rewrite": f"/{text()}-/{{1}}"}, {"rewrite": f"/r?a={text()}&b={text()}"}, {"rewrite": "off"},
+        {"strip_prefix": "/a"}, {"index": "index.html"},
+        {"request_headers": {rng.choice(RULE_HEADERS): text()}},
+        {"request_headers": {rng.choice(RULE_HEADERS): f"{text()}.{text()}"}},
+        {"request_headers": {rng.choice(RULE_HEADERS): ""}},
+        {"request_headers": {"X-Two": text()}, "rewrite": f"/both/{text()}-"}])
+    return {"path": rng.choice(["/*", "/a/*", "/b/*", "~^/[ab]/(.*)$"]), rng.choice(["when", "when", "unless"]):
+            rng.choice(CONDITIONS), **actions}
+
+
+def random_request(rng):
+    def value():
+        return rng.choice(["a", "A", "de", "a1", "a2", "a.b", "b", "", "a%2Cb"])
+
+    query = "&".join(f"{name}={value()}" for name in ("id", "utm_id") if rng.random() < (0.1 if name == "id" else 0.3))
+    headers = [(name, text) for name, text in [("Cookie", f"lang={value()}; _ga={rng.random()}"), ("X-Tenant", value()),
+                                               ("X-Tenant", value()), ("X-Beta", "1"), ("X-One", "forged"),
+                                               ("X_Two", "forged"), ("Meridian-Target", "/forged")] if rng.random() < 0.3]
+    return rng.choice(["/a/", "/a/1", "/b/1"]) + (f"?{query}" if query else ""), headers
+
+
+def without_empty_conditions(rule):
+    return {key: value for key, value in rule.items() if value != {}}
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_cached_response_is_the_one_that_the_request_itself_would_have_fetched(fleet, edge, app, scripted, seed):  # noqa: F811
+    """The reference is an edge with the same rules whose origin forbids storing."""
+    rng = random.Random(seed)
+    rules = [without_empty_conditions(random_rule(rng)) for _ in range(8)]
+    site = (f"request_headers: {json.dumps(dict.fromkeys(RULE_HEADERS, ''))}\nrules: {json.dumps(rules)}\n"
+            'cache: { cookies: { ignore: ["*"] }, query_drop: ["utm_*"], vary_max: 64 }\n')
+
+    def echo(headers):
+        def answer(connection, asked):
+            seen = [asked.target, asked["X_Two"], asked["Meridian-Target"]] + [asked[name] for name in RULE_HEADERS]
+            return Say(200, headers, json.dumps(seen))(connection, asked)
+        return answer
+
+    uncached = scripted()
+    app.say("*", echo(ONE_HOUR)), uncached.say("*", echo({"Cache-Control": "no-store"}))
+    reference, world = edge(uncached, site), fleet([2, 1], shield="r2", site=site)
+    requests = [random_request(rng) for _ in range(60)]
+    for target, headers in rng.choices(requests, k=240):
+        got, expected = rng.choice(list(world.edges.values())).get(target, headers), reference.get(target, headers)
+        assert (got.status, got.body) == (200, expected.body), (rules, target, headers)
+        assert b"forged" not in got.body
+    assert len(app.asked) <= len(requests)
+
+
+PURGED_SITE = """
+rules:
+  - { path: /a/*, rewrite: /files/* }
+  - { path: /b/*, strip_prefix: /b }
+  - { path: /c/*, rewrite: "/files/{header:X-File}" }
+  - { path: /d/*, rewrite: /missing/*, on_response: [ { when: { status: 404 }, next: "/files/{1}" } ] }
+"""
+
+
+def client_urls(number):
+    """Returns every request that leads to /files/NUMBER at the origin."""
+    return [(f"/files/{number}", {}), (f"/a/{number}", {}), (f"/b/files/{number}", {}), ("/c/", {"X-File": str(number)}),
+            (f"/d/{number}", {})]
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_rewritten_object_is_purged_by_either_name_in_every_tier(fleet, app, tmp_path, seed):  # noqa: F811
+    rng = random.Random(seed)
+    versions = collections.Counter()
+    app.say("*", lambda connection, asked: Say(200 if asked.target.startswith("/files/") else 404, ONE_HOUR,
+                                               f"{asked.target} {versions[asked.target]}")(connection, asked))
+    world = fleet([2, 1], shield="r2", site=PURGED_SITE,
+                  top=lambda name: f"{LOCAL_PURGES}cache: {{ ssd: {{ path: {tmp_path}/{name}, size: 64MiB, admission: all }} }}\n")
+
+    def purge(target):
+        # The shield comes first, so that no edge fills from an old copy.
+        for name in reversed(world.edges):
+            assert world[name].get(target, method="PURGE").status == 200
+
+    def restart(name):
+        assert world[name].process.stop() == 0
+        world.begin(name)[name].ssd_settled()
+
+    for each in world.edges.values():
+        each.ssd_settled()
+    hits = 0
+    for step in range(200):
+        number = rng.randrange(3)
+        file = f"/files/{number}"
+        if step % 70 == 69:
+            restart(rng.choice(list(world.edges)))
+        elif rng.random() < 0.08:
+            versions[file] += 1
+            for target in rng.choice([[file], ["/files/*"], [target for target, _ in client_urls(number)]]):
+                purge(target)
+        else:
+            request = rng.choice(client_urls(number))
+            got = rng.choice(list(world.edges.values())).get(*request)
+            assert got.body.decode() == f"{file} {versions[file]}", (step, request, got["Cache-Status"])
+            hits += got.hit
+    assert hits > 40
+
+
+def test_purge_by_the_origins_name_reaches_a_fill_in_progress(edge, app):
+    gate = Gate(rest=Say(200, ONE_HOUR, "old"))
+    app.say("/files/1", gate, Say(200, ONE_HOUR, "new"))
+    served = edge(app, PURGED_SITE, LOCAL_PURGES)
+    with served.client() as first:
+        first.request("/a/1")
+        gate.wait_reached()
+        assert served.get("/files/1", method="PURGE").status == 200
+        gate.open()
+        first.read_response()
+    assert served.get("/a/1").body == b"new"
+
+
+def test_one_off_values_do_not_evict_the_common_variant(edge, app):
+    app.say("*", Say(200, ONE_HOUR, "page"))
+    served = edge(app, 'request_headers: { X-Lang: "{header:X-Wanted}" }')
+    until(lambda: served.get("/", {"X-Wanted": "en"}).hit)
+    for i in range(100):
+        assert served.get("/", {"X-Wanted": str(i)}).body == b"page"
+    assert served.get("/", {"X-Wanted": "en"}).hit
+    # A value that recurs is stored although the variants are full.
+    assert [served.get("/", {"X-Wanted": "de"}).hit for _ in range(3)] == [False, False, True]
