@@ -240,6 +240,9 @@ void check_actions(const EdgeConfig& config, const SiteConfig& site, const RuleC
     if (const auto map = RedirectMap::load(values.redirect_map_file); !map)
       problems.add_error(path + ".redirect_map", map.error().context);
   }
+  if (rule != nullptr && rule->settings->overrides_key("origins") && values.origins.empty() &&
+      !problems.has_error_at(path + ".origins"))
+    problems.add_invalid_value(path + ".origins", "nothing", "a list of 1 to 256 mappings");
   if (rule != nullptr) return warn_of_rewrite_past_guard(site, *rule, path, problems);
 
   const auto answers = [](const SiteConfig& each) {

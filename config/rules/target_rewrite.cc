@@ -5,6 +5,7 @@
 #include "config/short_forms.h"
 #include "config/values.h"
 #include "lib/http/chars.h"
+#include "lib/http/location.h"
 #include "lib/http/path_interpretations.h"
 
 namespace meridian::config {
@@ -23,8 +24,7 @@ TargetRewrite::TargetRewrite(std::string_view rewrite, CapturePatterns patterns,
 std::optional<std::string> TargetRewrite::apply(const TemplateInput& input,
                                                 std::string_view sent_target) const {
   const std::string_view path = input.path();
-  const bool has_prefix = !prefix_.empty() && path.starts_with(prefix_) &&
-                          (path.size() == prefix_.size() || path[prefix_.size()] == '/');
+  const bool has_prefix = http::has_leading_segments(path, prefix_);
   if (target_.empty() && !has_prefix && (index_.empty() || !path.ends_with('/')))
     return std::string(sent_target);
 

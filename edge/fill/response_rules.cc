@@ -138,23 +138,26 @@ void ResponseCachingRules::rewrite_location(std::string& lines) const {
   const http::Field* location = fields.find(http::FieldId::kLocation);
   if (location == nullptr) return;
   const http::RequestHead head = request_.head_with_cache_key_host();
+  const std::string site = std::string(head.scheme).append("://").append(head.authority);
+  const std::string_view prefix = scope_.site().actions.rewrite.stripped_prefix();
+  std::optional<std::string_view> rest;
   for (const config::OriginConfig& origin : scope_.site().config.origins) {
-    const auto rest =
-        http::strip_origin_prefix(location->value, http_url_of_server(origin.url), head.authority);
-    if (!rest) continue;
-    std::string changed;
-    for (const http::Field& field : fields) {
-      if (&field != location) http::append_field(changed, field.name, field.value);
-    }
-    std::string target(head.scheme);
-    target.append("://")
-        .append(head.authority)
-        .append(scope_.site().actions.rewrite.stripped_prefix())
-        .append(rest->empty() ? "/" : *rest);
-    http::append_field(changed, "Location", target);
-    lines = std::move(changed);
-    return;
+    if (!rest)
+      rest = http::strip_origin_prefix(location->value, http_url_of_server(origin.url), head.authority);
   }
+  const bool is_path = location->value.starts_with('/') && !location->value.starts_with("//");
+  if (!rest && http::has_leading_segments(head.path, prefix))
+    rest = is_path ? location->value : http::strip_origin_prefix(location->value, site, {});
+  if (!rest) return;
+  std::string target = is_path ? "" : site;
+  // An app that knows its prefix has added it already.
+  if (http::has_leading_segments(head.path, prefix) && !http::has_leading_segments(*rest, prefix))
+    target.append(prefix);
+  target.append(rest->empty() ? "/" : *rest);
+  std::string changed;
+  for (const http::Field& field : fields)
+    http::append_field(changed, field.name, &field == location ? std::string_view(target) : field.value);
+  lines = std::move(changed);
 }
 
 // Merges the edge-internal fields of `response` with `before`, those of the cached response. Each header in

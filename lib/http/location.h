@@ -13,4 +13,11 @@ namespace meridian::http {
 std::optional<std::string_view> strip_origin_prefix(std::string_view location, std::string_view origin_url,
                                                     std::string_view client_authority);
 
+// Returns true if the target begins with the path segments of `prefix`, such as "/api". Returns false if
+// `prefix` is empty.
+inline bool has_leading_segments(std::string_view target, std::string_view prefix) {
+  return !prefix.empty() && target.starts_with(prefix) &&
+         (target.size() == prefix.size() || target[prefix.size()] == '/' || target[prefix.size()] == '?');
+}
+
 }  // namespace meridian::http

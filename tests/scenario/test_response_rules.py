@@ -65,7 +65,7 @@ def test_stale_despite_widens_stale_if_error(edge, app, despite, control, status
 
 def test_tags_come_from_a_header_of_ones_choice(edge, app):
     app.say("/a", Say(200, {**ONE_HOUR, "X-Labels": "red,blue"})), app.say("/b", Say(200, {**ONE_HOUR, "X-Labels": "red"}))
-    served = edge(app, "cache: { tag_headers: [X-Labels] }", LOCAL_PURGES)
+    served = edge(app, LOCAL_PURGES + "cache: { tag_headers: [X-Labels] }")
     assert is_reused(served, "/a") and is_reused(served, "/b") and "X-Labels" not in served.get("/a")
     assert served.get("/", {"Surrogate-Key": "blue"}, method="PURGE").status == 200
     assert not served.get("/a").hit and served.get("/b").hit
@@ -104,7 +104,7 @@ on_response:
     app.say("/moved", Say(302, {**ONE_HOUR, "Location": "/new"}))
     with served.client() as client:
         for _ in range(2):
-            got = client.ask("/key")
+            got = client.ask("/key", fields={"Accept": "text/html"})
             assert (got.status, got.body) == (404, b"<h1>Not here</h1>") and got["Content-Type"].startswith("text/html")
             assert (client.ask("/moved").status, client.ask("/moved", "HEAD")["Location"]) == (301, "/new")
     assert len(app.asked) == 2
@@ -142,7 +142,7 @@ on_response:
 
 def test_fallback_page_is_revalidated_and_purged_by_its_own_name(edge, app):
     app.say("/index.html", Say(200, {**ONE_HOUR, "ETag": '"1"'}, "v1"), Say(200, {**ONE_HOUR, "ETag": '"2"'}, "v2"))
-    served = edge(app, "on_response: [ { when: { status: 404 }, next: /index.html } ]", LOCAL_PURGES)
+    served = edge(app, LOCAL_PURGES + "on_response: [ { when: { status: 404 }, next: /index.html } ]")
     assert served.get("/settings/2").body == b"v1" and served.get("/settings/2").hit
     assert served.get("/index.html", method="PURGE").status == 200
     assert served.get("/settings/2").body == b"v2"
@@ -165,7 +165,7 @@ on_response:
 
 def test_redirect_is_followed_only_to_named_servers_and_without_credentials(edge, scripted):
     app, blobs, other = scripted(), scripted(), scripted()
-    blobs.say("/b/1?signature=a", Say(200, {**ONE_HOUR, "Set-Cookie": "blob=1"}, "layer"))
+    blobs.say("/b/1?signature=a", Say(200, {"Cache-Control": "public, max-age=3600", "Set-Cookie": "blob=1"}, "layer"))
     for path, to in {"/named": f"{blobs.url}/b/1?signature=a", "/other": f"{other.url}/b/1", "/outside": f"{blobs.url}/b/../c",
                      "/user": f"{blobs.url}@{other.url[7:]}/b/1", "/relative": "/named"}.items():
         app.say(path, Say(307, {"Location": to, "Cache-Control": "public, max-age=60"}))
@@ -211,4 +211,4 @@ def test_only_the_shield_makes_further_attempts(fleet, app, scripted):  # noqa: 
     ('{ when: { status: 404 }, next: "/{cookie:page}" }', "can use only the parts of the URL")])
 def test_invalid_response_rules_are_refused(tmp_path, rule, advice):
     status, messages = check(tmp_path, f"on_response: [ {rule} ]")
-    assert status == 2 and advice in messages and "checked.yaml:5:" in messages, messages
+    assert status == 1 and advice in messages and "checked.yaml:5:" in messages, messages

@@ -53,9 +53,15 @@ def test_client_text_cannot_leave_the_rewritten_directory(edge, echo, target):  
 
 
 def test_redirect_of_the_origin_gets_the_stripped_prefix_back(edge, app):
-    app.say("/old", Say(302, {"Location": f"{app.url}/new"}))
-    served = edge(app, "host_header: origin\nrules: [ { path: /api/*, strip_prefix: /api } ]")
-    assert served.get("/api/old")["Location"] == "http://www.example.test/api/new"
+    site = "http://www.example.test"
+    served = edge(app, "forwarding: { rewrite_redirects: true }\nstrip_prefix: /api")
+    expected = {f"{app.url}/new": f"{site}/api/new", f"{site}/new?a": f"{site}/api/new?a", "/new": "/api/new",
+                "/api/new": "/api/new", "new": "new", "//other.test/": "//other.test/", f"{site}.other.test/": f"{site}.other.test/"}
+    for sent, rewritten in expected.items():
+        app.say("/old", Say(302, {"Location": sent}))
+        assert served.get("/api/old")["Location"] == rewritten
+    app.say("/old", Say(302, {"Location": "/new"}))
+    assert served.get("/old")["Location"] == "/new"
 
 
 def test_host_header_of_ones_choice(edge, echo):  # noqa: F811
@@ -112,12 +118,12 @@ response_headers: { "X-Amz-*": "", +Link: "</b>", +Vary: DPR }
     ('request_headers: { X-Real-IP: "{client_ip}" }', 0, "{client}"),
     ('response_headers: { X-From: "{contry}" }', 0, "country"),
     ('rules: [ { path: "~^/a/(.*)", rewrite: /b/$1 } ]', 0, "write {1}"),
-    ('rules: [ { path: /a/*, rewrite: "/b/{2}" } ]', 2, "{2}"),
-    ('rules: [ { path: "~^/a/(?!b)", deny: 403 } ]', 2, "regular expression"),
-    ('rewrite: "/{time}"', 2, "not part of the cache key"),
-    ("rewrite: /a/../b", 2, '".."'),
-    ('redirect: "https://{header:X-To}/"', 2, "in the host"),
-    ('cors: { origins: "*", credentials: true }', 2, "name the sites"),
+    ('rules: [ { path: /a/*, rewrite: "/b/{2}" } ]', 1, "{2}"),
+    ('rules: [ { path: "~^/a/(?!b)", deny: 403 } ]', 1, "regular expression"),
+    ('rewrite: "/{time}"', 1, "not part of the cache key"),
+    ("rewrite: /a/../b", 1, '".."'),
+    ('redirect: "https://{header:X-To}/"', 1, "in the host"),
+    ('cors: { origins: "*", credentials: true }', 1, "name the sites"),
     ("cache: { share_private: true }", 0, "has no effect"),
     ("rules: [ { path: /admin/*, deny: 403 }, { path: /v1/*, strip_prefix: /v1 } ]", 0, "as /v1/admin/*"),
 ])

@@ -3,14 +3,19 @@
 import collections
 import json
 import random
+import textwrap
 
 import pytest
 
 from conftest import until
+from control import control  # noqa: F401  (fixture)
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
+from edge_link import applied
 from fleet import fleet  # noqa: F401  (fixture)
 from rule_fixtures import LOCAL_PURGES, ONE_HOUR
 from scripted_origin import Gate, Say
+from test_edges import cluster  # noqa: F401  (fixture)
+from test_peers_joined import joined  # noqa: F401  (fixture)
 
 CLIENT_TEXTS = ["{cookie:lang}", "{header:X-Tenant}", "{query:utm_id}", "{query:id}", "{header:X-Tenant|lower}",
                 "{cookie:lang|default en}", "{header:X-Tenant|replace [0-9]+ n}", "{1}", "{host}", "fixed"]
@@ -90,25 +95,33 @@ def client_urls(number):
 
 
 @pytest.mark.parametrize("seed", range(2))
-def test_rewritten_object_is_purged_by_either_name_in_every_tier(fleet, app, tmp_path, seed):  # noqa: F811
+def test_rewritten_object_is_purged_by_either_name_in_every_tier(joined, app, tmp_path, seed):  # noqa: F811
     rng = random.Random(seed)
     versions = collections.Counter()
     app.say("*", lambda connection, asked: Say(200 if asked.target.startswith("/files/") else 404, ONE_HOUR,
                                                f"{asked.target} {versions[asked.target]}")(connection, asked))
-    world = fleet([2, 1], shield="r2", site=PURGED_SITE,
-                  top=lambda name: f"{LOCAL_PURGES}cache: {{ ssd: {{ path: {tmp_path}/{name}, size: 64MiB, admission: all }} }}\n")
+    world = joined("r1-e1", "r1-e2", "r2-e1", fleet=(
+        'regions: [ { name: r1 }, { name: r2 } ]\nsites:\n  - hosts: ["*"]\n    name: www\n    shield: r2\n'
+        f'    origins: [ {{ url: "{app.url}" }} ]' + textwrap.indent(PURGED_SITE, "    ")))
 
     def purge(target):
-        # The shield comes first, so that no edge fills from an old copy.
-        for name in reversed(world.edges):
-            assert world[name].get(target, method="PURGE").status == 200
+        url = "http://www.example.test" + target
+        status, receipt, _ = world.at.ask("POST", "/v1/purges", {"prefix": url[:-1]} if url.endswith("*") else {"url": url})
+        assert status == 201, receipt
+        for each in world.edges.values():
+            applied(each, receipt["seq"])
 
     def restart(name):
+        """Afterwards the edge's objects come from SSD."""
         assert world[name].process.stop() == 0
-        world.begin(name)[name].ssd_settled()
+        world.begin(name)
+        until(lambda: world[name].ssd_settled() and world.knows(name) == 2)
 
-    for each in world.edges.values():
-        each.ssd_settled()
+    for name in world.edges:
+        (tmp_path / f"{name}.ssd").mkdir()
+        with open(world[name].config, "a") as config:
+            config.write(f"cache: {{ ssd: {{ path: {tmp_path}/{name}.ssd, size: 64MiB, admission: all }} }}\n")
+        restart(name)
     hits = 0
     for step in range(200):
         number = rng.randrange(3)
@@ -130,7 +143,7 @@ def test_rewritten_object_is_purged_by_either_name_in_every_tier(fleet, app, tmp
 def test_purge_by_the_origins_name_reaches_a_fill_in_progress(edge, app):
     gate = Gate(rest=Say(200, ONE_HOUR, "old"))
     app.say("/files/1", gate, Say(200, ONE_HOUR, "new"))
-    served = edge(app, PURGED_SITE, LOCAL_PURGES)
+    served = edge(app, LOCAL_PURGES + PURGED_SITE)
     with served.client() as first:
         first.request("/a/1")
         gate.wait_reached()
