@@ -132,7 +132,9 @@ class ExpectationChecker {
       const auto describe = [this](std::string_view value) {
         return value.empty() ? "no such header" : quote(value);
       };
-      report(key + "." + header.name, describe(header.value), describe(found));
+      const std::string* const hidden =
+          found.empty() ? nullptr : find_hidden_header_value(result_.settings->site, header.name, problems_);
+      report(key + "." + header.name, describe(header.value), hidden != nullptr ? *hidden : describe(found));
     }
   }
 

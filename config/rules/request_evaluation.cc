@@ -23,6 +23,17 @@ Result<void> SampleRequest::set_url(std::string_view url) {
   return {};
 }
 
+const std::string* find_hidden_header_value(const SiteConfig& site, std::string_view name,
+                                            const Diagnostics& positions) {
+  for (const HeaderValue& header : site.request_headers) {
+    if (!http::equals_ignoring_case(
+            std::string_view(header.name).substr(header.name.starts_with('+') ? 1 : 0), name))
+      continue;
+    if (const std::string* const replacement = positions.find_replacement(header.value)) return replacement;
+  }
+  return nullptr;
+}
+
 std::string_view outcome_name(RequestEvaluation::Outcome outcome) {
   constexpr std::array<std::string_view, 7> kNames = {"refused", "redirect", "respond", "preflight",
                                                       "purge",   "pass",     "cache"};

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/diagnostics.h"
 #include "config/edge_config.h"
 #include "config/rules/rule_set.h"
 #include "config/rules/site_actions.h"
@@ -92,6 +93,11 @@ struct RequestEvaluation {
   // Why the `redirect_map` in force could not be read. If set, the request counts as not listed there.
   std::string redirect_map_error;
 };
+
+// Returns the text to show in place of a request header's value if an environment variable is part of it, and
+// otherwise nullptr. An edge's file takes its secrets from the environment.
+const std::string* find_hidden_header_value(const SiteConfig& site, std::string_view name,
+                                            const Diagnostics& positions);
 
 // Returns a word for the outcome, such as "redirect".
 std::string_view outcome_name(RequestEvaluation::Outcome outcome);

@@ -125,17 +125,12 @@ std::vector<RequestReport::PlacedText> RequestReport::response_rules() const {
   return all;
 }
 
-// An edge's file takes its secrets from the environment, so values from there are not shown.
 RequestReport::Headers RequestReport::request_headers() const {
   Headers headers = split_header_lines(result_.origin_request->header_lines);
-  for (const config::HeaderValue& configured : result_.settings->site.request_headers) {
-    const std::string* const replacement = file_.positions.find_replacement(configured.value);
-    const std::string_view name =
-        std::string_view(configured.name).substr(configured.name.starts_with('+') ? 1 : 0);
-    for (auto& [sent_name, value] : headers) {
-      if (replacement != nullptr && http::equals_ignoring_case(sent_name, name))
-        value = "<" + *replacement + ">";
-    }
+  for (auto& [name, value] : headers) {
+    if (const std::string* const hidden =
+            config::find_hidden_header_value(result_.settings->site, name, file_.positions))
+      value = "<" + *hidden + ">";
   }
   return headers;
 }
