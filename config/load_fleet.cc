@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "config/bucket_origins.h"
 #include "config/check.h"
 #include "config/check_parts.h"
 #include "config/check_steering.h"
@@ -199,7 +200,6 @@ void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& confi
 
 #define PARAM(key, member, kind, value, allowed, doc) to.member = from.member;
 void copy_policy(const PeersPolicyConfig& from, PeersConfig& to) {
-#include "config/bucket_origins.h"
 #include "config/params/peers_policy.def"
 }
 #undef PARAM
