@@ -18,8 +18,8 @@ struct AdmittedRequest {
   int bucket_refusal_status = 0;  // see signing::bucket_refusal_status()
 };
 
-// Returns the request of a miss, as edge/fill/origin_request.cc builds it. tests/scenario/test_explain.py
-// compares the two.
+// Returns the request of a miss, as edge/fill/origin_request_fields.cc builds it.
+// tests/scenario/test_explain.py compares the two.
 PredictedOriginRequest predict_origin_request(const EffectiveSettings& settings,
                                               const AdmittedRequest& request);
 

@@ -166,7 +166,12 @@ std::uint64_t RuleSet::register_vary_names(const RuleConfig& rule) {
   for (const RuleConditionConfig* const condition : {&rule.when, &rule.unless}) {
     for (const std::string_view entry : condition->headers) {
       const std::string_view name = entry.substr(0, entry.find('='));
-      if (http::is_token(name) && http::field_id(name) != http::FieldId::kHost) add(name);
+      // Host is part of every cache's key, and the other two are hop-by-hop.
+      constexpr http::FieldIdSet kOmitted = {http::FieldId::kHost, http::FieldId::kUpgrade,
+                                             http::FieldId::kConnection};
+      if (const http::FieldId id = http::field_id(name);
+          http::is_token(name) && (id == http::FieldId::kOther || !kOmitted.has(id)))
+        add(name);
     }
     if (!condition->cookies.empty()) add("Cookie");
   }

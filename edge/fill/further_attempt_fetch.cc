@@ -174,7 +174,7 @@ std::optional<FurtherAttemptFetch::Destination> FurtherAttemptFetch::next_destin
   config::TemplateInput input;
   input.response_headers = lines;
   const std::optional<std::string> target =
-      request_.fill_template_input(input) ? chosen.next_target.apply(input, {}) : std::nullopt;
+      request_.set_template_values(input) ? chosen.next_target.apply(input, {}) : std::nullopt;
   if (!target) return std::nullopt;
   to.target = *target;
   return to;

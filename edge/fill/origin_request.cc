@@ -4,30 +4,18 @@
 #include <utility>
 
 #include "config/site_overrides.h"
-#include "edge/encodings/origin_coding.h"
 #include "edge/fill/failed_fetch.h"
 #include "edge/fill/further_attempt_fetch.h"
-#include "edge/fill/origin_request_fields.h"
 #include "edge/fill/rerouting_fetch.h"
 #include "edge/peers/shield_health_monitor.h"
 #include "edge/sites/purge_url_mapper.h"
 #include "edge/store/purge_check.h"
 #include "lib/http/cache_control.h"
-#include "lib/http/cookies.h"
-#include "lib/http/forwarding.h"
-#include "lib/http/location.h"
-#include "lib/http/url_parts.h"
-#include "lib/net/unix_socket.h"
 #include "lib/steering/map.h"
 #include "lib/wire/rendezvous_hash.h"
 #include "origin/upstream/attempt_tracer.h"
 
 namespace meridian::edge {
-namespace {
-
-constexpr std::string_view kSurrogateCapability = "Surrogate-Capability";
-
-}  // namespace
 
 void OriginRequest::set_background_request(ClientRequest&& request) {
   set_client_request(std::move(request));
@@ -54,157 +42,14 @@ http::RequestHead OriginRequest::head_with_cache_key_host() const {
   return head;
 }
 
-// Reduces the Destination header of WebDAV's MOVE and COPY to its path, if the origin is reached under
-// another scheme or host. Clients put the public URL there, which such an origin treats as a foreign server.
-// The path alone identifies the same resource (RFC 4918 section 10.3). Does nothing if the origin URLs have a
-// path prefix.
-void OriginRequest::make_destination_relative(std::optional<http::RequestHead>& changed) const {
-  const http::RequestHead& head = *request_.head;
-  if (head.method_name != "MOVE" && head.method_name != "COPY") return;
-  const http::Field* const destination = head.fields.find("Destination");
-  if (destination == nullptr) return;
-  const config::SiteConfig& site = scope_.site().config;
-  bool is_known_otherwise = site.host_header.source != config::HostHeader::Source::kClient;
-  const std::string scheme = std::string(request_.scheme) + "://";
-  for (const config::OriginConfig& origin : site.origins) {
-    const std::string_view url = http_url_of_server(origin.url);
-    is_known_otherwise = is_known_otherwise || !url.starts_with(scheme);
-    if (!http::split_url(url).rest.empty()) return;
-  }
-  const auto path =
-      http::strip_origin_prefix(destination->value, scheme + std::string(request_.authority), {});
-  if (!is_known_otherwise || !path || !path->starts_with('/')) return;
-  if (!changed) changed.emplace(head);
-  for (std::size_t i = 0; i < changed->fields.size(); ++i) {
-    http::Field& field = changed->fields.at(i);
-    if (http::equals_ignoring_case(field.name, "Destination")) field.value = *path;
-  }
-}
-
-void OriginRequest::append_request_headers(Receiver receiver, std::string& lines) const {
-  const FetchPlan& plan = scope_.plan;
-  const bool to_edge = receiver != Receiver::kOrigin;
-  const config::SiteConfig& site = scope_.site().config;
-  const config::ForwardingConfig& forwarding = site.forwarding;
-  // A copy of the request head, made only if a header must be edited by name. Headers with an http::FieldId
-  // can be omitted without a copy, through `without` below.
-  std::optional<http::RequestHead> changed;
-  const config::HeaderEdits& edits = scope_.site().actions.request_headers;
-  if (!edits.empty()) {
-    changed.emplace(*request_.head).fields.keep_if([&](const http::Field& field) {
-      return !edits.is_keyed(field.name) && (to_edge || !edits.removes(field.name));
-    });
-  }
-  const http::FieldId id_field = scope_.site().request_id_field;
-  if (id_field == http::FieldId::kOther && !forwarding.request_id_header.empty()) {
-    if (!changed) changed.emplace(*request_.head);
-    changed->fields.remove(forwarding.request_id_header);
-  }
-  if (!to_edge && request_.head->method == http::Method::kOther) make_destination_relative(changed);
-  // A client must not make the origin put ESI markup into a response that is not processed but stored.
-  if ((site.esi || (plan.validate && !request_.trusts_client)) &&
-      request_.head->fields.find(kSurrogateCapability) != nullptr)
-    (changed ? *changed : changed.emplace(*request_.head)).fields.remove(kSurrogateCapability);
-  if (site.esi && !to_edge) http::append_field(lines, kSurrogateCapability, "meridian=\"ESI/1.0\"");
-  std::string etags;
-  if (!to_edge && needs_origin_etags(scope_, request_))
-    restore_origin_etags((changed ? *changed : changed.emplace(*request_.head)).fields, etags);
-  const http::RequestHead& head = changed ? *changed : *request_.head;
-  http::ForwardingHeaderPolicy policy;
-  policy.via_name = scope_.context.edge_name();
-  policy.forwarded = forwarding.forwarded && !to_edge;
-  policy.x_forwarded = forwarding.x_forwarded && !to_edge;
-  policy.cdn_loop = !to_edge;
-  policy.trusted_client = request_.trusts_client;
-  policy.address_header = request_.address_header;
-  policy.for_cache = plan.validate;
-  http::ForwardedClientInfo facts;
-  facts.client_address = request_.direct_client;
-  facts.proxied_client = request_.proxied_client;
-  facts.scheme = request_.scheme;
-  facts.host = plan.validate ? plan.authority() : request_.authority;
-
-  http::FieldIdSet without = {http::FieldId::kXRequestId};
-  if (!forwarding.request_id_header.empty() && id_field != http::FieldId::kOther) without.add(id_field);
-  // Strip the client location header if `client_geo` is off. If it is on, an edge has written the header; see
-  // ClientGeo.
-  if (!site.client_geo) without.add(http::FieldId::kClientGeo);
-  if (request_.attempt_tracer) {
-    without.add({http::FieldId::kTraceparent, http::FieldId::kTracestate});
-    if (!request_.attempt_tracer->tracestate().empty())
-      http::append_field(lines, "tracestate", request_.attempt_tracer->tracestate());
-  }
-  // A 304 for an ESI template would say nothing about its fragments. The edge evaluates the conditions itself
-  // if the response has no markup.
-  const bool may_be_template = site.esi && !request_.is_signed &&
-                               (head.method == http::Method::kGet || head.method == http::Method::kHead);
-  if ((plan.validate && !plan.client_validates) || may_be_template) {
-    without.add(http::FieldId::kIfNoneMatch);
-    without.add(http::FieldId::kIfModifiedSince);
-  }
-  // Drop the client's range if the edge chooses the range, or refreshes or revalidates a whole response.
-  if (plan.range_override ||
-      (plan.validate && !plan.client_validates && plan.stale && !plan.validate_range)) {
-    without.add(http::FieldId::kRange);
-    without.add(http::FieldId::kIfRange);
-  }
-  // The site ignores clients' cache directives, but a peer edge would obey them, so remove them.
-  if (receiver == Receiver::kEdge && !site.cache.honour_client) {
-    without.add(http::FieldId::kCacheControl);
-    without.add(http::FieldId::kPragma);
-  }
-  if (append_accept_encoding(scope_, request_, to_edge, lines)) without.add(http::FieldId::kAcceptEncoding);
-  // Strip the cookies that the cache ignores, so that a shared response cannot depend on them.
-  const std::vector<std::string>& ignored = scope_.site().removed_cookies;
-  const bool filters_cookies = plan.validate && !ignored.empty() && head.fields.has(http::FieldId::kCookie);
-  if (filters_cookies) without.add(http::FieldId::kCookie);
-  http::append_origin_request_fields(head, policy, facts, without, lines);
-  if (request_.is_signed) append_signed_headers(request_, forwarding.request_id_header, lines);
-  if (std::string cookies; filters_cookies && http::append_cookies_without(ignored, head.fields, cookies))
-    http::append_field(lines, "Cookie", cookies);
-  if (!forwarding.request_id_header.empty() && !to_edge &&
-      !is_signed_header(request_, forwarding.request_id_header))
-    http::append_field(lines, forwarding.request_id_header, request_.request_id);
-  // Add the headers that identify the client. A request with these headers bypasses all caches, so its
-  // response is never shared.
-  if (!request_.identity_lines.empty()) lines.append(request_.identity_lines);
-  if (scope_.site().has_request_actions) append_configured_headers(to_edge, lines);
-  if (plan.tunnel) http::append_field(lines, "Upgrade", head.fields.value(http::FieldId::kUpgrade));
-}
-
-// The client's edge has put the keyed headers into the request head; see RequestActions. They are copied
-// here, so that the client's Connection header cannot remove them.
-void OriginRequest::append_configured_headers(bool to_edge, std::string& lines) const {
-  const config::HeaderEdits& edits = scope_.site().actions.request_headers;
-  const bool sends_target = to_edge && scope_.site().actions.rewrite.is_keyed();
-  for (const http::Field& field : request_.head->fields) {
-    if (edits.is_keyed(field.name) || (sends_target && field.id == http::FieldId::kMeridianTarget))
-      http::append_field(lines, field.name, field.value);
-  }
-  if (to_edge) return;
-  config::TemplateInput input;
-  if (edits.placeholders() != 0) fill_template_input(input);
-  for (const config::HeaderEdits::Edit& edit : edits.edits()) {
-    if (!edits.is_keyed(edit.name)) edit.append_line(input, lines);
-  }
-}
-
-bool OriginRequest::fill_template_input(config::TemplateInput& to) const {
-  to.request = request_.head;
-  to.client = request_.proxied_client.empty() ? request_.direct_client : request_.proxied_client;
-  to.request_id = request_.request_id;
-  to.wall_ms = scope_.context.loop().wall_ms();
-  return to.set_url(request_.scheme, request_.authority, client_target());
-}
-
 // Returns false if the rewritten target is not acceptable.
 bool OriginRequest::rewrite_target() {
   const config::TargetRewrite& rewrite = scope_.site().actions.rewrite;
-  if (rewrite.empty() || client_target() == "*") return true;
+  if (rewrite.empty() || client_target(scope_, request_) == "*") return true;
   if (rewrite.is_keyed()) {
     rewritten_target_ = request_.head->fields.value(http::FieldId::kMeridianTarget);
-  } else if (config::TemplateInput input; fill_template_input(input)) {
-    rewritten_target_ = rewrite.apply(input, client_target()).value_or("");
+  } else if (config::TemplateInput input; fill_template_input(scope_, request_, input)) {
+    rewritten_target_ = rewrite.apply(input, client_target(scope_, request_)).value_or("");
   }
   if (!rewritten_target_.starts_with('/')) return false;
   add_alias(rewritten_target_);
@@ -242,7 +87,7 @@ upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead&
   sent_us_ = scope_.context.loop().now_us();
   std::string& lines = scope_.context.scratch_buffer();
   lines.clear();
-  append_request_headers(Receiver::kOrigin, lines);
+  append_request_headers(scope_, request_, RequestReceiver::kOrigin, lines);
   if (!conditions.empty()) lines.append(conditions);
   if (plan.range_override || request_.head->fields.has(http::FieldId::kRange)) {
     http::FieldList sent;
@@ -429,7 +274,7 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_to_peers(
       return start_origin_fetch(request, kept, attempt);
     };
   }
-  PeerRequestSpec peer_request = make_peer_request(to_origin, conditions, Receiver::kEdge);
+  PeerRequestSpec peer_request = make_peer_request(to_origin, conditions, RequestReceiver::kEdge);
   peer_request.shield = make_shield_spec();
   auto fetch = std::make_unique<PeerFetch>(counters, scope_.view->peers, route, std::move(peer_request),
                                            std::move(origin), handler);
@@ -438,20 +283,21 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_to_peers(
 }
 
 PeerRequestSpec OriginRequest::make_peer_request(const upstream::UpstreamRequest& to_origin,
-                                                 std::string_view conditions, Receiver receiver) const {
+                                                 std::string_view conditions,
+                                                 RequestReceiver receiver) const {
   const FetchPlan& plan = scope_.plan;
   const PeerTable& table = scope_.view->peers->peer_table();
   std::string lines;
-  if (receiver == Receiver::kEdge) append_max_age_if_invalidated(lines);
-  append_request_headers(receiver, lines);
+  if (receiver == RequestReceiver::kEdge) append_max_age_if_invalidated(lines);
+  append_request_headers(scope_, request_, receiver, lines);
   lines.append(conditions);
   PeerRequestSpec peer_request(to_origin, std::move(lines));
-  peer_request.edge_path = client_target();
+  peer_request.edge_path = client_target(scope_, request_);
   peer_request.edge_authority = plan.validate ? plan.authority() : request_.authority;
   peer_request.key_hash = plan.hash;
   peer_request.origin_pause_ms = scope_.site().config.upstream.between_bytes_timeout_ms;
   if (plan.validate) peer_request.peer_header.min_seq = scope_.fill->start_purge_seq();
-  if (receiver == Receiver::kEdge) {
+  if (receiver == RequestReceiver::kEdge) {
     peer_request.is_usable = [this](const http::ResponseHead& head, const wire::PeerResponseHeader& fill) {
       // Reject a response that has status 200 but only a part of the body. A peer that runs an older release
       // may have cached it as complete.
@@ -491,8 +337,9 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
   hints.set_peer_request_role(std::min(hints.peer_request_role(), static_cast<std::uint8_t>(relay.role)));
   const bool is_cached = may_use_peer_caches();
   http::RequestHead head;
-  PeerRequestSpec peer_request = make_peer_request(build_origin_request(head, conditions), conditions,
-                                                   is_cached ? Receiver::kEdge : Receiver::kPassingRelay);
+  PeerRequestSpec peer_request =
+      make_peer_request(build_origin_request(head, conditions), conditions,
+                        is_cached ? RequestReceiver::kEdge : RequestReceiver::kPassingRelay);
   peer_request.peer_header.relay = is_cached ? wire::PeerRelayMode::kCached : wire::PeerRelayMode::kPass;
   return std::make_unique<PeerFetch>(scope_.context.counters(), scope_.view->peers,
                                      PeerRoute{.steps = {relay}, .size = 1}, std::move(peer_request), nullptr,

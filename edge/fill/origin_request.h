@@ -9,6 +9,7 @@
 
 #include "edge/fill/fetch_context.h"
 #include "edge/fill/fetch_requester.h"
+#include "edge/fill/origin_request_fields.h"
 #include "edge/peers/peer_fetch.h"
 #include "lib/http/message.h"
 #include "lib/http/range_check.h"
@@ -86,9 +87,11 @@ class OriginRequest {
   // longer refers to an earlier attempt. `target` is empty for another server than the site's origins.
   void begin_further_attempt(std::string_view target);
   // Returns false if the request's target is no valid path.
-  bool fill_template_input(config::TemplateInput& to) const;
+  bool set_template_values(config::TemplateInput& to) const {
+    return fill_template_input(scope_, request_, to);
+  }
   std::string_view origin_target() const {
-    return rewritten_target_.empty() ? client_target() : rewritten_target_;
+    return rewritten_target_.empty() ? client_target(scope_, request_) : rewritten_target_;
   }
   // Returns the Host for an origin, or "" for the host of its url.
   std::string_view origin_authority(const config::HostHeader& choice) const;
@@ -101,19 +104,12 @@ class OriginRequest {
                                            upstream::FetchHandler& handler);
 
  private:
-  enum class Receiver : std::uint8_t { kOrigin, kEdge, kPassingRelay };
-  std::string_view client_target() const {
-    return scope_.plan.validate ? scope_.plan.target() : request_.head->path;
-  }
   bool rewrite_target();
   void add_alias(std::string_view target);
   std::unique_ptr<upstream::UpstreamFetch> send_with_actions(std::string_view conditions, bool may_use_peers,
                                                              upstream::FetchHandler& handler);
   std::unique_ptr<upstream::UpstreamFetch> send_once(std::string_view conditions, bool may_use_peers,
                                                      upstream::FetchHandler& handler);
-  void append_request_headers(Receiver receiver, std::string& lines) const;
-  void append_configured_headers(bool to_edge, std::string& lines) const;
-  void make_destination_relative(std::optional<http::RequestHead>& changed) const;
   std::unique_ptr<upstream::UpstreamFetch> start_origin_fetch(const upstream::UpstreamRequest& request,
                                                               std::string_view conditions,
                                                               upstream::FetchHandler& handler);
@@ -121,7 +117,7 @@ class OriginRequest {
   bool may_use_peer_caches() const;
   PeerRouteQuery make_route_query() const;
   PeerRequestSpec make_peer_request(const upstream::UpstreamRequest& to_origin, std::string_view conditions,
-                                    Receiver receiver) const;
+                                    RequestReceiver receiver) const;
   PeerRoute choose_peer_route() const;
   PeerRequestSpec::Shield make_shield_spec() const;
   std::unique_ptr<upstream::UpstreamFetch> send_to_peers(const upstream::UpstreamRequest& to_origin,

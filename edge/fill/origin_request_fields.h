@@ -1,24 +1,26 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "edge/fill/fetch_context.h"
 #include "edge/fill/fetch_requester.h"
 
-// The header fields of an upstream request that depend on compression or on the client's signature.
+// The header fields of a request to an origin or to another edge.
 namespace meridian::edge {
 
-// Appends the Accept-Encoding that replaces the client's. Returns false if the client's is forwarded.
-bool append_accept_encoding(const FetchContext& scope, const ClientRequest& request, bool to_edge,
+enum class RequestReceiver : std::uint8_t { kOrigin, kEdge, kPassingRelay };
+
+void append_request_headers(const FetchContext& scope, const ClientRequest& request, RequestReceiver receiver,
                             std::string& lines);
 
-// Returns true if the ETags of encoded variants in the request must be translated for the origin.
-bool needs_origin_etags(const FetchContext& scope, const ClientRequest& request);
+// Returns the path and query before any rewrite: those of the cache key if the response may be stored.
+inline std::string_view client_target(const FetchContext& scope, const ClientRequest& request) {
+  return scope.plan.validate ? scope.plan.target() : request.head->path;
+}
 
-bool is_signed_header(const ClientRequest& request, std::string_view name);
-// Appends the signed headers that the edge otherwise consumes or replaces.
-void append_signed_headers(const ClientRequest& request, std::string_view request_id_header,
-                           std::string& lines);
+// Returns false if the request's target is no valid path.
+bool fill_template_input(const FetchContext& scope, const ClientRequest& request, config::TemplateInput& to);
 
 }  // namespace meridian::edge
