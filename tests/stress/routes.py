@@ -6,11 +6,11 @@ from origin import service
 CORS_ORIGIN = "https://app.stress.test"
 FOLDERS = ("pages", "large")
 # Routes that work for every method, and those that need a further attempt and so only for GET and HEAD.
-REWRITING = ("stripped", "captured", "by-header", "by-cookie", "paced", "cors")
+REWRITING = ("stripped", "captured", "by-header", "by-cookie", "paced", "cors", "authorized")
 RETRYING = ("missing", "moved")
 
 
-def rules_of_routes(number):
+def rules_of_routes(number, auth_url):
     """Returns the rules for version `number` of the configuration. Versions differ in how they reach the same target."""
     def route(name, **settings):
         return {"path": [f"/{name}/{folder}/*" for folder in FOLDERS], "strip_prefix": f"/{name}", **settings}
@@ -23,13 +23,16 @@ def rules_of_routes(number):
         route("by-cookie", request_headers={"X-Variant": "{cookie:variant}"}, cache={"cookies": {"ignore": ["*"]}}),
         route("paced", download_rate="1MiB"),
         route("cors", cors={"origins": [CORS_ORIGIN]}),
+        route("authorized", cache={"key_headers": ["X-Variant"]}, require={"forward": {
+            "url": f"{auth_url}/authorize", "send": ["header:X-Pass"], "headers": ["X-Variant"], "timeout": "10m"}}),
         {"path": "/missing/*", "on_response": [{"when": {"status": 404}, "next": "/{1}"}]},
         {"path": "/moved/*", "on_response": [{"follow": "self"}]},
     ]
 
 
-def choose(rng, request, resource):
+def choose(rng, request, expected):
     """Changes some requests so that they reach the resource by a rule. Returns the name of the route, or ""."""
+    resource = expected.resource
     if resource.folder not in FOLDERS or rng.random() < 0.7:
         return ""
     route = rng.choice(REWRITING + (RETRYING if request.method != "POST" else ()))
@@ -40,6 +43,10 @@ def choose(rng, request, resource):
         request.fields |= {"cookie": f"visit={request.id}; variant={request.fields['x-variant']}", "x-variant": "forged"}
     elif route == "cors":
         request.fields["origin"] = rng.choice([CORS_ORIGIN, "https://other.stress.test"])
+    elif route == "authorized":
+        expected.is_authorized = rng.random() < 0.8
+        request.fields["x-pass"] = f"{'yes' if expected.is_authorized else 'no'} {expected.variant} {rng.randrange(20)}"
+        request.fields["x-variant"] = "forged"
     return route
 
 
@@ -64,3 +71,11 @@ async def _answer_not_found(run, stream, request):
 async def _redirect(run, stream, request):
     stream.send_head({":status": "307", "location": request[":path"].removeprefix("/moved"), "content-length": "0",
                       "cache-control": "max-age=600"}, end=True)
+
+
+@service("/authorize")
+async def _authorize(run, stream, request):
+    """The service of forward authentication. It admits by X-Pass, and names the client's variant."""
+    verdict, variant, number = request["x-pass"].split()
+    stream.send_head({":status": "200" if verdict == "yes" else "401", "x-variant": variant, "content-length": "0",
+                      "cache-control": "max-age=5" if int(number) % 2 else "no-store"}, end=True)

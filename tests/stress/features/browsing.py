@@ -40,7 +40,7 @@ async def visit(run, rng, resource):
                       window=rng.choice(windows), pace=Pace.draw(rng, resource.size))
     expected = oracle.Expectation(resource)
     _negotiate(rng, request, expected)
-    route = routes.choose(rng, request, resource)
+    route = routes.choose(rng, request, expected)
     if resource.folder in ("members", "me"):
         _log_in(rng, request, expected, run.fleet.jwt_key)
     if request.method == "POST":
