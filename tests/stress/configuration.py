@@ -44,6 +44,7 @@ def _site(fleet, site, origin_urls, number, rng):
         {"path": "/oversized/*", "cache": {"max_object": "512KiB"}},
         {"path": "/uncached/*", "cache": {"enabled": False}},
         {"path": f"/pages/{rng.randint(1, 3)}*", "when": {"header": ["Sec-Fetch-Mode"]}, "request_headers": {"X-Rule": str(number % 3)}},
+        {"path": "/composed/*", "esi": True},
         *rules_of_routes(number, origin_urls[H1]),
     ]
     if site is H2:
