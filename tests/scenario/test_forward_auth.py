@@ -350,6 +350,22 @@ def test_reload_keeps_waiting_requests_and_drops_old_answers_and_responses(edge,
     assert served.get("/plain").status == served.get("/plain", {"Cookie": "id=1"}).status == 403
 
 
+def test_breaker_spares_a_broken_service_until_it_recovers(edge, app, scripted):  # noqa: F811
+    service = scripted()
+    service.say("/", Raw(b"", reset=True))
+    app.say("/", Say(200))
+    served = edge(app, f'require: {{ forward: "{service.url}" }}')
+
+    def is_refused_without_a_call():
+        calls = len(service.asked)
+        assert verdict(served.get("/")) == (503, "forward-unavailable")
+        return len(service.asked) == calls
+
+    until(is_refused_without_a_call)
+    service.say("/", ADMIT)
+    until(lambda: served.get("/").status == 200)
+
+
 def test_only_the_clients_edge_asks_and_the_owner_keeps_values_apart(fleet, app, scripted):  # noqa: F811
     service = scripted()
     service.say("/", give(role="X-Role"))
