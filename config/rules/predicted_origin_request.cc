@@ -26,10 +26,10 @@ std::optional<std::string> predict_accept_encoding(const SiteConfig& site, const
   const http::FieldList& fields = request.head.fields;
   const bool is_cacheable = request.bypass == http::MissReason::kNone;
   if (site.compress && !request.is_signed) {
-    const bool is_uncompressed = is_cacheable
-                                     ? !site.deltas.empty() || coding::is_web_text_target(request.head.path)
-                                     : (site.require || http::may_be_personalized(fields, {})) &&
-                                           coding::is_cross_site_subrequest(fields, request.authority);
+    const bool is_uncompressed =
+        is_cacheable ? !site.deltas.empty() || coding::is_web_text_target(request.head.path)
+                     : (request.site_has_requirements || http::may_be_personalized(fields, {})) &&
+                           coding::is_cross_site_subrequest(fields, request.authority);
     if (is_uncompressed) return "identity";
   }
   const bool is_normalized = is_cacheable || (site.esi && !request.is_signed);

@@ -14,8 +14,9 @@ struct AdmittedRequest {
   std::string_view target;     // after the rewrite
   std::string_view cdn_name;
   http::MissReason bypass = http::MissReason::kNone;
-  bool is_signed = false;         // true if the client has signed the request for the origin
-  int bucket_refusal_status = 0;  // see signing::bucket_refusal_status()
+  bool is_signed = false;              // true if the client has signed the request for the origin
+  int bucket_refusal_status = 0;       // see signing::bucket_refusal_status()
+  bool site_has_requirements = false;  // true if the site or any of its rules has `require`
 };
 
 // Returns the request of a miss, as edge/fill/origin_request_fields.cc builds it.

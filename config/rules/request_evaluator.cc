@@ -300,7 +300,8 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     result_.outcome = bypasses_cache() ? Outcome::kPass : Outcome::kCache;
     result_.origin_request = predict_origin_request(
         *result_.settings, {head_, input, bypasses_cache() ? head_.authority : key_.authority(), *target,
-                            evaluator_.environment_.cdn_name, result_.bypass, is_signed(), bucket_status});
+                            evaluator_.environment_.cdn_name, result_.bypass, is_signed(), bucket_status,
+                            !evaluator_.requirements_.empty()});
     if (bypasses_cache()) return;
     result_.key = key_.text;
     describe_variant();
