@@ -70,6 +70,8 @@ class ExamplesTest : public testing::Test {
     }
     for (const char* name : {"shop.pem", "shop.key", "ticket.secret", "clients-ca.pem", "clients-crl.pem"})
       std::ofstream(folder_ + "/" + name) << "x\n";
+    std::ofstream(folder_ + "/redirects.csv") << "/old,/new\n";
+    std::ofstream(folder_ + "/bucket-credentials") << "aws_access_key_id=a\naws_secret_access_key=b\n";
     std::ofstream(folder_ + "/dns-hook") << "#!/bin/sh\n";
     std::filesystem::permissions(folder_ + "/dns-hook", std::filesystem::perms::owner_all);
     std::filesystem::create_directory(folder_ + "/certificates");
@@ -80,6 +82,28 @@ class ExamplesTest : public testing::Test {
   Result<config::EdgeConfig> load(std::string_view text) {
     std::ofstream(folder_ + "/edge.yaml") << text;
     return config::load_edge_config(folder_ + "/edge.yaml");
+  }
+  // Omits the optional blocks in `excluded`, because some blocks exclude each other.
+  std::string uncommented_full_example(const std::vector<std::string>& excluded) const {
+    const std::regex commented("(^|\n)( *)# ( *(?:- )?[a-z_]+:(?= |\n))");
+    std::string text = full_example_config();
+    for (const std::string& key : excluded) {
+      const std::size_t begin = text.rfind('\n', text.find("  # " + key + ":\n")) + 1;
+      const std::string members = text.substr(begin, text.find('#', begin) - begin) + "#   ";
+      do {
+        text.erase(begin, text.find('\n', begin) + 1 - begin);
+      } while (text.compare(begin, members.size(), members) == 0);
+    }
+    for (std::string before; before != text;) {
+      before = text;
+      text = std::regex_replace(text, commented, "$1$2$3");
+    }
+    // Edges that ask each other have a control plane in common.
+    text = std::regex_replace(text, std::regex("#   # (servers: \\[\"https)"), "  $1");
+    const std::regex log_path("/var/log/meridian/access.log");
+    text = std::regex_replace(text, log_path, folder_ + "/access.log");
+    text = std::regex_replace(text, std::regex("/var/lib/meridian/(cache|control)"), folder_);
+    return text;
   }
 
   std::string folder_;
@@ -112,17 +136,7 @@ TEST_F(ExamplesTest, FullExampleSaysTheDefaults) {
 }
 
 TEST_F(ExamplesTest, FullExampleIsTakenWithEveryCommentedKeyToo) {
-  const std::regex commented("(^|\n)( *)# ( *(?:- )?[a-z_]+:(?= |\n))");
-  std::string text = full_example_config();
-  for (std::string before; before != text;) {
-    before = text;
-    text = std::regex_replace(text, commented, "$1$2$3");
-  }
-  // Edges that ask each other have a control plane in common.
-  text = std::regex_replace(text, std::regex("#   # (servers: \\[\"https)"), "  $1");
-  const std::regex log_path("/var/log/meridian/access.log");
-  text = std::regex_replace(text, log_path, folder_ + "/access.log");
-  text = std::regex_replace(text, std::regex("/var/lib/meridian/(cache|control)"), folder_);
+  const std::string text = uncommented_full_example({"respond", "s3"});
   const auto config = load(text);
   ASSERT_TRUE(config.has_value()) << config.error().context << "\n" << text;
   EXPECT_TRUE(config->listen.at(0).tls.has_value());
@@ -130,6 +144,16 @@ TEST_F(ExamplesTest, FullExampleIsTakenWithEveryCommentedKeyToo) {
   EXPECT_EQ(config->cache.memcached.value().servers.size(), 2U);
   EXPECT_EQ(config->peers.value().members.at(0).name, config->peers->self);
   EXPECT_EQ(config->sites.at(0).shield, config->regions.at(0).name);
+}
+
+TEST_F(ExamplesTest, FullExampleIsTakenWithFixedResponseAndBucket) {
+  std::string text = uncommented_full_example({"redirect", "health_check"});
+  constexpr std::string_view kOrigin = "url: http://127.0.0.1:3000";
+  text.insert(text.find(kOrigin) + kOrigin.size(), "/bucket");
+  const auto config = load(text);
+  ASSERT_TRUE(config.has_value()) << config.error().context << "\n" << text;
+  EXPECT_TRUE(config->sites.at(0).respond && config->sites[0].origins.at(0).s3);
+  EXPECT_EQ(config->sites[0].tests.size(), 1U);
 }
 
 }  // namespace
