@@ -127,8 +127,12 @@ std::string_view repeated_length(const FieldList& fields) {
 // Determines the body framing from Content-Length. A request with a repeated Content-Length is rejected even
 // if the values are equal, to prevent request smuggling.
 ParseResult length_framing(const FieldList& fields, bool is_response, MessageFraming& framing) {
-  const std::string_view value = fields.value(FieldId::kContentLength);
-  const bool is_single = fields.count(FieldId::kContentLength) == 1;
+  std::string_view value;
+  std::size_t lines = 0;
+  for (const Field& field : fields) {
+    if (field.id == FieldId::kContentLength && lines++ == 0) value = field.value;
+  }
+  const bool is_single = lines == 1;
   if (!is_single || !parse_length(value, framing.length)) {
     const bool is_list = !is_single || value.find(',') != std::string_view::npos;
     if (!is_list) return make_parse_error(BadMessageReason::kBadLength);

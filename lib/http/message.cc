@@ -88,11 +88,9 @@ const Field* FieldList::find(FieldId id) const {
 }
 
 const Field* FieldList::find(std::string_view name) const {
-  const FieldId id = field_id(name);
-  if (id != FieldId::kOther) return find(id);
-  if (!has(FieldId::kOther)) return nullptr;
+  // Few names have the same size, so this is cheaper than looking up the name's FieldId.
   for (const Field& field : fields_) {
-    if (field.id == FieldId::kOther && equals_ignoring_case(field.name, name)) return &field;
+    if (field.name.size() == name.size() && equals_ignoring_case(field.name, name)) return &field;
   }
   return nullptr;
 }

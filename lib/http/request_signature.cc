@@ -79,6 +79,7 @@ SignatureScope signature_scope(const RequestHead& request) {
                     [&](std::string_view name) { return mentions_header(field.value, name); }))
       return SignatureScope::kHeaders;
   }
+  if (request.path.find('?') == std::string_view::npos) return SignatureScope::kNone;
   const PresignedQuery query = parse_presigned_query(request.path);
   if (!query.has_signature) return SignatureScope::kNone;
   return query.signed_headers == "host" ? SignatureScope::kUrl : SignatureScope::kHeaders;
