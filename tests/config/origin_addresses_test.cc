@@ -29,6 +29,14 @@ std::string said(const EdgeConfig& own, const std::string& url) {
 
 TEST(OriginAddresses, AnEdgesOwnFileIsNotLimited) { EXPECT_FALSE(local("0.0.0.0:8080").has_fleet_sites); }
 
+TEST(OriginAddresses, FleetMayUseOnlyListedUnixSockets) {
+  const EdgeConfig own = local("127.0.0.1:8080", "allow_origin_sockets: [/run/shop/http.sock]");
+  EXPECT_EQ(said(own, "unix:/run/shop/http.sock"), "");
+  for (const std::string url : {"unix:/run/shop/other.sock", "unix:/run/shop/http.sock/../other.sock"})
+    EXPECT_NE(said(own, url).find("add its path to `allow_origin_sockets`"), std::string::npos) << url;
+  EXPECT_NE(said(local("127.0.0.1:8080"), "unix:/run/shop/http.sock"), "");
+}
+
 TEST(OriginAddresses, ADocumentMayNotPointAtWhatOnlyTheEdgeReaches) {
   const EdgeConfig own = local("0.0.0.0:8080");
   EXPECT_EQ(said(own, "http://127.0.0.1:3000"),

@@ -72,6 +72,7 @@ class ExamplesTest : public testing::Test {
       std::ofstream(folder_ + "/" + name) << "x\n";
     std::ofstream(folder_ + "/redirects.csv") << "/old,/new\n";
     std::ofstream(folder_ + "/bucket-credentials") << "aws_access_key_id=a\naws_secret_access_key=b\n";
+    std::ofstream(folder_ + "/bucket.credentials") << "aws_access_key_id = a\naws_secret_access_key = b\n";
     std::ofstream(folder_ + "/dns-hook") << "#!/bin/sh\n";
     std::filesystem::permissions(folder_ + "/dns-hook", std::filesystem::perms::owner_all);
     std::filesystem::create_directory(folder_ + "/certificates");

@@ -117,6 +117,23 @@ sites:
   EXPECT_EQ(layout->sites.at(0).host, "all.sites.lab.test");
 }
 
+TEST(FleetLayout, ReplacesBucketsAndUnixSockets) {
+  const Result<LabLayout> layout = build_layout_for_fleet(user_fleet(R"(
+sites:
+  - hosts: ["*"]
+    name: all
+    origins: [ { url: "unix:/absent.sock" }, { url: "https://b.s3.real.example", s3: { secret: absent } } ]
+    on_response:
+      - { when: { status: 404 }, next: "unix:/absent.sock" }
+      - { when: { status: 403 }, next: { origins: [ { url: "https://c.s3.real.example", s3: /absent } ] } }
+)"));
+  ASSERT_TRUE(layout) << layout.error().context;
+  for (const char* gone : {"real.example", "absent"}) EXPECT_THAT(layout->fleet, Not(HasSubstr(gone)));
+  const auto fleet = config::parse_fleet_config(layout->fleet, "lab");
+  ASSERT_TRUE(fleet) << fleet.error().context;
+  EXPECT_EQ(fleet->sites.at(0).origins.size(), 2U);
+}
+
 TEST(FleetLayout, AppsAndWorldPlaceTheOrigins) {
   FleetLabInput input = user_fleet();
   input.apps = {*parse_origin_option("eu=https://localhost:3000/app/")};

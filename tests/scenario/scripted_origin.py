@@ -80,7 +80,8 @@ class Gate:
 
 class ScriptedOrigin:
     """After say(path, *answers), each request for the path gets the next answer, and the last answer is repeated. An answer
-    is called with (connection, Asked) and returns whether the connection stays open."""
+    is called with (connection, Asked) and returns whether the connection stays open. An `address` that is a string is the
+    path of a Unix socket."""
 
     def __init__(self, address=("127.0.0.1", 0)):
         self.asked = []
@@ -89,7 +90,7 @@ class ScriptedOrigin:
         self._answers = collections.defaultdict(list)
         self._lock = threading.Lock()
         self._changed = threading.Condition(self._lock)
-        self._socket = socket.create_server(address, backlog=512)
+        self._socket = socket.create_server(address, family=socket.AF_UNIX if isinstance(address, str) else socket.AF_INET, backlog=512)
         self.address = self._socket.getsockname()
         self._open = set()
         self._closing = False
@@ -97,7 +98,7 @@ class ScriptedOrigin:
 
     @property
     def url(self):
-        return f"http://{self.address[0]}:{self.address[1]}"
+        return f"unix:{self.address}" if isinstance(self.address, str) else f"http://{self.address[0]}:{self.address[1]}"
 
     def say(self, path, *answers):
         with self._lock:
@@ -135,7 +136,8 @@ class ScriptedOrigin:
                 connection, _ = self._socket.accept()
             except OSError:
                 return
-            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            if connection.family == socket.AF_INET:
+                connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             with self._lock:
                 self.connections += 1
                 self._open.add(connection)

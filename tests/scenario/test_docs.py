@@ -73,6 +73,8 @@ def test_every_configuration_in_the_docs_is_taken(page, text, tmp_path, certific
         (tmp_path / name).chmod(0o600)
         text = re.sub(rf"(?<![\w./-]){re.escape(path)}\b", str(tmp_path / name), text)
     text = text.replace("/etc/meridian/dns-hook", "/bin/true")
+    if "bucket.credentials" in text:
+        (tmp_path / "bucket.credentials").write_text("aws_access_key_id = a\naws_secret_access_key = b\n")
     if "require:" in text:
         (tmp_path / "admins").write_text("ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=\n")
     # So are its folders.

@@ -1,0 +1,19 @@
+# A static site in a private S3-compatible bucket. See docs/serve/buckets.md.
+listen: [ { address: 127.0.0.1:8080 } ]
+sites:
+  - hosts: [www.example.test]
+    origins: [ { url: "https://example-site.s3.eu-west-1.amazonaws.com", s3: bucket.credentials } ]
+    index: index.html
+    compress: true
+    cache:
+      # Objects without Cache-Control are revalidated after five minutes. Purge the site after an upload.
+      default_ttl: { 200: 5m, 403: 10s, 404: 10s }
+      # The bucket gets no query, so all queries can share one copy.
+      query: drop
+    # S3 answers 403 for a missing object, unless the credentials may list the bucket.
+    on_response: [ { when: { status: [403, 404] }, status: 404, page: true } ]
+    rules:
+      # The names of these files contain a hash of their content.
+      - path: /assets/*
+        cache: { default_ttl: { 200: 365d, 403: 10s, 404: 10s } }
+        response_headers: { Cache-Control: "public, max-age=31536000, immutable" }
