@@ -50,9 +50,9 @@ void merge_defaults(const YamlTree& defaults, YamlTree& to) {
 void expand_defaults(YamlTree& defaults, std::vector<YamlTree>& sites) {
   // Site keys that the lab may rewrite. The first four are merged recursively with their defaults; for the
   // others, a site's own value replaces the default entirely.
-  constexpr std::string_view kKeys[] = {"upstream", "error_pages", "https", "client_certificate",
-                                        "origins",  "require",     "grpc",  "health_check",
-                                        "rules",    "serve_from"};
+  constexpr std::string_view kKeys[] = {"upstream", "error_pages", "https",      "client_certificate",
+                                        "origins",  "require",     "grpc",       "health_check",
+                                        "rules",    "serve_from",  "on_response"};
   constexpr std::size_t kMerged = 4;
   for (std::size_t i = 0; i < std::size(kKeys); ++i) {
     const YamlTree* const value = defaults.find(kKeys[i]);
