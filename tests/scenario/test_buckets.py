@@ -66,7 +66,8 @@ def running(tmp_path_factory):
         "origins": [bucket(server)], "host_header": "ignored.example.test",
         "request_headers": {"x-amz-request-payer": "requester", "X-Amz-Meta-Note": "two  spaces", "X-Edge": "1", "Authorization": "Bearer unused"},
         "response_headers": {"X-Build": "{response:x-amz-meta-build}"}, "cache": {"tag_headers": ["x-amz-meta-tags"]},
-        "purge": {"networks": ["127.0.0.1"]}})
+        "purge": {"networks": ["127.0.0.1"]},
+        "rules": [{"path": "/denied/*", "deny": 403}, {"path": "/staff/*", "require": {"network": ["192.0.2.0/24"]}}]})
     process = Process([binary("meridian-edge"), "--config", file])
     try:
         yield types.SimpleNamespace(edge=Edge(process, file, admin=True), server=server)
@@ -97,6 +98,11 @@ def test_path_is_encoded_once_and_signed(site, target, key):
     "/%252e%252e/other/a", "/..;/other/a", "/%20../other/a", "/a%0Ab"])
 def test_paths_that_name_no_object_get_404_without_a_request(site, target):
     assert site.edge.get(target).status == 404 and not site.server.asked
+
+
+def test_encoded_slash_does_not_pass_a_protecting_rule(site):
+    for target in ("/denied%2Fa", "/%64enied/a", "/staff%2fa"):
+        assert site.edge.get(target).status == 403 and not site.server.asked, target
 
 
 def test_other_methods_get_405_without_a_request(site):
