@@ -66,8 +66,7 @@ def running(tmp_path_factory):
         "origins": [bucket(server)], "host_header": "ignored.example.test",
         "request_headers": {"x-amz-request-payer": "requester", "X-Amz-Meta-Note": "two  spaces", "X-Edge": "1", "Authorization": "Bearer unused"},
         "response_headers": {"X-Build": "{response:x-amz-meta-build}"}, "cache": {"tag_headers": ["x-amz-meta-tags"]},
-        "purge": {"networks": ["127.0.0.1"]},
-        "rules": [{"path": "/denied/*", "deny": 403}, {"path": "/staff/*", "require": {"network": ["192.0.2.0/24"]}}]})
+        "purge": {"networks": ["127.0.0.1"]}})
     process = Process([binary("meridian-edge"), "--config", file])
     try:
         yield types.SimpleNamespace(edge=Edge(process, file, admin=True), server=server)
@@ -100,9 +99,11 @@ def test_paths_that_name_no_object_get_404_without_a_request(site, target):
     assert site.edge.get(target).status == 404 and not site.server.asked
 
 
-def test_encoded_slash_does_not_pass_a_protecting_rule(site):
-    for target in ("/denied%2Fa", "/%64enied/a", "/staff%2fa"):
-        assert site.edge.get(target).status == 403 and not site.server.asked, target
+def test_encoded_slash_does_not_pass_a_protecting_rule(serve, app):  # noqa: F811
+    app.say("*", OBJECT)
+    edge = serve(origins=[bucket(app)], rules=[{"path": "/denied/*", "deny": 403}, {"path": "/staff/*", "require": {"network": ["192.0.2.0/24"]}}])
+    assert [edge.get(target).status for target in ("/denied%2Fa", "/denied%2fa", "/%64enied/a", "/staff%2fa")] == [404, 404, 403, 403]
+    assert not app.asked and edge.get("/open?from=%2F").status == 200
 
 
 def test_other_methods_get_405_without_a_request(site):

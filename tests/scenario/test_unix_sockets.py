@@ -83,7 +83,7 @@ def test_doctor_reports_a_forbidden_or_missing_socket(server, tmp_path):
     without_privilege = ["setpriv", "--bounding-set", "-dac_override", "--inh-caps", "-dac_override"] if os.geteuid() == 0 else []
 
     def findings():
-        return json.dumps(examine("--config", file, prefix=without_privilege)[1])
+        return json.dumps(examine("--file", file, prefix=without_privilege)[1])
 
     assert server.url not in findings()
     os.chmod(server.address, 0)
