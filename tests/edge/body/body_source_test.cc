@@ -4,6 +4,7 @@
 #include <random>
 #include <string>
 
+#include "edge/body/buffered_body_source.h"
 #include "lib/coding/body_codec.h"
 #include "tests/edge/body/source_rig.h"
 #include "tests/edge/worker_harness.h"
@@ -72,6 +73,29 @@ class BodySourceTest : public WorkerTest {
 TEST_F(BodySourceTest, MemorySourceMeetsTheContract) {
   for_each_seed([](SourceRig& rig) {
     MemoryBodySource source(rig.object_in_memory());
+    expect_delivery(rig, source, rig.body, 4);
+  });
+}
+
+TEST_F(BodySourceTest, BufferedSourceMeetsTheContract) {
+  for_each_seed([this](SourceRig& rig) {
+    BufferedBodySource source(*context);
+    source.open_empty(UINT64_MAX);
+    while (source.buffered_bytes() < rig.body.size())
+      source.append(SharedBytes::copy_of(rig.body.substr(source.buffered_bytes(), rig.random() % 90'000)));
+    expect_delivery(rig, source, rig.body, 4);
+  });
+}
+
+TEST_F(BodySourceTest, BufferedSourceReplaysItsRecordingAndContinuesWithTheRest) {
+  for_each_seed([this](SourceRig& rig) {
+    MemoryBodySource rest(rig.object_in_memory());
+    BufferedBodySource source(*context);
+    source.open_recording(rest, UINT64_MAX);
+    for (int i = 0; i < 10; ++i)
+      ASSERT_TRUE(source.read({source.buffered_bytes(), UINT64_MAX, 50'000}).has_data());
+    ASSERT_GT(source.buffered_bytes(), 0U);
+    source.stop_recording();
     expect_delivery(rig, source, rig.body, 4);
   });
 }
