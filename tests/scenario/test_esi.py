@@ -1,13 +1,17 @@
 """Edge Side Includes: docs/serve/esi.md."""
 
+import concurrent.futures
 import gzip
 import json
+import random
 import re
 import signal
+import socket
+import struct
 
 import pytest
 
-from conftest import until
+from conftest import SOAK, until
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from fleet import fleet  # noqa: F401  (fixture)
 from h2_client import Client2
@@ -324,6 +328,7 @@ def test_client_that_leaves_does_not_disturb_another_that_shares_its_fragment(st
             leaving.request(page)
             gate.wait_reached()
             staying.request(page)
+            leaving.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         until(lambda: stage.edge.metric("meridian_edge_requests_total", status="aborted") > aborted)
         gate.open()
         assert staying.read_response().body == b"part"
@@ -361,3 +366,38 @@ def test_edges_exchange_templates_and_assemble_for_their_own_clients(fleet, app,
         assert "Surrogate-Control" not in got
     assert len(app.asked_for("/page")) == len(app.asked_for("/shared")) == 1
     assert app.asked_for("/page")[0]["Surrogate-Capability"] == 'meridian="ESI/1.0"'
+
+
+@pytest.mark.parametrize("ssd", [False, True])
+def test_concurrent_clients_get_whole_pages_while_parts_are_purged(edge, app, tmp_path, ssd):
+    (tmp_path / "ssd").mkdir()
+    tier = f"cache: {{ ram: 4MiB, ssd: {{ path: {tmp_path}/ssd, size: 256MiB, admission: all, read_timeout: 30s }} }}" if ssd else ""
+    served = edge(app, site="esi: true\ncompress: true\npurge: { networks: [127.0.0.1] }", top=tier, workers=2)
+    large = FILLER * 40
+    bodies = {"/small": "small", "/large": large, "/nested": "(small)", "/page": "small(small)", "/long": f"{large}(small){large}"}
+    app.say("/small", html("small", length=None))
+    app.say("/large", conditional_origin(large, FRESH))
+    app.say("/nested", html(gzip.compress(f"({include('/small')})".encode()), UNSTORED, Content_Encoding="gzip"))
+    app.say("/page", html(include("/small") + include("/nested")))
+    app.say("/long", conditional_origin(large + include("/nested") + include("/large"), FRESH))
+
+    def visit(seed):
+        chance = random.Random(seed)
+        for _ in range(150 if SOAK else 8):
+            path, action = chance.choice(list(bodies)), chance.randrange(6)
+            if action == 0:
+                served.get(path, method="PURGE")
+            elif action == 1:
+                with served.client() as client:
+                    client.request(path)
+                    client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            else:
+                got = served.get(path, {2: {"Accept-Encoding": "gzip"}, 3: {"Range": "bytes=1-3"}}.get(action, {}))
+                is_range = got.status == 206 and path in ("/small", "/large")
+                is_right = (gzip.decompress(got.body) if got["Content-Encoding"] else got.body).decode() == (
+                    bodies[path][1:4] if is_range else bodies[path])
+                assert is_right, (seed, path, action, got.status, got.fields, got.body[:200])
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(visit, range(4)))
+    assert served.metric("meridian_bugs_total") == 0

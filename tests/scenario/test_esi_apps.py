@@ -53,7 +53,7 @@ class Magento:
     """Sends the headers and ESI tags of Magento 2 behind an nginx that compresses. The session decides the currency."""
 
     def __init__(self, origin):
-        self.currencies, self.menu, self.is_down, self.age_s = {}, "menu", False, 0
+        self.currencies, self.menu, self.is_down = {}, "menu", False
         origin.say("*", self)
 
     def __call__(self, connection, asked):
@@ -62,7 +62,7 @@ class Magento:
         cookies = dict(re.findall(r"([\w-]+)=([^;]*)", asked["Cookie"]))
         session = cookies.get("PHPSESSID", f"s{len(self.currencies)}")
         currency = self.currencies.setdefault(session, "USD")
-        fields = [("Content-Type", "text/html; charset=UTF-8"), ("Vary", "Accept-Encoding"), ("Age", self.age_s),
+        fields = [("Content-Type", "text/html; charset=UTF-8"), ("Vary", "Accept-Encoding"),
                   ("Set-Cookie", f"PHPSESSID={session}; Max-Age=3600; path=/; HttpOnly; SameSite=Lax")]
         if currency != "USD":
             fields.append(("Set-Cookie", f"X-Magento-Vary=hash{currency}; Max-Age=3600; path=/; HttpOnly; SameSite=Lax"))
@@ -117,10 +117,11 @@ def test_magento_purge_of_a_block_keeps_the_page(shop):
 
 def test_magento_stale_pages_outlast_an_outage(shop):
     magento, served = shop
-    magento.age_s = 86400 + 3600
     assert served.get("/tea.html").status == 200
     magento.is_down = True
-    assert served.get("/tea.html").body == b"menu USD, price USD"
+    assert served.get("/", {"xkey-softpurge": "FPC cat_c"}, method="PURGEKEYS").status == 200
+    got = served.get("/tea.html")
+    assert got.body == b"menu USD, price USD" and "soft-purged" in got["Cache-Status"]
 
 
 def test_magento_uploads_are_not_scanned(shop):
