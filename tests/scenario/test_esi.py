@@ -369,10 +369,10 @@ def test_edges_exchange_templates_and_assemble_for_their_own_clients(fleet, app,
 
 
 @pytest.mark.parametrize("ssd", [False, True])
-def test_concurrent_clients_get_whole_pages_while_parts_are_purged(edge, app, tmp_path, ssd):
+def test_concurrent_clients_get_whole_pages_while_parts_are_invalidated(edge, app, tmp_path, ssd):
     (tmp_path / "ssd").mkdir()
     tier = f"cache: {{ ram: 4MiB, ssd: {{ path: {tmp_path}/ssd, size: 256MiB, admission: all, read_timeout: 30s }} }}" if ssd else ""
-    served = edge(app, site="esi: true\ncompress: true\npurge: { networks: [127.0.0.1] }", top=tier, workers=2)
+    served = edge(app, site="esi: true\ncompress: true", top=tier, workers=2)
     large = FILLER * 40
     bodies = {"/small": "small", "/large": large, "/nested": "(small)", "/page": "small(small)", "/long": f"{large}(small){large}"}
     app.say("/small", html("small", length=None))
@@ -386,7 +386,7 @@ def test_concurrent_clients_get_whole_pages_while_parts_are_purged(edge, app, tm
         for _ in range(150 if SOAK else 8):
             path, action = chance.choice(list(bodies)), chance.randrange(6)
             if action == 0:
-                served.get(path, method="PURGE")
+                served.get(path, method="POST", body=b"")
             elif action == 1:
                 with served.client() as client:
                     client.request(path)
