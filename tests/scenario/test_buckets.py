@@ -7,7 +7,7 @@ import urllib.parse
 
 import pytest
 
-from conftest import PATIENCE_S, Process, binary, until
+from conftest import PATIENCE_S, SOAK, Process, binary, until
 from edge_fixtures import Edge, app, scripted  # noqa: F401 - fixtures
 from scripted_origin import Say, ScriptedOrigin
 from test_fleet_secrets import SecretFleet
@@ -198,9 +198,10 @@ def test_changed_credentials_take_effect_and_invalid_ones_do_not(serve, app, tmp
         return [edge.get(path).status for path in ("/a", "/rule", "/gone")] == [200] * 3 and all(is_signed(asked, key) for asked in app.asked)
 
     assert all_are_signed_with(KEY)
-    (tmp_path / "bucket.credentials").write_text("aws_access_key_id = HALF\n")
-    edge.process.wait_for_error("the old ones stay in use.*found no aws_secret_access_key")
-    assert all_are_signed_with(KEY)
+    if SOAK:  # each change takes four seconds to be noticed
+        (tmp_path / "bucket.credentials").write_text("aws_access_key_id = HALF\n")
+        edge.process.wait_for_error("the old ones stay in use.*found no aws_secret_access_key")
+        assert all_are_signed_with(KEY)
     (tmp_path / "bucket.credentials").write_text(credentials_text(NEW_KEY))
     edge.process.wait_for_error("the current credentials of buckets are in use")
     assert all_are_signed_with(NEW_KEY)
