@@ -39,11 +39,12 @@ void check_forward_auth_inputs(const std::vector<std::string>& send, const std::
     ForwardAuthInputs entry;
     if (!entry.add(send[i])) {
       problems.add_invalid_value(at, quote_for_error_message(send[i]),
-                                 "method, url, client, header:NAME or cookie:PATTERN");
-    } else if (!entry.headers.empty()) {
-      if (const std::string_view why = reason_not_to_send(entry.headers.front()); !why.empty())
-        problems.add_error(
-            at, "cannot send " + quote_for_error_message(entry.headers.front()) + "; " + std::string(why));
+                                 "method, url, client, header:NAME, header:NAME=VALUE or cookie:PATTERN");
+    } else if (!entry.headers.empty() || !entry.fixed_headers.empty()) {
+      const std::string& name =
+          entry.headers.empty() ? entry.fixed_headers.front().first : entry.headers.front();
+      if (const std::string_view why = reason_not_to_send(name); !why.empty())
+        problems.add_error(at, "cannot send " + quote_for_error_message(name) + "; " + std::string(why));
     }
   }
 }

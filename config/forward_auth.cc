@@ -37,6 +37,10 @@ bool ForwardAuthInputs::add(std::string_view entry) {
   const std::size_t colon = entry.find(':');
   if (colon == std::string_view::npos) return false;
   const std::string_view kind = entry.substr(0, colon), name = entry.substr(colon + 1);
+  if (const std::size_t equals = name.find('='); kind == "header" && equals != std::string_view::npos) {
+    const auto& [header, value] = fixed_headers.emplace_back(name.substr(0, equals), name.substr(equals + 1));
+    return http::is_token(header) && !value.empty() && std::ranges::all_of(value, http::is_value_char);
+  }
   if (!http::is_token(name)) return false;
   if (kind == "cookie") {
     cookies.emplace_back(name);

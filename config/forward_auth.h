@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 // Parses the values of `require.forward` (docs/serve/forward-auth.md).
@@ -23,6 +24,7 @@ struct ForwardAuthInputs {
   bool has_client = false;
   std::vector<std::string> headers = {};
   std::vector<std::string> cookies = {};  // patterns of names
+  std::vector<std::pair<std::string, std::string>> fixed_headers = {};
 
   // Adds an entry of `send`. Returns false if the entry is malformed.
   bool add(std::string_view entry);

@@ -21,7 +21,10 @@ void AssumedCredentials::remove_identity_headers(const RequireConfig& require, h
   if (require.jwt) {
     for (const HeaderValue& header : require.jwt->headers) remove(header.name);
   }
-  if (require.forward) std::ranges::for_each(require.forward->headers, remove);
+  if (!require.forward) return;
+  for (const std::string& name : require.forward->headers) {
+    if (http::field_id(name) != http::FieldId::kAuthorization) remove(name);
+  }
 }
 
 void AssumedCredentials::accept(const RequireConfig& require, const SiteConfig& site,
@@ -55,9 +58,11 @@ void AssumedCredentials::accept(const RequireConfig& require, const SiteConfig& 
   }
   if (!require.forward) return;
   for (const std::string& name : require.forward->headers) {
+    head.fields.remove(name);
     head.fields.add(name, "<from the authentication service>");
     const auto is_it = [&](const std::string& keyed) { return http::equals_ignoring_case(keyed, name); };
-    is_personal_ = is_personal_ || std::ranges::none_of(site.cache.key_headers, is_it);
+    is_personal_ = is_personal_ || http::field_id(name) == http::FieldId::kAuthorization ||
+                   std::ranges::none_of(site.cache.key_headers, is_it);
   }
 }
 

@@ -28,6 +28,7 @@ void append_forward_auth_lines(const config::ForwardAuthInputs& inputs, const Fo
       if (http::equals_ignoring_case(field.name, name)) http::append_field(to, name, field.value);
     }
   }
+  for (const auto& [name, value] : inputs.fixed_headers) http::append_field(to, name, value);
   if (inputs.cookies.empty()) return;
   const std::size_t begin = to.size();
   http::for_each_cookie(subject.head.fields,

@@ -1,4 +1,4 @@
-"""Private buckets on a real SeaweedFS. It takes `weed` from PATH or build/seaweedfs; a soak installs it there from conda-forge."""
+"""Private buckets on a real SeaweedFS."""
 
 import json
 import os
@@ -11,6 +11,7 @@ import types
 import pytest
 import yaml
 
+from conda_programs import conda_program
 from conftest import PATIENCE_S, ROOT, SOAK, Process, tries, until
 from control import free_ports
 from edge_client import Client
@@ -24,18 +25,9 @@ import botocore.session
 pytestmark = [pytest.mark.apps, pytest.mark.long]
 
 
-def find_weed():
-    folder = ROOT / "build/seaweedfs"
-    path = f"{os.environ['PATH']}:{folder}/bin"
-    if SOAK and not shutil.which("weed", path=path) and shutil.which("micromamba"):
-        subprocess.run(["micromamba", "create", "-q", "-y", "-p", folder, "-c", "conda-forge", "--override-channels", "seaweedfs"],
-                       capture_output=True, timeout=PATIENCE_S)
-    return shutil.which("weed", path=path) or pytest.skip("there is no weed; conda-forge has it as seaweedfs")
-
-
 @pytest.fixture(scope="module")
 def store(tmp_path_factory):
-    weed, folder = find_weed(), tmp_path_factory.mktemp("weed")
+    weed, folder = conda_program("weed", "seaweedfs"), tmp_path_factory.mktemp("weed")
     (folder / "s3.json").write_text(json.dumps({"identities": [
         {"name": "test", "credentials": [{"accessKey": KEY.access_key, "secretKey": KEY.secret_key}], "actions": ["Admin", "Read", "List", "Write"]}]}))
     names = [f"{part}.{port}" for part in ("s3", "master", "volume", "filer") for port in ("port", "port.grpc")]

@@ -1,11 +1,10 @@
-"""`require.forward`: the edge asks a scripted service, and a real oauth2-proxy if it is installed."""
+"""`require.forward`: the edge asks a scripted service, and a real oauth2-proxy."""
 
 import base64
 import concurrent.futures
 import hashlib
 import http.cookies
 import re
-import shutil
 import signal
 import socket
 import ssl
@@ -16,6 +15,7 @@ import pytest
 
 from access_fixtures import verdict
 from certificates import Authority
+from conda_programs import conda_program
 from conftest import PATIENCE_S, ROOT, Process, binary, until
 from control import free_ports
 from edge_fixtures import Edge, Stage, app, edge, scripted, write_config  # noqa: F401  (fixtures)
@@ -38,6 +38,7 @@ rules:
     cache: { key_headers: [X-Role] }
     request_headers: { X-Login: "{header:Remote-User}" }
   - { path: /user/two/*, require: { forward: { url: SERVICE/two, send: ["header:Remote-User"], headers: [X-Plan] } } }
+  - { path: /fixed/*, require: { forward: { url: SERVICE/fixed, send: ["header:Accept=application/x-hash; v=2"] } } }
   - { path: /composed, esi: true }
   - { path: /office/*, require: { network: [192.0.2.0/24], forward: SERVICE/office } }
 """
@@ -115,6 +116,12 @@ def test_service_gets_the_default_inputs_and_origin_gets_the_body(stage):
     with Client2(stage.edge.address) as client:
         assert client.ask("/all/h2", "PUT", body=body).status == 200
     assert stage.asked("/all/h2").body == body
+
+
+def test_fixed_header_replaces_the_clients(stage):
+    stage.service.say("/fixed", ADMIT)
+    assert stage.get("/fixed/a", BROWSER).status == 200
+    assert stage.service.asked_for("/fixed")[-1]["Accept"] == "application/x-hash; v=2"
 
 
 def test_hits_are_checked_over_one_connection_and_are_private(stage):
@@ -412,9 +419,7 @@ def test_https_service_is_verified_by_the_current_ca_file(edge, app, tmp_path): 
 @pytest.fixture
 def oauth2_proxy(tmp_path, scripted):  # noqa: F811
     """oauth2_proxy(address, *options) starts the real program, with the user ann and a provider that is never contacted."""
-    program = shutil.which("oauth2-proxy")
-    if program is None:
-        pytest.skip("oauth2-proxy is not installed; conda-forge has it")
+    program = conda_program("oauth2-proxy", "oauth2-proxy")
     users, provider, started = tmp_path / "users", scripted().url, []
     users.write_text("ann:{SHA}" + base64.b64encode(hashlib.sha1(b"secret").digest()).decode() + "\n")
 
