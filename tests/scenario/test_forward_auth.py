@@ -5,6 +5,7 @@ import concurrent.futures
 import hashlib
 import http.cookies
 import re
+import shutil
 import signal
 import socket
 import ssl
