@@ -202,6 +202,7 @@ const std::set<std::string, std::less<>> kShown = {"admin.address",
                                                    "peers.members",
                                                    "places.country",
                                                    "sites.require.network",
+                                                   "sites.origins",
                                                    "sites.on_response.response_headers",
                                                    "sites.tests.expect.response_headers"};
 
