@@ -86,7 +86,7 @@ class ExamplesTest : public testing::Test {
   }
   // Omits the optional blocks in `excluded`, because some blocks exclude each other.
   std::string uncommented_full_example(const std::vector<std::string>& excluded) const {
-    const std::regex commented("(^|\n)( *)# ( *(?:- )?[a-z_]+:(?= |\n))");
+    const std::regex commented("(^|\n)( *)# ( *(?:- )?[a-z0-9_]+:(?= |\n))");
     std::string text = full_example_config();
     for (const std::string& key : excluded) {
       const std::size_t begin = text.rfind('\n', text.find("  # " + key + ":\n")) + 1;
