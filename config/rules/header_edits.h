@@ -32,6 +32,11 @@ class HeaderEdits {
   HeaderEdits() = default;
   HeaderEdits(const HeaderValues::Value& headers, Direction direction, const FindPatterns& find_patterns);
 
+  // Lets cache lifetimes apply to errors too, for a list that was written for their status.
+  void apply_to_all_statuses() {
+    for (Edit& edit : edits_) edit.skips_errors = false;
+  }
+
   bool empty() const { return edits_.empty(); }
   const std::vector<Edit>& edits() const { return edits_; }
   PlaceholderSet placeholders() const { return placeholders_; }

@@ -73,7 +73,8 @@ ResponseRuleList::ResponseRuleList(const SiteConfig& site, const CapturePatterns
          HeaderEdits(config.response_headers, HeaderEdits::Direction::kResponse,
                      [&](const HeaderValue&) { return patterns; }),
          has_target ? TargetRewrite(config.next->rewrite, patterns, {}, site.index) : TargetRewrite()});
-    const Rule& rule = rules_.back();
+    Rule& rule = rules_.back();
+    if (!config.when.statuses.empty() || config.status != 0) rule.headers.apply_to_all_statuses();
     has_further_attempts_ |= config.next || !config.follow.empty();
     changes_storage_ |= !config.may_store || config.ttl_s != 0;
     changes_delivery_ |= rule.changes_delivery();

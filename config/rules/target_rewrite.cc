@@ -36,6 +36,7 @@ std::optional<std::string> TargetRewrite::apply(const TemplateInput& input,
   } else {
     target_.append_to(input, target);
     if (target.empty() || target.front() == '?') target.insert(0, "/");
+    if (target.find('?') == target.size() - 1) target.pop_back();
   }
   const std::size_t path_end = std::min(target.find('?'), target.size());
   if (!target.starts_with('/') || !std::ranges::all_of(target, http::is_target_char) ||

@@ -80,12 +80,14 @@ on_response:
     response_headers: { X-Frame-Options: DENY, X-Powered-By: "" }
   - when: { status: 404 }
     ttl: 1h
+    response_headers: { Cache-Control: max-age=60 }
 """)
     app.say("/draft", Say(200, {**ONE_HOUR, "X-Draft": "1"}))
     app.say("/page", Say(200, {**ONE_HOUR, "Content-Type": "Text/HTML", "X-Powered-By": "PHP", "ETag": '"a"'}, "page"))
     app.say("/image", Say(200, {**ONE_HOUR, "Content-Type": "image/png", "X-Powered-By": "PHP"}))
     app.say("/missing", Say(404, {"Cache-Control": "no-cache"}))
     assert not is_reused(served, "/draft") and is_reused(served, "/missing")
+    assert served.get("/missing")["Cache-Control"] == "max-age=60"
     for headers in {}, {}, {"Range": "bytes=0-1"}:
         page, image = served.get("/page", headers), served.get("/image")
         assert (page["X-Frame-Options"], page["X-Powered-By"]) == ("DENY", "")

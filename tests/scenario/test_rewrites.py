@@ -35,11 +35,11 @@ def test_origin_receives_the_rewritten_target(edge, echo):  # noqa: F811
         "/img/10x20/a&b=c.png?ignored": "/resize?w=10&h=20&file=a%26b%3Dc.png", "/img/10/a.png": "/img/10/a.png",
         "/find/tea?page=2": "/search?q=tea&page=2", "/find/milk": "/search?q=milk",
         "/MiXed/File.TXT?Q=A": "/mixed/file.txt?Q=A",
-        "/user?name=a+b%3Fc": "/users/a%20b%3Fc/profile?",
-        "/app/settings/2?tab=1": "/app/index.html?", "/app/main.js": "/app/main.js", "/app/a.css": "/app/a.css",
+        "/user?name=a+b%3Fc": "/users/a%20b%3Fc/profile",
+        "/app/settings/2?tab=1": "/app/index.html", "/app/main.js": "/app/main.js", "/app/a.css": "/app/a.css",
     }
     for target, rewritten in expected.items():
-        assert received(served.get(target))["target"].rstrip("?") == rewritten.rstrip("?"), target
+        assert received(served.get(target))["target"] == rewritten, target
         assert served.get(target).hit, target
     assert received(served.get("/api/users?page=3", method="POST", body=b"x"))["target"] == "/users?page=3"
 
