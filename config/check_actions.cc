@@ -82,7 +82,8 @@ void check_response_rule(const EdgeConfig& config, const SiteConfig& site, const
   check_header_edits(rule.response_headers, false, captures, path + ".response_headers", problems);
   const bool has_other_action = !rule.may_store || rule.ttl_s != 0 || !rule.response_headers.empty() ||
                                 rule.status != 0 || rule.uses_error_page;
-  if (!has_other_action && !rule.next && rule.follow.empty()) {
+  if (!has_other_action && !rule.next && rule.follow.empty() && !problems.has_error_at(path + ".ttl") &&
+      !problems.has_error_at(path + ".status") && !problems.has_error_at(path + ".next")) {
     problems.add_error(
         path, "has no action; set `store`, `ttl`, `response_headers`, `status`, `page`, `next` or `follow`");
   }

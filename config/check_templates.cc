@@ -5,6 +5,7 @@
 #include "config/check_parts.h"
 #include "config/rules/site_actions.h"
 #include "config/short_forms.h"
+#include "config/values.h"
 #include "lib/http/chars.h"
 #include "lib/http/url_parts.h"
 
@@ -109,6 +110,11 @@ void check_header_edits(const HeaderValues::Value& headers, bool is_request, con
     if (name.find('*') != std::string_view::npos && !header.value.empty())
       problems.warn(at,
                     "is sent with \"*\" in its name; a pattern can only remove headers, with the value \"\"");
+    if (name.starts_with('-'))
+      problems.warn(at, "names a header with \"-\" in front; to remove a header, give it the value \"\"");
+    if (http::field_id(name) == http::FieldId::kExpires && parse(Seconds{}, header.value).value_or(0) > 0)
+      problems.warn(at,
+                    "is sent as text, which browsers read as expired; write Cache-Control: max-age=SECONDS");
     if (!header.secret.empty() || header.value.find_first_of("{$") == std::string::npos) continue;
     const PlaceholderSet used =
         parse_and_report(header.value, TemplatePlace::kHeader, false, captures, at, problems).placeholders();
@@ -123,7 +129,8 @@ void check_redirect_target(std::string_view to, const CapturePatterns& captures,
   const http::UrlParts parts = http::split_url(to);
   const bool is_url = parts.scheme == "http" || parts.scheme == "https" || parts.scheme == "{scheme}";
   const std::size_t whole_path = std::min(to.find("{path}"), to.find("{path|"));
-  if (!is_url && !to.starts_with('/') && whole_path != 0) {
+  const bool begins_with_capture = to.size() > 1 && to[0] == '{' && http::is_digit(to[1]);
+  if (!is_url && !to.starts_with('/') && whole_path != 0 && !begins_with_capture) {
     return problems.add_invalid_value(
         path, quote_for_error_message(to),
         "a path that begins with /, or a URL that begins with http:// or https://");
@@ -131,6 +138,8 @@ void check_redirect_target(std::string_view to, const CapturePatterns& captures,
   const PlaceholderSet used =
       parse_and_report(to, TemplatePlace::kUrl, true, captures, path, problems).placeholders();
   warn_of_nginx_variable(to, captures, path, problems);
+  if (to.substr(0, to.find('|')).find(' ') != std::string_view::npos)
+    problems.warn(path, "has a space; write %20, or for a status: { to: URL, status: 301 }");
   if ((used & kResponsePlaceholder) != 0)
     problems.add_error(path, "found {response:...}, but there is no response");
   // Only {host} may appear in the host part, because clients control the other values (open redirect).

@@ -27,6 +27,13 @@ template <class Struct>
 inline constexpr bool kShorthandIsFile =
     std::is_same_v<Struct, RequireSignatureConfig> || std::is_same_v<Struct, RequireLoginConfig> ||
     std::is_same_v<Struct, S3Config>;
+// The allowed forms, for the error about any other.
+template <class Struct>
+inline constexpr std::string_view kShorthandExamples =
+    std::is_same_v<Struct, RespondConfig> ? "a status, off, or a mapping such as { body: TEXT }"
+    : std::is_same_v<Struct, CorsConfig>  ? "one origin, off, or a mapping such as { origins: [URL, URL] }"
+    : std::is_same_v<Struct, NextAttemptConfig> ? "a path that begins with /, an origin's url, or a mapping"
+                                                : "";
 // True if the value `off` removes the mapping that a site has inherited.
 template <class Struct>
 inline constexpr bool kCanBeTurnedOff =

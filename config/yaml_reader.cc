@@ -170,6 +170,10 @@ void YamlMappingReader::param(std::string_view key, StatusTtls::Value& to, Statu
     known_.push_back(key);
     return to.assign(1, {200, ttl_s.value_or(0)});
   }
+  if (single.IsScalar() && parse(Flag{}, single.Scalar()) == false) {
+    known_.push_back(key);
+    return to.clear();
+  }
   const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
   const std::string path = full_key_path(key);

@@ -120,6 +120,12 @@ class YamlMappingReader {
         return static_cast<void>(parse_shorthand(secret_placeholder(name), "", to.emplace()));
       }
     }
+    if constexpr (!kShorthandExamples<Struct>.empty()) {
+      if (!node.IsMap()) {
+        to.reset();
+        return report_invalid(full_key_path(key), node, kShorthandExamples<Struct>);
+      }
+    }
     read_mapping(node, full_key_path(key), to.emplace());
   }
   template <class Struct>

@@ -64,6 +64,7 @@ bool matches_header_pattern(std::string_view pattern, std::string_view name) {
 
 TemplatePlace place_of_header_value(std::string_view name, std::string_view value) {
   const http::FieldId id = http::field_id(name);
+  if (id == http::FieldId::kCookie || id == http::FieldId::kSetCookie) return TemplatePlace::kCookie;
   const bool is_url = id == http::FieldId::kLocation || id == http::FieldId::kContentLocation;
   // A header or a parameter at the start supplies a whole URL, which must not be encoded.
   return is_url && !value.starts_with("{header:") && !value.starts_with("{query:") ? TemplatePlace::kUrl
@@ -99,6 +100,8 @@ HeaderEdits::HeaderEdits(const HeaderValues::Value& headers, Direction direction
                             : ValueTemplate(header.value, place_of_header_value(edit.name, header.value),
                                             find_patterns(header));
     edit.skips_errors = direction == Direction::kResponse && grants_cache_lifetime(edit.name, header.value);
+    edit.repeats_for_each_cookie = http::field_id(edit.name) == http::FieldId::kSetCookie &&
+                                   edit.value.reads_response_header("Set-Cookie");
     edit.is_keyed =
         direction == Direction::kRequest && (edit.value.placeholders() & kVariantPlaceholders) != 0;
     placeholders_ |= edit.value.placeholders();

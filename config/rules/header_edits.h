@@ -21,6 +21,7 @@ class HeaderEdits {
     bool skips_errors = false;  // true for a cache lifetime, which a browser must not apply to an error
     // True for a request header whose value a client chooses. The value becomes part of the variant key.
     bool is_keyed = false;
+    bool repeats_for_each_cookie = false;  // true if the value is made from the response's Set-Cookie
 
     bool applies_to_status(int status) const { return status < 400 || !skips_errors; }
     // Appends the header line, unless the value is empty.

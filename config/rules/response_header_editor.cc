@@ -36,6 +36,18 @@ void copy_header_lines(std::string_view block, std::uint32_t initials, std::stri
   to.append(block.data() + run, block.size() - run);
 }
 
+void append_edited_cookies(const HeaderEdits::Edit& edit, const TemplateInput& input,
+                           std::span<const std::string_view> blocks, std::string& to) {
+  for (const std::string_view block : blocks) {
+    for_each_header_line(block, [&](std::string_view name, std::string_view line) {
+      if (!http::equals_ignoring_case(name, "Set-Cookie")) return;
+      TemplateInput of_cookie = input;
+      of_cookie.response_headers = line;
+      edit.append_line(of_cookie, to);
+    });
+  }
+}
+
 }  // namespace
 
 bool ResponseHeaderEditor::is_removed(std::string_view name, std::size_t first_list, int status) const {
@@ -107,7 +119,10 @@ std::string_view ResponseHeaderEditor::edit(const SiteActions& actions, const Re
   for (std::size_t i = 0; i < lists_.size(); ++i) {
     const bool is_final = !edits_vary && i + 1 == lists_.size();
     for (const HeaderEdits::Edit& edit : lists_[i]->edits()) {
-      if (edit.applies_to_status(response.status)) edit.append_line(input, is_final ? lines_ : added_);
+      if (edit.repeats_for_each_cookie)
+        append_edited_cookies(edit, input, blocks, is_final ? lines_ : added_);
+      else if (edit.applies_to_status(response.status))
+        edit.append_line(input, is_final ? lines_ : added_);
     }
     if (!is_final) keep_added(i + 1);
   }

@@ -68,14 +68,16 @@ bool ResponseCondition::any_key_is(bool wanted, int status, const http::FieldLis
 ResponseRuleList::ResponseRuleList(const SiteConfig& site, const CapturePatterns& patterns) {
   for (const ResponseRuleConfig& config : site.on_response) {
     const bool has_target = config.next && TargetRewrite::is_template(config.next->rewrite);
-    rules_.push_back(
-        {config, ResponseCondition(config.when), ResponseCondition(config.unless),
-         HeaderEdits(config.response_headers, HeaderEdits::Direction::kResponse,
-                     [&](const HeaderValue&) { return patterns; }),
-         has_target ? TargetRewrite(config.next->rewrite, patterns, {}, site.index) : TargetRewrite()});
+    rules_.push_back({config, ResponseCondition(config.when), ResponseCondition(config.unless),
+                      HeaderEdits(config.response_headers, HeaderEdits::Direction::kResponse,
+                                  [&](const HeaderValue&) { return patterns; }),
+                      has_target
+                          ? TargetRewrite::for_further_attempt(config.next->rewrite, patterns, site.index)
+                          : TargetRewrite()});
     Rule& rule = rules_.back();
     if (!config.when.statuses.empty() || config.status != 0) rule.headers.apply_to_all_statuses();
     has_further_attempts_ |= config.next || !config.follow.empty();
+    has_file_references_ |= rule.names_file();
     changes_storage_ |= !config.may_store || config.ttl_s != 0;
     changes_delivery_ |= rule.changes_delivery();
     delivery_reads_headers_ |=
@@ -105,10 +107,11 @@ ResponseRuleList::DeliveryEffect ResponseRuleList::delivery_effect(int status,
     if (!rule.changes_delivery() || !rule.matches(status, response, request)) continue;
     if (!rule.headers.empty()) effect.editing_rules |= std::uint64_t{1} << i;
     effect.uses_error_page = effect.uses_error_page || rule.config.uses_error_page;
-    // A range and a 304 refer to a 200, and have no meaning under another status.
+    // A range and a 304 refer to a 200, so their bodies cannot be sent under another status.
     const bool is_dependent = status == 206 || status == 304;
-    if (rule.config.status != 0 && (!is_dependent || rule.config.uses_error_page))
-      effect.status = static_cast<int>(rule.config.status);
+    if (rule.config.status == 0 || (is_dependent && rule.config.status < 400)) continue;
+    effect.status = static_cast<int>(rule.config.status);
+    effect.uses_error_page = effect.uses_error_page || is_dependent;
   }
   effect.uses_error_page = effect.uses_error_page && effect.status >= 400;
   return effect;

@@ -54,6 +54,10 @@ class ResponseRuleList {
       return !when.any_key_is(false, status, response, request) &&
              !unless.any_key_is(true, status, response, request);
     }
+    // Returns true if `next` asks for a path that the response names, as with X-Accel-Redirect.
+    bool names_file() const {
+      return (next_target.target_template().placeholders() & kResponsePlaceholder) != 0;
+    }
     bool changes_delivery() const { return !headers.empty() || config.status != 0 || config.uses_error_page; }
   };
 
@@ -62,6 +66,7 @@ class ResponseRuleList {
 
   const std::vector<Rule>& rules() const { return rules_; }
   bool has_further_attempts() const { return has_further_attempts_; }
+  bool has_file_references() const { return has_file_references_; }
   bool changes_storage() const { return changes_storage_; }
   bool changes_delivery() const { return changes_delivery_; }
   bool delivery_reads_headers() const { return delivery_reads_headers_; }
@@ -84,6 +89,7 @@ class ResponseRuleList {
  private:
   std::vector<Rule> rules_;
   bool has_further_attempts_ = false;
+  bool has_file_references_ = false;
   bool changes_storage_ = false;
   bool changes_delivery_ = false;
   bool delivery_reads_headers_ = false;

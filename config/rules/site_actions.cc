@@ -124,6 +124,8 @@ void describe_variants(const SiteConfig& site, SiteActions& to) {
   for (const std::string& name : site.cache.key_cookies) text.append(name) += ';';
   // A response with ESI markup must not be served after `esi` is turned off, or by an edge that has it off.
   if (site.esi) text.append("\nesi");
+  // Nor may a private response be shared after `share_private` is turned off.
+  if (site.cache.shares_private) text.append("\nshare_private");
   if (!text.empty()) to.variant_digest = std::to_string(hash_bytes(text));
 }
 

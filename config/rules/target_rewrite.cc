@@ -21,6 +21,15 @@ TargetRewrite::TargetRewrite(std::string_view rewrite, CapturePatterns patterns,
   }
 }
 
+TargetRewrite TargetRewrite::for_further_attempt(std::string_view rewrite, const CapturePatterns& patterns,
+                                                 std::string_view index) {
+  TargetRewrite made(rewrite, patterns, {}, index);
+  const PlaceholderSet used = made.target_.placeholders();
+  if ((used & kResponsePlaceholder) != 0 || (used & (kPathPlaceholder | kCapturePlaceholder)) == 0)
+    made.target_ = ValueTemplate(rewrite, TemplatePlace::kUrl, patterns);
+  return made;
+}
+
 std::optional<std::string> TargetRewrite::apply(const TemplateInput& input,
                                                 std::string_view sent_target) const {
   const std::string_view path = input.path();

@@ -21,6 +21,10 @@ class TargetRewrite {
   TargetRewrite(std::string_view rewrite, CapturePatterns patterns, std::string_view strip_prefix,
                 std::string_view index);
 
+  // The client's query is kept only if the template is derived from the client's path.
+  static TargetRewrite for_further_attempt(std::string_view rewrite, const CapturePatterns& patterns,
+                                           std::string_view index);
+
   // Returns true if the key `rewrite` with this text has an effect.
   static bool is_template(std::string_view rewrite) { return !rewrite.empty() && rewrite != "off"; }
 

@@ -108,19 +108,6 @@ void append_url_encoded(std::string_view text, std::string_view kept, std::strin
   }
 }
 
-void append_header_text(std::string_view text, std::string& to) {
-  if (std::ranges::all_of(text, [](char c) { return http::is_value_char(c); })) {
-    to.append(text);
-    return;
-  }
-  for (const char& c : text) {
-    if (http::is_value_char(c))
-      to += c;
-    else
-      append_url_encoded({&c, 1}, {}, to);
-  }
-}
-
 // Appends a query, as further parameters if the URL has a query already.
 void append_query_to_url(std::string_view query, bool has_query, std::string& to) {
   if (query.starts_with('?')) query.remove_prefix(1);
@@ -204,6 +191,9 @@ ValueTemplate::ValueTemplate(std::string_view text, TemplatePlace place, Capture
       Part part;
       if (const std::string problem = parse_placeholder(inner, part); problem.empty()) {
         placeholders_ |= part.source;
+        for (const Part& earlier : parts_)
+          part.is_quoted ^=
+              earlier.source == kNoPlaceholder && std::ranges::count(earlier.text, '"') % 2 != 0;
         parts_.push_back(std::move(part));
       } else {
         add_literal(text.substr(0, consumed));
@@ -300,6 +290,12 @@ std::vector<std::string> ValueTemplate::request_header_names() const {
   return names;
 }
 
+bool ValueTemplate::reads_response_header(std::string_view name) const {
+  return std::ranges::any_of(parts_, [name](const Part& part) {
+    return part.source == kResponsePlaceholder && http::equals_ignoring_case(part.text, name);
+  });
+}
+
 std::string_view ValueTemplate::literal_prefix() const {
   return parts_.empty() || parts_[0].source != kNoPlaceholder ? std::string_view() : parts_[0].text;
 }
@@ -375,6 +371,23 @@ void ValueTemplate::append_to_url(std::size_t index, std::string_view value, std
   }
 }
 
+void ValueTemplate::append_to_header(const Part& part, std::string_view value, std::string& to) const {
+  const bool is_cookie_value = place_ == TemplatePlace::kCookie &&
+                               !http::equals_ignoring_case(part.text, "Cookie") &&
+                               !http::equals_ignoring_case(part.text, "Set-Cookie");
+  if (!is_cookie_value && !part.is_quoted && std::ranges::all_of(value, http::is_value_char)) {
+    to.append(value);
+    return;
+  }
+  for (const char& c : value) {
+    const bool ends_quote = c == '"' || c == '\\';
+    if (!http::is_value_char(c) || (is_cookie_value && (ends_quote || c == ';')))
+      append_url_encoded({&c, 1}, {}, to);
+    else
+      to.append(part.is_quoted && ends_quote ? "\\" : "") += c;
+  }
+}
+
 void ValueTemplate::append_to(const TemplateInput& input, std::string& to) const {
   const std::size_t begin = to.size();
   for (std::size_t i = 0; i < parts_.size(); ++i) {
@@ -397,8 +410,8 @@ void ValueTemplate::append_to(const TemplateInput& input, std::string& to) const
     }
     if (place_ == TemplatePlace::kUrl) {
       append_to_url(i, value, begin, to);
-    } else if (place_ == TemplatePlace::kHeader) {
-      append_header_text(value, to);
+    } else if (place_ == TemplatePlace::kHeader || place_ == TemplatePlace::kCookie) {
+      append_to_header(part, value, to);
     } else if (place_ == TemplatePlace::kJson) {
       std::string quoted;
       append_json_quoted(value, quoted);
@@ -407,6 +420,10 @@ void ValueTemplate::append_to(const TemplateInput& input, std::string& to) const
       to.append(place_ == TemplatePlace::kMarkup ? escape_markup(value) : std::string(value));
     }
   }
+  // A capture at the start is a path, and cannot supply a scheme.
+  if (place_ == TemplatePlace::kUrl && !parts_.empty() && parts_[0].source == kCapturePlaceholder &&
+      to.compare(begin, 1, "/") != 0)
+    to.insert(begin, "/");
   // A leading "//" would name another host, chosen by the author of the link.
   if (place_ == TemplatePlace::kUrl && !literal_prefix().starts_with("//") &&
       (parts_.empty() || parts_[0].source != kResponsePlaceholder) && to.compare(begin, 2, "//") == 0)

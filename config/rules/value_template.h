@@ -76,7 +76,7 @@ class TemplateInput {
 };
 
 // The place where a template's result lands, which determines how values are encoded.
-enum class TemplatePlace : std::uint8_t { kUrl, kHeader, kText, kMarkup, kJson };
+enum class TemplatePlace : std::uint8_t { kUrl, kHeader, kCookie, kText, kMarkup, kJson };
 
 // A parsed template. Immutable.
 class ValueTemplate {
@@ -91,6 +91,7 @@ class ValueTemplate {
   PlaceholderSet placeholders() const { return placeholders_; }
   // Returns the request headers that the result depends on. A cookie counts as the header Cookie.
   std::vector<std::string> request_header_names() const;
+  bool reads_response_header(std::string_view name) const;
   // Returns the text before the first placeholder.
   std::string_view literal_prefix() const;
 
@@ -108,6 +109,7 @@ class ValueTemplate {
     std::string text = {};  // literal text, or the name of a cookie, header or parameter
     std::size_t capture = 0;
     std::vector<Filter> filters = {};
+    bool is_quoted = false;  // true after an odd number of double quotes in the template
   };
 
   // Each returns a sentence about the problem, or "" on success.
@@ -116,6 +118,8 @@ class ValueTemplate {
   void add_literal(std::string_view text);
   std::string_view value_of(const Part& part, const TemplateInput& input, std::string& buffer) const;
   void append_to_url(std::size_t index, std::string_view value, std::size_t begin, std::string& to) const;
+
+  void append_to_header(const Part& part, std::string_view value, std::string& to) const;
 
   std::vector<Part> parts_;
   CapturePatterns patterns_;

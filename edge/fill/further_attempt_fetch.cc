@@ -30,6 +30,19 @@ std::string lines_for_foreign_server(std::string_view lines) {
   return kept;
 }
 
+// Returns the headers that still apply when a GET follows another request.
+std::string lines_for_request_without_body(std::string_view lines) {
+  std::string kept;
+  config::for_each_header_line(lines, [&](std::string_view name, std::string_view line) {
+    const auto begins_with = [name](std::string_view prefix) {
+      return http::equals_ignoring_case(name.substr(0, prefix.size()), prefix);
+    };
+    if (!begins_with("Content-") && !begins_with("If-") && !begins_with("Expect") && !begins_with("Range"))
+      kept.append(line);
+  });
+  return kept;
+}
+
 // `pattern` is "scheme://host[:port][/prefix]", where the host may begin with "*.".
 bool matches_follow_pattern(std::string_view pattern, const http::UrlCacheKey& url) {
   const http::UrlParts parts = http::split_url(pattern);
@@ -74,7 +87,9 @@ class FurtherAttemptFetch::Attempt final : public upstream::FetchHandler {
     if (has_head_) return owner_.handler_.on_error(error);
     owner_.on_error_before_head(error);
   }
-  void on_request_writable() override {}
+  void on_request_writable() override {
+    if (!is_discarded_) owner_.handler_.on_request_writable();
+  }
   void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
 
   FurtherAttemptFetch& owner_;
@@ -98,6 +113,17 @@ FurtherAttemptFetch::FurtherAttemptFetch(const FetchContext& scope, OriginReques
 
 FurtherAttemptFetch::~FurtherAttemptFetch() = default;
 
+// The rest of a request's body is dropped once the first attempt is discarded.
+void FurtherAttemptFetch::send_body(std::string_view bytes) {
+  if (first_status_ == 0) attempts_.front()->fetch().send_body(bytes);
+}
+void FurtherAttemptFetch::finish_body(std::string_view trailer_block) {
+  if (first_status_ == 0) attempts_.front()->fetch().finish_body(trailer_block);
+}
+bool FurtherAttemptFetch::can_accept_body_bytes() const {
+  return first_status_ != 0 || attempts_.front()->fetch().can_accept_body_bytes();
+}
+
 void FurtherAttemptFetch::pause() { attempts_.back()->fetch().pause(); }
 void FurtherAttemptFetch::resume() { attempts_.back()->fetch().resume(); }
 const upstream::FetchDiagnostics& FurtherAttemptFetch::diagnostics() const {
@@ -106,49 +132,70 @@ const upstream::FetchDiagnostics& FurtherAttemptFetch::diagnostics() const {
 
 void FurtherAttemptFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                                   bool no_body) {
-  if (request_.peer_response() == nullptr && try_again(head)) return;
-  if (attempts_.size() == 1) return handler_.on_head(head, length, no_body);
+  const Decision decision = request_.peer_response() == nullptr ? try_again(head) : Decision::kKeep;
+  if (decision == Decision::kRepeated) return;
+  if (decision == Decision::kUnusableReference)
+    return fail("the response names a file by a path that `next` cannot request");
+  if (!validators_) return handler_.on_head(head, length, no_body);
+  // The failed origin may still have the object.
+  const bool is_inconclusive = first_status_ >= 500 && head.status >= 400;
+  if (is_inconclusive && scope_.plan.stale_if_error && head.status < 500)
+    return fail("the origin has failed, and the server of `next` lacks the object");
+  if (is_inconclusive) inherited_.forbid_storing();
   // The handler may destroy this object while it reads the head.
-  const InheritedHeaders inherited = inherited_;
+  InheritedHeaders inherited = inherited_;
+  std::string etag;
   http::ResponseHead result = head;
-  inherited.apply_to(result.fields);
+  validators_->mark_response(result, etag);
+  inherited.apply_to(result, scope_.context.now_s());
   handler_.on_head(result, length, no_body);
+}
+
+void FurtherAttemptFetch::fail(std::string cause) {
+  attempts_.back()->discard();
+  handler_.on_error({ErrorCode::kInvalid, ErrorSource::kOrigin, false, std::move(cause)});
 }
 
 void FurtherAttemptFetch::on_error_before_head(const Error& error) {
   http::ResponseHead failure;
   failure.status = error.code == ErrorCode::kTimeout ? 504 : error.source == ErrorSource::kEdge ? 503 : 502;
-  if (error.source == ErrorSource::kClient || !try_again(failure)) handler_.on_error(error);
+  if (error.source == ErrorSource::kClient || try_again(failure) != Decision::kRepeated)
+    handler_.on_error(error);
 }
 
-bool FurtherAttemptFetch::try_again(const http::ResponseHead& head) {
+FurtherAttemptFetch::Decision FurtherAttemptFetch::try_again(const http::ResponseHead& head) {
   const std::vector<config::ResponseRuleList::Rule>& rules = scope_.site().actions.on_response.rules();
   const http::FieldList& request = request_.head().fields;
+  const bool is_repeatable = first_status_ != 0 || request_.is_repeatable();
   for (std::size_t i = 0; i < rules.size(); ++i) {
     const config::ResponseRuleList::Rule& rule = rules[i];
     const bool has_next = rule.config.next && (used_rules_ >> i & 1U) == 0;
-    if ((!has_next && rule.config.follow.empty()) || !rule.matches(head.status, head.fields, request))
+    if ((!has_next && rule.config.follow.empty()) || (!is_repeatable && !rule.names_file()) ||
+        !rule.matches(head.status, head.fields, request))
       continue;
     std::optional<Destination> to =
         has_next ? next_destination(i, head) : redirect_destination(rule.config.follow, head);
-    if (!to) continue;
-    if (!is_within_limits(*to, head.status)) {
+    if (to && !is_within_limits(*to, head.status)) {
       scope_.context.counters().add(stats::kFurtherAttempts, stats::FurtherAttempt::kOverLimit);
-      continue;
+      to.reset();
     }
+    if (!to && rule.names_file()) return Decision::kUnusableReference;
+    if (!to) continue;
     scope_.context.counters().add(stats::kFurtherAttempts,
                                   has_next ? stats::FurtherAttempt::kNext : stats::FurtherAttempt::kFollow);
     used_rules_ |= std::uint64_t{1} << i;
+    if (first_status_ == 0) first_status_ = head.status;
     if (!has_next)
-      inherited_.add_redirect(head.fields, request);
-    else if ((rule.next_target.target_template().placeholders() & config::kResponsePlaceholder) != 0)
+      inherited_.add_redirect(head.fields, request, scope_.context.now_s());
+    else if (rule.names_file())
       inherited_.add_file_reference(head.fields);
     else
       inherited_.add_discarded(head.fields);
-    start_attempt(*std::move(to));
-    return true;
+    inherited_.set_foreign(to->is_foreign);
+    start_attempt(*std::move(to), has_next ? std::to_string(i) : std::string());
+    return Decision::kRepeated;
   }
-  return false;
+  return Decision::kKeep;
 }
 
 const FurtherAttemptFetch::Destination& FurtherAttemptFetch::current_destination() {
@@ -225,18 +272,27 @@ bool FurtherAttemptFetch::is_within_limits(const Destination& to, int status) {
          upstream::try_consume_retry(*scope_.site().origins, scope_.context.loop().now_ms());
 }
 
-void FurtherAttemptFetch::start_attempt(Destination to) {
+void FurtherAttemptFetch::start_attempt(Destination to, std::string_view server) {
   attempts_.back()->discard();
   request_.begin_further_attempt(to.is_foreign ? std::string_view() : to.target);
   http::RequestHead head;
   upstream::UpstreamRequest request = request_.build_origin_request(head, conditions_);
   head.path = to.target;
   request.authority = to.authority;
-  const std::string foreign_lines = to.is_foreign ? lines_for_foreign_server(request.block) : std::string();
+  std::string lines =
+      validators_.emplace(request_.origin_target(), to.target, server).translate_conditions(request.block);
   if (to.is_foreign) {
-    request.block = foreign_lines;
+    lines = lines_for_foreign_server(lines);
     request.tracer.reset();
   }
+  if (!request_.is_repeatable()) {
+    lines = lines_for_request_without_body(lines);
+    head.method = http::Method::kGet;
+    head.method_name = "GET";
+    request.has_body = false;
+    request.body_length.reset();
+  }
+  request.block = lines;
   Attempt& attempt = *attempts_.emplace_back(std::make_unique<Attempt>(*this));
   attempt.set_fetch(to.group->start_fetch(request, attempt));
   destination_ = std::move(to);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "edge/fill/attempt_validators.h"
 #include "edge/fill/fetch_context.h"
 #include "edge/fill/inherited_headers.h"
 #include "origin/upstream/upstream.h"
@@ -15,9 +16,10 @@ namespace meridian::edge {
 
 class OriginRequest;
 
-// A GET or HEAD that is repeated as `next` and `follow` of the site's `on_response` demand. The handler sees
-// one ordinary fetch, with the last response. A response of another edge is final, because that edge has made
-// the attempts. Used on one event loop.
+// A request that is repeated as `next` and `follow` of the site's `on_response` demand. The handler sees one
+// ordinary fetch, with the last response. A response of another edge is final, because that edge has made the
+// attempts. After another request than GET or HEAD, only a file that the response names is fetched, by GET.
+// Used on one event loop.
 class FurtherAttemptFetch final : public upstream::UpstreamFetch {
  public:
   static constexpr std::size_t kMaxFurtherAttempts = 3;
@@ -28,9 +30,9 @@ class FurtherAttemptFetch final : public upstream::UpstreamFetch {
                       upstream::FetchHandler& handler, const StartFirst& start_first);
   ~FurtherAttemptFetch() override;
 
-  void send_body(std::string_view) override {}
-  void finish_body(std::string_view) override {}
-  bool can_accept_body_bytes() const override { return false; }
+  void send_body(std::string_view bytes) override;
+  void finish_body(std::string_view trailer_block) override;
+  bool can_accept_body_bytes() const override;
   void pause() override;
   void resume() override;
   const upstream::FetchDiagnostics& diagnostics() const override;
@@ -47,14 +49,15 @@ class FurtherAttemptFetch final : public upstream::UpstreamFetch {
 
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body);
   void on_error_before_head(const Error& error);
-  // Returns false if the response stays.
-  bool try_again(const http::ResponseHead& head);
+  enum class Decision : std::uint8_t { kKeep, kRepeated, kUnusableReference };
+  Decision try_again(const http::ResponseHead& head);
+  void fail(std::string cause);
   const Destination& current_destination();
   std::optional<Destination> next_destination(std::size_t rule, const http::ResponseHead& head);
   std::optional<Destination> redirect_destination(const std::vector<std::string>& allowed,
                                                   const http::ResponseHead& head);
   bool is_within_limits(const Destination& to, int status);
-  void start_attempt(Destination to);
+  void start_attempt(Destination to, std::string_view server);
 
   const FetchContext& scope_;
   OriginRequest& request_;
@@ -62,7 +65,9 @@ class FurtherAttemptFetch final : public upstream::UpstreamFetch {
   const std::string conditions_;
   std::optional<Destination> destination_;  // of the last attempt; computed on demand for the first
   std::uint64_t used_rules_ = 0;            // one bit for each rule whose `next` has been tried
+  int first_status_ = 0;                    // of the first attempt, once that has been discarded
   InheritedHeaders inherited_;
+  std::optional<AttemptValidators> validators_;     // of the last attempt, unless that is the first
   std::vector<std::unique_ptr<Attempt>> attempts_;  // all but the last are discarded
 };
 

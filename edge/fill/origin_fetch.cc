@@ -11,6 +11,7 @@
 #include "lib/http/invalidation.h"
 #include "lib/http/range.h"
 #include "lib/http/reuse.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::edge {
 namespace {
@@ -19,8 +20,13 @@ namespace {
 void invalidate_for(const FetchContext& scope, const OriginRequest& request, const http::ResponseHead& head) {
   LoopContext& context = scope.context;
   const PurgeUrlMapper rules(scope.view->table);
-  for (const std::string& url :
-       http::cache_keys_to_invalidate(request.head_with_cache_key_host(), head, {})) {
+  std::vector<std::string> urls =
+      http::cache_keys_to_invalidate(request.head_with_cache_key_host(), head, {});
+  // The origin names resources without the prefix that it has not received.
+  const std::string& prefix = scope.site().actions.rewrite.stripped_prefix();
+  for (std::size_t i = urls.size(); !prefix.empty() && i-- > 1;)
+    urls.push_back(std::string(urls[i]).insert(http::split_url(urls[i]).origin.size(), prefix));
+  for (const std::string& url : urls) {
     std::string key;
     if (!rules.try_rewrite_query(url, key)) key = url;
     const std::uint64_t hash = hash_cache_key(key);

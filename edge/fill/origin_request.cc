@@ -123,10 +123,9 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_with_actions(std::s
     return std::make_unique<FailedFetch>(scope_.context.loop(), config::unacceptable_rewrite_error(),
                                          handler);
   }
-  const http::Method method = request_.head->method;
-  const bool is_repeatable = (method == http::Method::kGet || method == http::Method::kHead) &&
-                             !request_.has_body && !scope_.plan.tunnel && !request_.pinned;
-  if (!is_repeatable || request_.caching_edge_id || !scope_.site().actions.on_response.has_further_attempts())
+  const config::ResponseRuleList& rules = scope_.site().actions.on_response;
+  if (!(is_repeatable() ? rules.has_further_attempts() : rules.has_file_references()) || scope_.plan.tunnel ||
+      request_.pinned || request_.call || request_.caching_edge_id)
     return send_once(conditions, may_use_peers, handler);
   return std::make_unique<FurtherAttemptFetch>(
       scope_, *this, conditions, handler,

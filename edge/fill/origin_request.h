@@ -44,6 +44,10 @@ class OriginRequest {
   // the cached responses that an unsafe request, such as POST, invalidates.
   http::RequestHead head_with_cache_key_host() const;
   bool has_body() const { return request_.has_body; }
+  // Returns true for a GET or HEAD without a body.
+  bool is_repeatable() const {
+    return (head().method == http::Method::kGet || head().method == http::Method::kHead) && !has_body();
+  }
   bool is_signed() const { return request_.is_signed; }
   // Returns true if the request uses an origin connection that its client has authenticated.
   bool uses_pinned_connection() const { return request_.pinned != nullptr; }

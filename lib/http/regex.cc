@@ -41,12 +41,17 @@ std::string regex_of_pattern(std::string_view pattern) {
 Result<Regex> Regex::compile(std::string_view expression) {
   auto compiled = std::make_shared<const RE2>(to_piece(expression), regex_options(kMaxRegexBytes));
   if (compiled->ok()) return Regex(std::move(compiled));
+  const std::size_t group = expression.find("(?<");
+  const bool has_named_group =
+      group != std::string_view::npos && expression.find_first_of("=!", group) != group + 3;
   const bool is_unsupported = compiled->error_code() == RE2::ErrorBadPerlOp ||
                               compiled->error_code() == RE2::ErrorBadEscape ||
                               compiled->error_code() == RE2::ErrorBadNamedCapture;
-  return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-              compiled->error() +
-                  (is_unsupported ? " (RE2 has no look-around and no back-references; use `unless`)" : ""));
+  return fail(
+      ErrorCode::kInvalid, ErrorSource::kOperator,
+      compiled->error() + (is_unsupported && has_named_group ? " (write a group without a name, and use {1})"
+                           : is_unsupported ? " (RE2 has no look-around and no back-references; use `unless`)"
+                                            : ""));
 }
 
 bool Regex::matches(std::string_view text) const {

@@ -1,12 +1,14 @@
 """Lifetimes that replace the origin's, and the rules of `on_response`."""
 
 import concurrent.futures
+import signal
 
 import pytest
 
 from conftest import until
 from control import free_ports
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
+from edge_fixtures import write_config
 from fleet import fleet  # noqa: F401  (fixture)
 from rule_fixtures import LOCAL_PURGES, ONE_HOUR, check
 from scripted_origin import Gate, Say
@@ -101,6 +103,7 @@ error_pages: {{ directory: {tmp_path} }}
 on_response:
   - {{ when: {{ status: 403 }}, status: 404, page: true }}
   - {{ when: {{ status: 302 }}, status: 301 }}
+  - {{ when: {{ status: 200, header: [X-Gone] }}, status: 410 }}
 """)
     app.say("/key", Say(403, {**ONE_HOUR, "Content-Type": "application/xml"}, "<Error>AccessDenied</Error>"))
     app.say("/moved", Say(302, {**ONE_HOUR, "Location": "/new"}))
@@ -110,6 +113,8 @@ on_response:
             assert (got.status, got.body) == (404, b"<h1>Not here</h1>") and got["Content-Type"].startswith("text/html")
             assert (client.ask("/moved").status, client.ask("/moved", "HEAD")["Location"]) == (301, "/new")
     assert len(app.asked) == 2
+    app.say("/gone", Say(206, {"X-Gone": "1", "Content-Range": "bytes 0-1/9"}, "ab"))
+    assert served.get("/gone", {"Range": "bytes=0-1"}).status == 410
 
 
 def test_files_before_the_app_are_one_fill(edge, scripted):
@@ -142,12 +147,12 @@ on_response:
     assert served.get("/pool/b.deb").status == 404 and len(last.asked) == 2
 
 
-def test_fallback_page_is_revalidated_and_purged_by_its_own_name(edge, app):
+def test_fallback_page_is_purged_by_its_own_name(edge, app):
     app.say("/index.html", Say(200, {**ONE_HOUR, "ETag": '"1"'}, "v1"), Say(200, {**ONE_HOUR, "ETag": '"2"'}, "v2"))
     served = edge(app, LOCAL_PURGES + "on_response: [ { when: { status: 404 }, next: /index.html } ]")
-    assert served.get("/settings/2").body == b"v1" and served.get("/settings/2").hit
+    assert served.get("/settings/2?tab=1").body == b"v1" and served.get("/settings/2?tab=1").hit
     assert served.get("/index.html", method="PURGE").status == 200
-    assert served.get("/settings/2").body == b"v2"
+    assert served.get("/settings/2?tab=1").body == b"v2"
 
 
 def test_file_named_by_the_app_keeps_the_apps_cache_directives(edge, scripted):
@@ -189,6 +194,92 @@ def test_blob_behind_a_personal_redirect_is_not_shared(edge, scripted):
     served = edge(app, f'on_response: [ {{ follow: "{blobs.url}" }} ]')
     assert served.get("/file", SESSION).body == b"private file"
     assert served.get("/file").status == 401
+
+
+ACCEL = 'on_response: [ { when: { header: [X-Accel-Redirect] }, next: "{response:X-Accel-Redirect}" } ]'
+
+
+@pytest.mark.parametrize("control, stored_for", [("no-cache", 0), ("max-age=0", 0), ("max-age=60", 60), ("max-age=9999", 3600)])
+def test_followed_response_lives_no_longer_than_the_redirect(edge, app, control, stored_for):
+    app.say("/latest", Say(302, {"Location": "/v1", "Cache-Control": control})), app.say("/v1", Say(200, ONE_HOUR, "one"))
+    served = edge(app, "on_response: [ { follow: self } ]")
+    assert served.get("/latest")["Cache-Control"] == (f"max-age={stored_for}" if stored_for else "no-cache")
+    assert served.get("/latest").hit == bool(stored_for)
+
+
+@pytest.mark.parametrize("validator, condition", [("ETag", "If-None-Match"), ("Last-Modified", "If-Modified-Since")])
+def test_validator_of_one_target_does_not_confirm_another(edge, app, validator, condition):
+    value = '"same"' if validator == "ETag" else "Mon, 01 Jan 2024 00:00:00 GMT"
+
+    def file(connection, asked):
+        is_unchanged = asked[condition] == value and (validator == "ETag" or "If-None-Match" not in asked)
+        return Say(304 if is_unchanged else 200, {validator: value, "Cache-Control": "no-cache"},
+                   "" if is_unchanged else asked.target)(connection, asked)
+
+    app.say("*", file)
+    app.say("/latest", *(Say(302, {"Location": to}) for to in ["/v1", "/v1", "/v2", "/v2"]), file)
+    served = edge(app, "on_response: [ { follow: self } ]")
+    assert [served.get("/latest").body for _ in range(5)] == [b"/v1", b"/v1", b"/v2", b"/v2", b"/latest"]
+    assert [asked[condition] for asked in app.asked if asked.target != "/latest"] == ["", value, "", value]
+
+
+def test_slices_of_two_files_with_one_etag_are_not_mixed(edge, app):
+    size = 3 << 20
+
+    def file(connection, asked):
+        body, headers = asked.target[-1].encode() * size, {"ETag": '"same"', "Accept-Ranges": "bytes"}
+        if "Range" not in asked or asked["If-Range"] not in ("", '"same"'):
+            return Say(200, headers, body)(connection, asked)
+        first, _, last = asked["Range"].removeprefix("bytes=").partition("-")
+        first, last = int(first), min(int(last or size), size - 1)
+        return Say(206, {**headers, "Content-Range": f"bytes {first}-{last}/{size}"}, body[first:last + 1])(connection, asked)
+
+    app.say("*", file), app.say("/video", Say(200, {**ONE_HOUR, "X-Accel-Redirect": "/1"}))
+    served = edge(app, ACCEL)
+    assert [served.get("/video", {"Range": f"bytes={at}-{at + 1}"}).body for at in (0, 0, size - 2)] == [b"11"] * 3
+    app.say("/video", Say(200, {**ONE_HOUR, "X-Accel-Redirect": "/2"}))
+    assert len(set(served.get("/video").body)) == 1
+    assert served.get("/video").body == b"2" * size
+
+
+def test_named_file_gets_no_client_query_and_also_follows_a_post(edge, app):
+    app.say("/export?x=1", Say(200, {"X-Accel-Redirect": "/store?sig=1"})), app.say("/store?sig=1", Say(200, {}, "table"))
+    served = edge(app, ACCEL)
+    assert served.get("/export?x=1").body == b"table"
+    assert served.get("/export?x=1", {"Content-Type": "text/csv"}, method="POST", body=b"a" * 3_000_000).body == b"table"
+    assert [(asked.method, len(asked.body), asked["Content-Type"]) for asked in app.asked[2:]] == [
+        ("POST", 3_000_000, "text/csv"), ("GET", 0, "")]
+
+
+def test_unusable_or_missing_named_file_is_an_error_that_is_not_stored(edge, app):
+    served = edge(app, ACCEL)
+    for name in "@named", "store/1", "/store/../secret", "http://other.test/":
+        app.say("/bad", Say(200, {"X-Accel-Redirect": name}))
+        got = served.get("/bad")
+        assert got.status == 502 and "X-Accel-Redirect" not in got, name
+    app.say("/file", Say(200, {**ONE_HOUR, "X-Accel-Redirect": "/store", "Content-Disposition": "attachment"}))
+    app.say("/store", Say(503), Say(200, {}, "file"))
+    got = served.get("/file")
+    assert got.status == 503 and "Content-Disposition" not in got and served.get("/file").body == b"file"
+
+
+def test_mirrors_404_does_not_replace_a_stale_copy_of_a_failing_origin(edge, scripted):
+    app, mirror = scripted(), scripted()
+    app.say("/a", Say(200, {"Cache-Control": "max-age=60", "Age": "60", "ETag": '"a"'}, "good"), Say(503))
+    app.say("/b", Say(503), Say(200, {}, "back")), mirror.say("*", Say(404, ONE_HOUR))
+    served = edge(app, f'on_response: [ {{ when: {{ status: [404, 5xx] }}, next: "{mirror.url}" }} ]')
+    assert [served.get("/a").body for _ in range(2)] == [b"good"] * 2 and len(mirror.asked) == 1
+    assert [served.get("/b").status for _ in range(2)] == [404, 200]
+
+
+def test_removing_share_private_ends_the_sharing_at_once(edge, app):
+    app.say("/", Say(200, {"Cache-Control": "private"}, "alice"), Say(200, {"Cache-Control": "private"}, "anonymous"))
+    served = edge(app, "cache: { ttl: 1h, share_private: true }")
+    assert is_reused(served, "/", SESSION)
+    write_config(served.config, app, "cache: { ttl: 1h }")
+    served.process.signal(signal.SIGHUP)
+    served.process.wait_for_error("is in force")
+    assert served.get("/").body == b"anonymous"
 
 
 def test_redirect_loop_ends_after_three_further_attempts(edge, app):

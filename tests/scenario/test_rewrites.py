@@ -112,6 +112,30 @@ response_headers: { "X-Amz-*": "", +Link: "</b>", +Vary: DPR }
     assert "X-Debug-Sql" not in asked and "X-Debugger" in asked and asked["Accept-Language"] == "de, en"
 
 
+def test_each_cookie_is_edited_and_client_text_adds_no_attribute(edge, app):
+    app.say("/two", Say(200, [("Set-Cookie", "a=1; Path=/"), ("Set-Cookie", "b=2")])), app.say("*", Say(200))
+    served = edge(app, """
+response_headers:
+  Set-Cookie: "{response:Set-Cookie|replace Path=/ Path=/app/}; Secure"
+rules:
+  - path: /ref
+    response_headers: { +Set-Cookie: "ref={query:a}; Path=/", Content-Disposition: 'inline; filename="{query:a}"' }
+""")
+    assert served.get("/two")["Set-Cookie"] == "a=1; Path=/app/; Secure, b=2; Secure"
+    assert "Set-Cookie" not in served.get("/none")
+    got = served.get("/ref?a=x%22%3BDomain=other.test")
+    assert got["Set-Cookie"] == "ref=x%22%3BDomain=other.test; Path=/"
+    assert got["Content-Disposition"] == r'inline; filename="x\";Domain=other.test"'
+
+
+def test_post_invalidates_its_location_under_a_stripped_prefix(edge, app):
+    app.say("/item/1", Say(200, ONE_HOUR, "old"), Say(200, ONE_HOUR, "new")), app.say("/items", Say(201, {"Location": "/item/1"}))
+    served = edge(app, "strip_prefix: /api")
+    assert served.get("/api/item/1").body == b"old"
+    assert served.get("/api/items", method="POST", body=b"a").status == 201
+    assert served.get("/api/item/1").body == b"new"
+
+
 @pytest.mark.parametrize("site, status, advice", [
     ("request_headers: { X-Real-IP: $remote_addr }", 0, "write {client}"),
     ("request_headers: { X-Agent: $http_user_agent }", 0, "write {header:user-agent}"),
@@ -124,6 +148,10 @@ response_headers: { "X-Amz-*": "", +Link: "</b>", +Vary: DPR }
     ("rewrite: /a/../b", 1, '".."'),
     ('redirect: "https://{header:X-To}/"', 1, "in the host"),
     ('cors: { origins: "*", credentials: true }', 1, "name the sites"),
+    ("redirect: /new/ 301", 0, "status: 301"),
+    ("response_headers: { Expires: 10d }", 0, "max-age"),
+    ("respond: ok", 1, "{ body: TEXT }"),
+    ("cors: [a, b]", 1, "origins: [URL"),
     ("cache: { share_private: true }", 0, "has no effect"),
     ("rules: [ { path: /admin/*, deny: 403 }, { path: /v1/*, strip_prefix: /v1 } ]", 0, "as /v1/admin/*"),
 ])
@@ -173,6 +201,7 @@ sites:
       - { path: /.well-known/security.txt, respond: { body: "Contact: mailto:security@example.test" } }
       - { path: /private/*, redirect: "/login?next={path}{query}" }
       - { path: /go/*, redirect: "/{1}" }
+      - { path: "~^/to/(.*)/$", redirect: "{1}" }
 """)
     served = Edge(start("meridian-edge", "--config", file))
     moved = served.get("/a%20b?c=d")
@@ -181,6 +210,7 @@ sites:
     assert served.get("/.well-known/other").status == 404
     assert served.get("/private/a?b=c&d")["Location"] == "/login?next=/private/a%3Fb%3Dc%26d"
     assert served.get("/go//other.example.test")["Location"] == "/other.example.test"
+    assert served.get("/to/https://other.example.test/")["Location"] == "/https://other.example.test"
 
 
 def test_redirect_map_of_100000_lines_is_reloaded_and_a_bad_one_refused(edge, echo, tmp_path):  # noqa: F811

@@ -104,7 +104,7 @@ def test_mastodon_recipe_routes_files_pages_streams_and_uploads(serve, origin, a
     assert [(got.hit, got["Access-Control-Allow-Origin"], got["x-amz-version-id"]) for got in media] == [(False, "*", ""), (True, "*", "")]
     assert get("/?list-type=2", host="files.example.test").status == 404
     get("/a.mp4?acl", {"If-Match": "*"}, "files.example.test")
-    assert [(asked.target.rstrip("?"), asked["Authorization"]) for asked in bucket.asked] == [("/mastodon/a.mp4", "")] * 2
+    assert [(asked.target, asked["Authorization"]) for asked in bucket.asked] == [("/mastodon/a.mp4", "")] * 2
 
 
 def test_image_resizer_recipe_scales_each_format_once_and_one_purge_removes_all(serve, app):
