@@ -24,6 +24,9 @@ void check_bucket_origins(const SiteConfig& values, const std::string& path, Fil
     const std::string origin_path = path + place;
     if (!unix_socket_path(origin.url).empty()) {
       problems.add_error(origin_path + ".s3", "needs an http or https url, which names the bucket");
+    } else if (origin.url.find(".s3-website") != std::string::npos) {
+      problems.add_error(origin_path + ".url",
+                         "is a website endpoint, which ignores signatures; write BUCKET.s3.REGION");
     } else if (!origin.url.empty() && lacks_bucket_name(origin.url)) {
       problems.add_error(origin_path + ".url",
                          "names no bucket, so visitors could read every bucket of the credentials; write " +

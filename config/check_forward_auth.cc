@@ -89,8 +89,21 @@ void warn_of_conditions_on_given_headers(const SiteConfig& site, const RequireFo
              return http::equals_ignoring_case(each, name);
            });
   };
+  const auto check_limits = [&](const SiteConfig& values, const std::string& at) {
+    constexpr std::string_view kHeader = "header:";
+    for (const LimitConfig& limit : values.limit) {
+      for (const std::string_view key : limit.by) {
+        if (key.starts_with(kHeader) && is_given(key.substr(kHeader.size())) && !problems.has_error_at(at))
+          problems.add_error(at,
+                             "counts by a header of `require.forward.headers`, but limits apply before the "
+                             "service is asked, so the client chooses its value");
+      }
+    }
+  };
+  check_limits(site, path + ".limit");
   for (std::size_t i = 0; i < site.rules.size() && !forward.headers.empty(); ++i) {
     const RuleConfig& rule = site.rules[i];
+    check_limits(rule.settings->values, config_path_with_index(path + ".rules", i) + ".limit");
     for (const auto& [condition, key] :
          {std::pair(&rule.when, ".when.header"), std::pair(&rule.unless, ".unless.header")}) {
       const std::string at = config_path_with_index(path + ".rules", i) + key;

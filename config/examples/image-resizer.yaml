@@ -14,7 +14,7 @@ sites:
     upstream: { connections: 8 }
     purge: { networks: [127.0.0.0/8] }
     rules:
-      - path: &image '~^/img/([\w/-]+\.(?:jpe?g|png))/(320|640|1280)$'
+      - path: &image '~^/img/((?:[\w/.-]|%20)+\.(?i:jpe?g|png))/(320|640|1280)$'
         deny: off
         rewrite: "/_/rs:fit:{2}:0/plain/local:///{1}"
       # The edge stores one variant for each format, and tells browsers so by Vary.

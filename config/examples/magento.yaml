@@ -19,7 +19,7 @@ sites:
       stale_if_error: 3d
     rules:
       # Everything but files. Uploads are never scanned for ESI.
-      - unless: { path: ["/media/*", "/static/*", "/pub/media/*", "/pub/static/*"] }
+      - unless: { path: &files ["/media/*", "/static/*", "/pub/media/*", "/pub/static/*"] }
         esi: true
         # The context cookie stands for the store view, the currency and the customer group.
         cache: { key_cookies: [X-Magento-Vary], set_cookie: strip }
@@ -30,7 +30,8 @@ sites:
             store: false
         # Magento gives browsers the same lifetime, but no purge reaches them.
         response_headers: { Cache-Control: "private, no-store", Expires: "", Pragma: "" }
-      - path: ["*/customer/*", "*/checkout*", /health_check.php]
+      - path: ["*/customer/*", "*/checkout", "*/checkout/*", /health_check.php]
+        unless: { path: *files }
         cache: { enabled: false }
       - when: { header: [Authorization] }
         cache: { enabled: false }

@@ -21,5 +21,5 @@ sites:
       # Without `headers`, responses are cached.
       - path: /static/*
         require:
-          forward: { url: "http://127.0.0.1:4180/oauth2/auth", send: ["cookie:_oauth2_proxy*"], ttl: 10s }
+          forward: { url: "http://127.0.0.1:4180/oauth2/auth", send: ["cookie:_oauth2_proxy*", "header:Authorization"], ttl: 10s }
         cache: { cookies: { ignore: ["*"] } }

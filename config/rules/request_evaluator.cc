@@ -7,7 +7,6 @@
 #include "config/rules/assumed_credentials.h"
 #include "config/rules/cache_bypass.h"
 #include "config/rules/client_geo.h"
-#include "config/rules/encoded_slash_check.h"
 #include "config/rules/predicted_origin_request.h"
 #include "config/rules/response_header_editor.h"
 #include "config/secret_references.h"
@@ -253,8 +252,6 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     if (actions().respond)
       return send_fixed_response(*actions().respond, Outcome::kFixedResponse, "`respond`");
     if (site().origins.empty()) return refuse(404, "the site has no origin for this request");
-    if (actions().has_only_buckets && may_evade_deny_rule(rules(), head_.path))
-      return refuse(404, "an encoded slash could lead past `deny` to an object of the bucket");
     result_.bypass = cache_bypass_reason(head_, site(), *this);
     if (!bypasses_cache()) policy_ = make_uri_policy(site().cache);
     TemplateInput input;

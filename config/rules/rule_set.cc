@@ -7,6 +7,7 @@
 #include "config/site_overrides.h"
 #include "lib/base/hash.h"
 #include "lib/http/http1.h"
+#include "lib/http/path_interpretations.h"
 
 namespace meridian::config {
 namespace {
@@ -142,6 +143,7 @@ RuleSet::RuleSet(std::vector<RuleConfig> rules)
       traits.vary_mask = register_vary_names(rule);
     }
     has_client_cert_rules_ = has_client_cert_rules_ || traits.sets_optional || traits.sets_names;
+    has_denied_paths_ |= !rule.paths.empty() && rule.settings->values.deny != DenyStatus::kOff;
     if (!traits.changes_query) continue;
     for (const std::string& path : rule.paths) cache_key_digest_.append(path) += '\n';
     cache_key_digest_ += serialize_settings(*rule.settings);
@@ -218,8 +220,23 @@ void RuleSet::match_with_predicate(std::string_view path, const Applies& applies
 }
 
 void RuleSet::match(std::string_view path, const RuleMatchInput& subject, Match& match) const {
-  match_with_predicate(
-      path, [&](std::uint32_t rule) { return matches_rule_conditions(rule, subject); }, match);
+  const auto applies = [&](std::uint32_t rule) { return matches_rule_conditions(rule, subject); };
+  match_with_predicate(path, applies, match);
+  constexpr auto kNone = std::string_view::npos;
+  if (!has_denied_paths_ || (path.find('%') == kNone && path.find('\\') == kNone && path.find("//") == kNone))
+    return;
+  const std::string decoded = http::path_with_decoded_slashes(path);
+  if (decoded == path) return;
+  Match of_decoded;
+  match_with_predicate(decoded, applies, of_decoded);
+  if (is_denied_by_rule(of_decoded)) match = std::move(of_decoded);
+}
+
+bool RuleSet::is_denied_by_rule(const Match& match) const {
+  const auto last = std::find_if(match.rules.rbegin(), match.rules.rend(), [this](std::uint32_t rule) {
+    return rules_[rule].settings->overrides_key("deny");
+  });
+  return last != match.rules.rend() && rules_[*last].settings->values.deny != DenyStatus::kOff;
 }
 
 // Format: the rule set's version, then the index of each conditional rule that matched, each followed by a

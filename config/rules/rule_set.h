@@ -35,7 +35,7 @@ class RuleSet {
     std::uint64_t vary_mask = 0;
   };
   // Finds the rules that apply to a request. `path` is the cache key's path, without the query. Reuses the
-  // memory of `match`.
+  // memory of `match`. If a rule denies path_with_decoded_slashes(), the rules of that path apply instead.
   void match(std::string_view path, const RuleMatchInput& subject, Match& match) const;
   std::string cache_variant_key(const Match& match) const;
   // Serializes which rules matched, so that a peer edge with the same rules can apply them without knowing
@@ -111,6 +111,7 @@ class RuleSet {
   static RuleTraits compute_rule_traits(const RuleConfig& rule);
   std::uint64_t register_vary_names(const RuleConfig& rule);
   std::string compute_rules_hash() const;
+  bool is_denied_by_rule(const Match& match) const;
   // Like match(), but the predicate `applies` decides whether a conditional rule applies.
   template <class Applies>
   void match_with_predicate(std::string_view path, const Applies& applies, Match& match) const;
@@ -124,6 +125,7 @@ class RuleSet {
   ProtectedPathMatcher client_cert_paths_;
   bool has_path_rate_limits_ = false;
   bool has_client_cert_rules_ = false;
+  bool has_denied_paths_ = false;
   std::string cache_key_digest_;
   // Hash of the rules, with which two edges check that their rules are equal. Empty if no rule is selective
   // (see Match::is_selective).

@@ -1,6 +1,7 @@
 #include "edge/fill/further_attempt_fetch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "config/values.h"
 #include "edge/fill/origin_request.h"
@@ -30,8 +31,8 @@ std::string lines_for_foreign_server(std::string_view lines) {
   return kept;
 }
 
-// Returns the headers that still apply when a GET follows another request.
-std::string lines_for_request_without_body(std::string_view lines) {
+// Returns the headers without those of a body, conditions and ranges.
+std::string lines_for_plain_get(std::string_view lines) {
   std::string kept;
   config::for_each_header_line(lines, [&](std::string_view name, std::string_view line) {
     const auto begins_with = [name](std::string_view prefix) {
@@ -138,8 +139,9 @@ void FurtherAttemptFetch::on_head(const http::ResponseHead& head, std::optional<
     return fail("the response names a file by a path that `next` cannot request");
   if (!validators_) return handler_.on_head(head, length, no_body);
   // The failed origin may still have the object.
-  const bool is_inconclusive = first_status_ >= 500 && head.status >= 400;
-  if (is_inconclusive && scope_.plan.stale_if_error && head.status < 500)
+  const int status = page_status_ != 0 && head.status == 200 ? page_status_ : head.status;
+  const bool is_inconclusive = first_status_ >= 500 && status >= 400;
+  if (is_inconclusive && scope_.plan.stale_if_error && status < 500)
     return fail("the origin has failed, and the server of `next` lacks the object");
   if (is_inconclusive) inherited_.forbid_storing();
   // The handler may destroy this object while it reads the head.
@@ -148,12 +150,17 @@ void FurtherAttemptFetch::on_head(const http::ResponseHead& head, std::optional<
   http::ResponseHead result = head;
   validators_->mark_response(result, etag);
   inherited.apply_to(result, scope_.context.now_s());
+  if (std::exchange(result.status, status) != status) {
+    result.reason = http::reason_phrase(status);
+    result.fields.remove(http::FieldId::kEtag);
+    result.fields.remove(http::FieldId::kLastModified);
+  }
   handler_.on_head(result, length, no_body);
 }
 
 void FurtherAttemptFetch::fail(std::string cause) {
   attempts_.back()->discard();
-  handler_.on_error({ErrorCode::kInvalid, ErrorSource::kOrigin, false, std::move(cause)});
+  handler_.on_error({ErrorCode::kIo, ErrorSource::kOrigin, false, std::move(cause)});
 }
 
 void FurtherAttemptFetch::on_error_before_head(const Error& error) {
@@ -191,6 +198,7 @@ FurtherAttemptFetch::Decision FurtherAttemptFetch::try_again(const http::Respons
       inherited_.add_file_reference(head.fields);
     else
       inherited_.add_discarded(head.fields);
+    if (has_next) page_status_ = static_cast<int>(rule.config.status);
     inherited_.set_foreign(to->is_foreign);
     start_attempt(*std::move(to), has_next ? std::to_string(i) : std::string());
     return Decision::kRepeated;
@@ -285,8 +293,8 @@ void FurtherAttemptFetch::start_attempt(Destination to, std::string_view server)
     lines = lines_for_foreign_server(lines);
     request.tracer.reset();
   }
+  if (!request_.is_repeatable() || page_status_ > 200) lines = lines_for_plain_get(lines);
   if (!request_.is_repeatable()) {
-    lines = lines_for_request_without_body(lines);
     head.method = http::Method::kGet;
     head.method_name = "GET";
     request.has_body = false;

@@ -66,6 +66,7 @@ class FurtherAttemptFetch final : public upstream::UpstreamFetch {
   std::optional<Destination> destination_;  // of the last attempt; computed on demand for the first
   std::uint64_t used_rules_ = 0;            // one bit for each rule whose `next` has been tried
   int first_status_ = 0;                    // of the first attempt, once that has been discarded
+  int page_status_ = 0;                     // replaces a 200 of the last attempt, which is then an error page
   InheritedHeaders inherited_;
   std::optional<AttemptValidators> validators_;     // of the last attempt, unless that is the first
   std::vector<std::unique_ptr<Attempt>> attempts_;  // all but the last are discarded

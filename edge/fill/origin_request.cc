@@ -11,6 +11,9 @@
 #include "edge/sites/purge_url_mapper.h"
 #include "edge/store/purge_check.h"
 #include "lib/http/cache_control.h"
+#include "lib/http/path_interpretations.h"
+#include "lib/http/percent_decoding.h"
+#include "lib/signing/aws_sigv4.h"
 #include "lib/steering/map.h"
 #include "lib/wire/rendezvous_hash.h"
 #include "origin/upstream/attempt_tracer.h"
@@ -65,6 +68,14 @@ void OriginRequest::add_alias(std::string_view target) {
   std::string key;
   if (!PurgeUrlMapper(scope_.view->table).try_rewrite_query(alias.text, key)) key = std::move(alias.text);
   if (key != scope_.plan.key) merge_aliases(key, aliases_);
+}
+
+// A bucket decodes the path, so "/a+b" and "/a%2Bb" name one object.
+void OriginRequest::add_bucket_aliases() {
+  const std::string_view target = origin_target();
+  const std::string_view path = target.substr(0, target.find('?'));
+  add_alias(signing::encode_s3_path(http::percent_decode(path)));
+  add_alias(http::path_with_decoded_slashes(path));
 }
 
 void OriginRequest::begin_further_attempt(std::string_view target) {
@@ -123,6 +134,7 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_with_actions(std::s
     return std::make_unique<FailedFetch>(scope_.context.loop(), config::unacceptable_rewrite_error(),
                                          handler);
   }
+  if (scope_.site().actions.has_only_buckets) add_bucket_aliases();
   const config::ResponseRuleList& rules = scope_.site().actions.on_response;
   if (!(is_repeatable() ? rules.has_further_attempts() : rules.has_file_references()) || scope_.plan.tunnel ||
       request_.pinned || request_.call || request_.caching_edge_id)

@@ -110,6 +110,7 @@ class OriginRequest {
  private:
   bool rewrite_target();
   void add_alias(std::string_view target);
+  void add_bucket_aliases();
   std::unique_ptr<upstream::UpstreamFetch> send_with_actions(std::string_view conditions, bool may_use_peers,
                                                              upstream::FetchHandler& handler);
   std::unique_ptr<upstream::UpstreamFetch> send_once(std::string_view conditions, bool may_use_peers,

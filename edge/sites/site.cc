@@ -127,7 +127,8 @@ void add_actions(std::span<const config::RuleConfig* const> applied_rules, Site&
   site.has_request_actions = actions.has_only_buckets || actions.redirect || actions.respond ||
                              actions.cors || site.redirect_map || !actions.request_headers.empty() ||
                              actions.rewrite.is_keyed() || config.origins.empty();
-  site.may_make_aliases = !actions.rewrite.empty() || actions.on_response.has_further_attempts();
+  site.may_make_aliases =
+      !actions.rewrite.empty() || actions.on_response.has_further_attempts() || actions.has_only_buckets;
   site.serves_stale_despite_s_maxage = std::ranges::count(config.cache.stale_despite, "s-maxage") != 0;
   site.serves_stale_for_500 = std::ranges::count(config.cache.stale_despite, "500") != 0;
   if (!actions.variant_digest.empty())

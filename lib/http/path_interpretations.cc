@@ -6,6 +6,7 @@
 #include "lib/http/pattern.h"
 #include "lib/http/percent_decoding.h"
 #include "lib/http/regex.h"
+#include "lib/http/target_uri.h"
 
 namespace meridian::http {
 namespace {
@@ -119,6 +120,22 @@ std::string_view UrlPathInterpretations::most_normalized_path() const {
     if (reading.size() < shortest.size()) shortest = reading;
   }
   return shortest;
+}
+
+std::string path_with_decoded_slashes(std::string_view key_path) {
+  std::string path;
+  for (std::string_view rest = key_path; !rest.empty();) {
+    const std::string_view before = rest;
+    const char c = consume_percent_decoded(rest);
+    if (c == '/' || c == '\\')
+      path.append(path.ends_with('/') ? "" : "/");
+    else if (std::string_view("!$&'()*+,;=:@").find(c) != std::string_view::npos)
+      path += c;
+    else
+      path.append(before.substr(0, before.size() - rest.size()));
+  }
+  UrlCacheKey key;
+  return make_cache_key("https", "host", path, {}, key) == UriError::kNone ? std::string(key.path()) : path;
 }
 
 bool has_unambiguous_dot_segments(std::string_view path) {

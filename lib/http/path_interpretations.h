@@ -35,6 +35,10 @@ class UrlPathInterpretations {
   std::string folded_;
 };
 
+// Returns the path that a file server or a bucket may read: decoded once, with "\" as "/" and repeated
+// slashes merged. The argument and the result are normalized as in a cache key.
+std::string path_with_decoded_slashes(std::string_view key_path);
+
 // Returns true if all servers that resolve the dot segments of this path get the same result.
 bool has_unambiguous_dot_segments(std::string_view path);
 

@@ -29,6 +29,8 @@ std::string* find_aws_setting(std::string_view name, AwsCredentials& profile) {
 }
 
 Result<void> read_aws_setting(std::string_view line, AwsCredentials& profile) {
+  constexpr std::string_view kExport = "export ";
+  if (line.starts_with(kExport)) line.remove_prefix(kExport.size());
   const std::size_t equals = line.find('=');
   if (equals == std::string_view::npos) return invalid_aws_credentials("expected NAME = VALUE or [PROFILE]");
   std::string* const setting = find_aws_setting(trim_ini_text(line.substr(0, equals)), profile);

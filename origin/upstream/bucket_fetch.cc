@@ -93,7 +93,7 @@ void BucketFetch::replace_withheld_response() {
   }
   log_fault(fault);
   handler_.on_error(
-      {ErrorCode::kInvalid, ErrorSource::kOrigin, false, request_.current_bucket()->url + ": " + fault});
+      {ErrorCode::kIo, ErrorSource::kOrigin, false, request_.current_bucket()->url + ": " + fault});
 }
 
 void BucketFetch::log_fault(const std::string& fault) {

@@ -102,8 +102,17 @@ def test_paths_that_name_no_object_get_404_without_a_request(site, target):
 def test_encoded_slash_does_not_pass_a_protecting_rule(serve, app):  # noqa: F811
     app.say("*", OBJECT)
     edge = serve(origins=[bucket(app)], rules=[{"path": "/denied/*", "deny": 403}, {"path": "/staff/*", "require": {"network": ["192.0.2.0/24"]}}])
-    assert [edge.get(target).status for target in ("/denied%2Fa", "/denied%2fa", "/%64enied/a", "/staff%2fa")] == [404, 404, 403, 403]
-    assert not app.asked and edge.get("/open?from=%2F").status == 200
+    targets = ["/denied%2Fa", "/%2fdenied/a", "//denied/a", "/denied\\a", "/denied%5Ca", "/x%2F..%2Fdenied/a", "/%64enied/a", "/staff%2fa"]
+    assert [edge.get(target).status for target in targets] == [403] * len(targets)
+    assert not app.asked and edge.get("/open%2Fdenied/a").status == 200
+
+
+@pytest.mark.parametrize("asked, purged", [("/a+b(1).txt", "/a%2Bb%281%29.txt"), ("/a%2Bb%281%29.txt", "/a+b(1).txt")])
+def test_object_is_purged_by_its_encoded_and_its_plain_name(serve, app, asked, purged):  # noqa: F811
+    app.say("*", Say(200, {"Cache-Control": "max-age=3600"}, "object"))
+    edge = serve(origins=[bucket(app)], purge={"networks": ["127.0.0.1"]})
+    assert not edge.get(asked).hit and edge.get(asked).hit
+    assert edge.get(purged, method="PURGE").status == 200 and not edge.get(asked).hit
 
 
 def test_other_methods_get_405_without_a_request(site):

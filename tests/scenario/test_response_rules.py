@@ -155,6 +155,15 @@ def test_fallback_page_is_purged_by_its_own_name(edge, app):
     assert served.get("/settings/2?tab=1").body == b"v2"
 
 
+def test_error_page_from_the_origin_gets_the_rules_status(edge, app):
+    app.say("/404.html", Say(200, {**ONE_HOUR, "ETag": '"page"'}, "not here"))
+    served = edge(app, "on_response: [ { when: { status: 404 }, next: /404.html, status: 404 } ]")
+    for _ in range(2):
+        got = served.get("/missing", {"Range": "bytes=0-1"})
+        assert (got.status, got.body, got["ETag"]) == (404, b"not here", "")
+    assert got.hit and "Range" not in app.asked[1] and served.get("/404.html").status == 200
+
+
 def test_file_named_by_the_app_keeps_the_apps_cache_directives(edge, scripted):
     app, files = scripted(), scripted()
     app.say("/download", Say(200, {"X-Accel-Redirect": "/store/7.bin", "Content-Disposition": "attachment",

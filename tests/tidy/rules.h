@@ -67,7 +67,7 @@ inline const std::vector<Room> kRooms = {
     {"edge/fill",
      {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http", "config", "origin/upstream", "edge/tiers",
       "edge/tiers/ssd", "edge/purge", "edge/control", "edge/peers", "edge/sites", "edge/store",
-      "edge/encodings", "edge/limits", "lib/coding", "lib/steering"}},
+      "edge/encodings", "edge/limits", "lib/coding", "lib/steering", "lib/signing"}},
     {"edge/body",
      {"lib/base", "lib/stats", "lib/net", "lib/http", "config", "edge/tiers", "edge/store", "edge/encodings",
       "edge/fill"}},

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "config/rules/encoded_slash_check.h"
-
 namespace meridian::edge {
 
 std::optional<Step> RequestActions::try_answer_before_access_check() {
@@ -33,9 +31,7 @@ std::optional<Step> RequestActions::try_redirect_by_map() {
 std::optional<Step> RequestActions::answer_or_edit_request() {
   const Site& site = *request_state_.site;
   if (site.actions.respond) return response_.send_fixed_response(*site.actions.respond);
-  const bool may_be_denied_object = site.actions.has_only_buckets && site.rule_set() != nullptr &&
-                                    config::may_evade_deny_rule(*site.rule_set(), request_state_.head().path);
-  if (site.config.origins.empty() || may_be_denied_object) {
+  if (site.config.origins.empty()) {
     return rejection_.reject(
         404, {ErrorCode::kNotFound, ErrorSource::kClient, false, "there is nothing at this address"});
   }

@@ -280,7 +280,7 @@ Step EsiProcessor::fail(int status, std::string cause) {
   rejection_.set_reason("esi");
   const bool is_ours = status == 503;
   return rejection_.reject(status,
-                           {is_ours ? ErrorCode::kUnavailable : ErrorCode::kInvalid,
+                           {is_ours ? ErrorCode::kUnavailable : ErrorCode::kIo,
                             is_ours ? ErrorSource::kEdge : ErrorSource::kOrigin, is_ours, std::move(cause)});
 }
 
