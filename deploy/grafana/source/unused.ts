@@ -21,6 +21,7 @@ const byReason: Record<string, string[]> = {
     "meridian_edge_compression_saved_bytes_total", "meridian_edge_compression_skipped_total", "meridian_edge_early_hints_total",
     "meridian_edge_forms_made_total", "meridian_edge_grpc_calls_total", "meridian_edge_prefetched_bytes_total", "meridian_edge_prefetched_total",
     "meridian_edge_open_streams", "meridian_edge_region_redirects_total", "meridian_edge_tunnels",
+    "meridian_edge_esi_fragments_total", "meridian_edge_forward_auth_total", "meridian_edge_further_attempts_total",
   ],
   "A constant trickle. The results of checks and probes have panels.": [
     "meridian_control_neighbour_up", "meridian_control_outside_checks", "meridian_control_region_votes", "meridian_dns_neighbour_up",
