@@ -240,6 +240,8 @@ void check_actions(const EdgeConfig& config, const SiteConfig& site, const RuleC
     problems.note_file_access();
     if (const auto map = RedirectMap::load(values.redirect_map_file); !map)
       problems.add_error(path + ".redirect_map", map.error().context);
+    else if ((*map)->size() == 0)
+      problems.warn(path + ".redirect_map", "has no effect, because the file has no redirects");
   }
   if (rule != nullptr && rule->settings->overrides_key("origins") && values.origins.empty() &&
       !problems.has_error_at(path + ".origins"))

@@ -15,7 +15,7 @@ namespace meridian::config {
 namespace {
 
 // Splits one line of CSV (RFC 4180). Returns false if a quote is not closed.
-bool split_csv_line(std::string_view line, std::vector<std::string>& to) {
+bool split_csv_line(std::string_view line, char separator, std::vector<std::string>& to) {
   to.assign(1, {});
   bool is_quoted = false;
   for (std::size_t i = 0; i < line.size(); ++i) {
@@ -24,7 +24,7 @@ bool split_csv_line(std::string_view line, std::vector<std::string>& to) {
       to.back() += line[++i];
     else if (c == '"' && (is_quoted || http::trim(to.back()).empty()))
       is_quoted = !is_quoted;
-    else if (c == ',' && !is_quoted)
+    else if (c == separator && !is_quoted)
       to.emplace_back();
     else
       to.back() += c;
@@ -33,6 +33,13 @@ bool split_csv_line(std::string_view line, std::vector<std::string>& to) {
   // Spreadsheets export empty columns.
   while (to.size() > 1 && to.back().empty()) to.pop_back();
   return !is_quoted;
+}
+
+// Spreadsheets also export with tabs, and in some languages with semicolons.
+char separator_of_csv_line(std::string_view line) {
+  if (line.find(',') != std::string_view::npos) return ',';
+  if (http::trim(line).find('\t') != std::string_view::npos) return '\t';
+  return line.find(';') != std::string_view::npos ? ';' : ',';
 }
 
 // Percent-encodes the spaces and non-ASCII bytes that lists of redirects often have.
@@ -63,16 +70,19 @@ Result<std::shared_ptr<const RedirectMap>> RedirectMap::parse(std::string_view t
   map->content_hash_ = hash_bytes(text);
   map->slots_.resize(std::bit_ceil(static_cast<std::size_t>(std::ranges::count(text, '/')) / 2 + 1));
   std::vector<std::string> fields;
-  bool is_first = true;
+  char separator = 0;  // the first line decides
   for (std::uint32_t number = 1; !text.empty(); ++number) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    if (http::trim(line).empty() || line.starts_with('#')) continue;
-    const bool is_heading = std::exchange(is_first, false) && line.find('/') == std::string_view::npos;
-    if (is_heading) continue;
+    const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+    text.remove_prefix(line.size());
+    text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(text.size(), 1));
+    if (line.find_first_not_of(" \t,;") == std::string_view::npos || line.starts_with('#')) continue;
+    if (separator == 0) {
+      separator = separator_of_csv_line(line);
+      const bool is_heading = line.find('/') == std::string_view::npos;
+      if (is_heading) continue;
+    }
     const std::string problem =
-        split_csv_line(line, fields) ? map->add_line(fields, number) : "a quote is not closed";
+        split_csv_line(line, separator, fields) ? map->add_line(fields, number) : "a quote is not closed";
     if (!problem.empty()) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                   std::string(file).append(":").append(std::to_string(number)).append(": ").append(problem));

@@ -35,11 +35,12 @@ TEST(RedirectMap, RandomMapsFindExactlyTheirLines) {
   };
   for (int round = 0; round < 200; ++round) {
     std::map<std::string, std::string> expected;
-    std::string text = round % 2 == 0 ? "Source,Target\n" : "";
+    const std::string separator(1, ",,;\t"[round % 4]);
+    std::string text = round % 4 == 0 ? "" : "Source" + separator + "Target\r";
     for (int i = 0; i < 20; ++i) {
       const auto [entry, is_new] = expected.try_emplace(random_path(), "/to/" + std::to_string(i));
-      text.append("\"").append(entry->first).append("\", ").append(entry->second);
-      text.append(random() % 2 == 0 ? ",,\r\n" : "\n");
+      text.append("\"").append(entry->first).append("\"").append(separator).append(" ").append(entry->second);
+      text.append(random() % 2 == 0 ? separator + "\r\n,,\r\n" : "\n");
     }
     const auto map = RedirectMap::parse(text, "map.csv");
     ASSERT_TRUE(map) << map.error().context;
