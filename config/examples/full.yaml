@@ -268,7 +268,8 @@ compression:
 # Limits of the work for sites with `require`. See serve/access.md.
 access:
   # Memory of each worker for signatures, tokens and passwords that it has verified. When the memory
-  # is full, the worker forgets the least recently used ones.
+  # is full, the worker forgets the least recently used ones. Answers of `require.forward` get as
+  # much again.
   remember: 16MiB
   # Threads that hash passwords.
   hash_threads: 1
@@ -491,7 +492,7 @@ geo:
 # Values for all sites below. A site that sets a key itself has its own value; a site's own list
 # replaces the whole default list.
 # site_defaults:
-#   # Any key of a site except `name`, `hosts` and `rules`.
+#   # Any key of a site except `name`, `hosts`, `rules` and `tests`.
 #   cache:
 #     enabled: false
 # The sites that this edge serves, each with its hosts, origins and policy. Required unless
@@ -504,11 +505,12 @@ sites:
     # (`*.example.test`), or every host (`*`). The most specific match wins; the order of sites does
     # not matter.
     hosts: ["www.example.test", "*.example.test", "*"]
-    # The servers from which the edge fetches the site's content.
+    # The servers from which the edge fetches the site's content. Required, unless the site only
+    # responds or redirects.
     origins:
         # `http://host[:port]` or `https://host[:port]`, optionally with a path. The path is put in
         # front of the path of every request. The host `_http._tcp.example.test` stands for the
-        # servers that SRV records name.
+        # servers that SRV records name. `unix:/run/app.sock` names a Unix socket.
       - url: http://127.0.0.1:3000
         # Weight of this origin. An origin with weight 2 gets about twice as many requests as one
         # with weight 1.
@@ -525,6 +527,15 @@ sites:
         # site is available, or has all of its requests back (`upstream.slow_start`). A GET or HEAD
         # that the other origins answer with 502, 503 or 504 is repeated at a backup.
         backup: false
+        # The origin is a private S3-compatible bucket, and the edge signs its requests (SigV4).
+        # `s3: FILE` is short for `s3: { credentials: FILE }`. See serve/buckets.md.
+        # s3:
+        #   # File with `aws_access_key_id`, `aws_secret_access_key` and optionally
+        #   # `aws_session_token`, in the format of `~/.aws/credentials`. The edge reads the file
+        #   # again when it has changed.
+        #   credentials: bucket-credentials
+        #   # Region of the bucket. Default: the region in the url's host name, or else `us-east-1`.
+        #   # region: eu-west-1
     # Redirects to https, and HSTS. See serve/https.md. In a fleet, add it only when every edge runs
     # a release that knows it.
     https:
@@ -719,7 +730,7 @@ sites:
         # origin's url.
         # server_name: app.internal
     # Host that the origin receives. `client`: the client's Host, which is then part of the cache
-    # key. `origin`: the host in the origin's url.
+    # key. `origin`: the host in the origin's url. A host name, such as `app.internal`: that name.
     host_header: client
     # The site's cache policy: which responses are stored, for how long, and under which key.
     cache:
@@ -740,6 +751,15 @@ sites:
       # apply to a response that sets a cookie, or to a request with credentials or with cookies
       # other than `cookies.ignore`. The lifetime of 200 also applies to ranges (206).
       # default_ttl: { 404: 10s, 301: 1h }
+      # Lifetimes by status that replace the origin's, as `{ 200: 1h, 404: 10s }`. `ttl: 1h` is
+      # short for `{ 200: 1h }`, and `off` for none. Responses with `private` or `no-store` stay
+      # unstored. A response that the origin has not made cacheable is treated as by `default_ttl`:
+      # only for requests without credentials.
+      # ttl: { 200: 1h, 404: 10s }
+      # Whether `ttl` also applies to responses with `private`, `no-store` or Set-Cookie, and to
+      # requests with cookies or credentials. Every client then gets the response that one client
+      # has fetched, without Set-Cookie.
+      share_private: false
       # How cookies in requests affect the cache.
       # cookies:
       #   # Cookies that make a response personal, by name, as `wordpress_logged_in_*`. The edge
@@ -749,7 +769,7 @@ sites:
       #   # Cookies that no response depends on, by name, as `_ga*`. Requests that differ only in
       #   # these cookies are the same to the cache, also with `Vary: Cookie`. The edge removes the
       #   # cookies from every GET and HEAD request that the cache may answer, so the origin does
-      #   # not see them there.
+      #   # not see them there. `!` in front keeps a cookie: `["!lang"]` ignores all others.
       #   ignore: ["_ga*"]
       # Whether a response with Set-Cookie is stored (RFC 9111 section 7.3). `never`: not stored,
       # because the cookie may be the session of one visitor. `strip`: stored without its
@@ -766,9 +786,11 @@ sites:
       # the same order.
       query: keep
       # Query parameters to remove from the cache key and from the request to the origin. `*`
-      # matches any characters, as in `utm_*`.
+      # matches any characters, as in `utm_*`. `!` in front keeps a parameter: `["!page"]` removes
+      # all others.
       # query_drop: ["utm_*", gclid, fbclid]
       # Variants (see Vary) that are stored of one URL. A further variant replaces the oldest one.
+      # One that rules make from a request's values does so only when it is requested again.
       vary_max: 64
       # Largest number of header names in Vary. A response with more names is not stored.
       vary_names: 8
@@ -782,11 +804,17 @@ sites:
       # Tags that are remembered of one response, from all fields with tags together. A response
       # with more tags is purged by every purge of a tag.
       tags_max: 256
+      # Response headers that list purge tags, besides the usual ones. Spaces or commas separate the
+      # tags.
+      # tag_headers: [X-Amz-Meta-Tags]
       # Whether clients see headers with tags, such as Surrogate-Key. Off: the edge removes them.
       show_tags: false
       # Request headers whose values are part of every cache key of the site, even if the origin
       # does not name them in Vary.
       # key_headers: [X-Device]
+      # Cookies whose values are part of the cache key, such as `[currency]`. The origin always
+      # receives them, and they do not make a request personal.
+      # key_cookies: [currency]
       # How long the edge remembers, after the last request, that responses of a URL cannot be
       # shared. During this time its requests go to the origin without waiting for one another.
       hit_for_miss: 10s
@@ -797,6 +825,9 @@ sites:
       # no connection, no answer in time, or status 502, 503 or 504. A value in the response itself
       # takes precedence, and covers status 500 too.
       stale_if_error: 1d
+      # Further cases in which the two stale periods above apply. `s-maxage`: to responses with this
+      # directive, which RFC 9111 forbids. `500`: when the origin answers with this status.
+      # stale_despite: [s-maxage, 500]
       # How long a request waits for a slow origin while `stale_if_error` allows a stale response.
       # After that the client gets the stale response, and the origin's response updates the cache
       # when it arrives. 0: the request waits as long as the timeouts in `upstream` allow.
@@ -856,7 +887,8 @@ sites:
       request_id_response: false
       # Whether the edge replaces the origin's scheme and host in Location with those that the
       # client used. The origin may be named by its url, or by the client's host name with the
-      # origin's own port.
+      # origin's own port. A redirect within the site also gets back the prefix that `strip_prefix`
+      # has removed.
       rewrite_redirects: false
     # Whether requests to upgrade the connection (WebSocket, and what `upgrades` names) are
     # forwarded. Off: the edge answers such a request without the upgrade.
@@ -902,37 +934,200 @@ sites:
       # Folder with your own error pages: `502.html` for one status, `5xx.html` for a whole class.
       # The edge reads them at start and on reload.
       # directory: error-pages
-    # Headers that the origin receives in place of the client's, such as `{ X-Tenant: blue }`. An
-    # empty value removes the client's header.
+    # Headers that the origin receives in place of the client's, such as `{ X-Real-IP: "{client}"
+    # }`. An empty value removes the client's header, or with `*` in the name all that match.
+    # `+Name` adds a line. Values are templates; see serve/rewrites.md.
     # request_headers: { X-Tenant: blue }
     # Headers that clients receive in place of the origin's, such as `{ X-Frame-Options: DENY,
-    # Server: "" }`. An empty value removes the header. Stored responses are not changed, so a new
+    # Server: "" }`, written like `request_headers`. Stored responses are not changed, so a new
     # value counts at once. A lifetime in Cache-Control, CDN-Cache-Control or Expires does not apply
     # to errors (4xx, 5xx).
     # response_headers: { X-Frame-Options: DENY, Server: "" }
     # The edge answers with a redirect and does not ask the origin. `redirect: /archive/*` is short
-    # for `redirect: { to: "/archive/{1}{query}" }`.
+    # for `redirect: { to: "/archive/{1}{query}" }`. In a rule, `off` cancels earlier redirects.
     # redirect:
-    #   # Where the client is sent: a path or a URL. `{scheme}`, `{host}`, `{path}` and `{query}`
-    #   # stand for the parts of the request; `{query}` begins with `?` unless it is empty. `{1}`,
-    #   # `{2}` and so on stand for the text that each `*` in the rule's `path` has matched: as
-    #   # little as possible, and the last one the rest. The query is kept only where `{query}`
-    #   # stands.
+    #   # Where the client is sent: a path or a URL, as a template such as
+    #   # `https://www.example.test{path}{query}`. The query is kept only where `{query}` stands.
+    #   # See serve/rewrites.md.
     #   to: "https://www.example.test{path}{query}"
     #   # Status of the redirect: 301 or 308 (permanent), 302, 303 or 307 (for now). 307 and 308
     #   # keep the method.
     #   status: 302
+    # CSV file of redirects, one per line: `from,to` or `from,to,status`. The edge reads it at start
+    # and on reload. See serve/rewrites.md.
+    # redirect_map: redirects.csv
+    # The edge answers with this response and does not ask the origin. `respond: 204` is short for
+    # `respond: { status: 204 }`. In a rule, `off` cancels an earlier one.
+    # respond:
+    #   # Status of the response.
+    #   status: 200
+    #   # Headers of the response. Values are templates. Content-Type defaults to `text/plain;
+    #   # charset=utf-8`.
+    #   # headers: { Content-Type: application/json }
+    #   # Body of the response, as a template. Values are escaped for HTML, XML or JSON, according
+    #   # to Content-Type.
+    #   # body: '{"status": "ok"}'
+    # Path and query that the origin receives, as a template: `/v2/{1}`, or `/v2/*` for short. The
+    # client's query is kept unless the template has `?` or `{query}`. `off` or empty: no rewrite.
+    # See serve/rewrites.md.
+    # rewrite: "/v2{path}"
+    # Leading path segments that the origin does not receive, such as `/api`. Does not apply where
+    # `rewrite` does.
+    # strip_prefix: /api
+    # File name that is appended to paths that end in `/`, such as `index.html`.
+    # index: index.html
+    # The edge answers CORS preflights and sets the CORS headers, in place of the origin. `cors:
+    # "*"` is short for `cors: { origins: "*" }`. In a rule, `off` leaves CORS to the origin.
+    # cors:
+    #   # Sites whose pages may read the responses: `https://app.example.test`,
+    #   # `https://*.example.test`, `http://localhost:*`, or `*` for all.
+    #   origins: [https://app.example.test]
+    #   # Methods that preflights allow. Empty: the method that the browser asks for.
+    #   # methods: [GET, PUT]
+    #   # Request headers that preflights allow. Empty: the headers that the browser asks for.
+    #   # headers: [Authorization]
+    #   # Response headers that scripts may read, besides the standard ones.
+    #   # expose: [ETag]
+    #   # Whether pages may send cookies and read the responses to them. Needs named `origins`.
+    #   credentials: false
+    #   # How long a browser may cache the answer to a preflight.
+    #   max_age: 2h
+    # Rules on the origin's responses. The list of a rule replaces the site's. See
+    # serve/response-rules.md.
+    # on_response:
+    #     # Conditions on the response. The rule applies if all keys that are set hold. Of a list
+    #     # one entry is enough.
+    #     # when:
+    #     #   # Statuses, such as `404` or `[403, 5xx]`. 200 also covers ranges (206). For `next`, a
+    #     #   # failed connection counts as 502 and a timeout as 504.
+    #     #   # status: [404, 5xx]
+    #     #   # Response headers, written as in the `when` of a rule: `Set-Cookie=*context*`.
+    #     #   # `X-Id={header:X-Id}` compares with a request header of `cache.key_headers`, and
+    #     #   # `Set-Cookie={cookie:NAME}` holds if the response sets a cookie of
+    #     #   # `cache.key_cookies` to the request's value.
+    #     #   # header: [X-Fallback]
+    #     # Exceptions, written as in `when`. The rule does not apply if one of the keys that are
+    #     # set holds.
+    #     # unless:
+    #     #   # Statuses, such as `404` or `[403, 5xx]`. 200 also covers ranges (206). For `next`, a
+    #     #   # failed connection counts as 502 and a timeout as 504.
+    #     #   # status: [503]
+    #     #   # Response headers, written as in the `when` of a rule: `Set-Cookie=*context*`.
+    #     #   # `X-Id={header:X-Id}` compares with a request header of `cache.key_headers`, and
+    #     #   # `Set-Cookie={cookie:NAME}` holds if the response sets a cookie of
+    #     #   # `cache.key_cookies` to the request's value.
+    #     #   # header: ["Content-Type=*json*"]
+    #     # Whether the response may be stored. Off: it is neither stored nor shared.
+    #   - store: true
+    #     # Lifetime that replaces the origin's, as `cache.ttl` does. 0: unchanged.
+    #     ttl: 0
+    #     # Changes to the headers that clients receive, applied after the site's
+    #     # `response_headers`.
+    #     response_headers: { X-Robots-Tag: noindex }
+    #     # Status that clients receive. 0: unchanged.
+    #     status: 0
+    #     # Whether clients receive the site's error page for the status (`error_pages`) in place of
+    #     # the origin's body.
+    #     page: false
+    #     # The edge discards the response and asks again, for GET and HEAD. `next: URL` is short
+    #     # for `next: { origins: [{ url: URL }] }`, and `next: /path` for `next: { rewrite: /path
+    #     # }`.
+    #     # next:
+    #     #   # The servers to ask. Default: the same origins again.
+    #     #   # origins:
+    #     #   #     # `http://host[:port]` or `https://host[:port]`, optionally with a path. The
+    #     #   #     # path is put in front of the path of every request. The host
+    #     #   #     # `_http._tcp.example.test` stands for the servers that SRV records name.
+    #     #   #     # `unix:/run/app.sock` names a Unix socket.
+    #     #   #   - url: https://mirror.example.test
+    #     #   #     # Weight of this origin. An origin with weight 2 gets about twice as many
+    #     #   #     # requests as one with weight 1.
+    #     #   #     weight: 1
+    #     #   #     # Limits of the load that the whole fleet puts on the origin. Each edge keeps to
+    #     #   #     # its share. See serve/origins.md.
+    #     #   #     budget:
+    #     #   #       # Requests per second that the origin gets at most from all edges together. 0:
+    #     #   #       # no limit.
+    #     #   #       requests: 0
+    #     #   #       # Requests that run at the origin at the same time at most, from all edges
+    #     #   #       # together. An edge may always run one. 0: only `upstream.connections` counts.
+    #     #   #       connections: 0
+    #     #   #     # Whether this origin is a backup. The edge uses a backup only while no other
+    #     #   #     # origin of the site is available, or has all of its requests back
+    #     #   #     # (`upstream.slow_start`). A GET or HEAD that the other origins answer with 502,
+    #     #   #     # 503 or 504 is repeated at a backup.
+    #     #   #     backup: false
+    #     #   #     # The origin is a private S3-compatible bucket, and the edge signs its requests
+    #     #   #     # (SigV4). `s3: FILE` is short for `s3: { credentials: FILE }`. See
+    #     #   #     # serve/buckets.md.
+    #     #   #     # s3:
+    #     #   #     #   # File with `aws_access_key_id`, `aws_secret_access_key` and optionally
+    #     #   #     #   # `aws_session_token`, in the format of `~/.aws/credentials`. The edge reads
+    #     #   #     #   # the file again when it has changed.
+    #     #   #     #   credentials: bucket-credentials
+    #     #   #     #   # Region of the bucket. Default: the region in the url's host name, or else
+    #     #   #     #   # `us-east-1`.
+    #     #   #     #   # region: eu-west-1
+    #     #   # Path and query to ask for, written like the site's `rewrite`. `{response:NAME}` is a
+    #     #   # header of the discarded response. Default: the path and query of the first attempt.
+    #     #   # rewrite: "/archive{path}"
+    #     #   # Like the site's `host_header`, which is the default.
+    #     #   # host_header: origin
+    #     # Servers to which the edge follows a redirect, such as `https://*.blobs.example.test`.
+    #     # `self`: the origin that sent the redirect. Other servers receive no credentials.
+    #     # follow: ["https://*.blobs.example.test"]
+    # Whether the edge processes Edge Side Includes in responses. Turn it on only for pages that
+    # contain no unescaped text of users. See serve/esi.md.
+    esi: false
+    # Bytes per second at which the edge sends one response body. The first second's bytes go at
+    # once. 0: no limit.
+    download_rate: 0
+    # Requests with their expected outcomes. A configuration whose tests fail is refused. See
+    # serve/explain.md.
+    # tests:
+    #     # URL of the request, or its path and query on the site's first host over https.
+    #   - url: /api/users
+    #     # Method of the request.
+    #     method: GET
+    #     # Headers of the request.
+    #     # headers: { Cookie: lang=de }
+    #     # Address of the client. Default: 192.0.2.1.
+    #     # client: 10.0.0.1
+    #     # Country of the client. Default: unknown.
+    #     # country: DE
+    #     # The expected outcome. All keys that are set must hold.
+    #     expect:
+    #       # `cache`: the request may use the cache. `pass`: it bypasses the cache. `local`: the
+    #       # edge answers it itself. `protected`: `require` or a mandatory client certificate
+    #       # applies, which excludes the others.
+    #       outcome: any
+    #       # Status with which the edge itself answers. 0: any.
+    #       status: 0
+    #       # Primary cache key.
+    #       # key: https://www.example.test/api/users
+    #       # The url of one of the origins that may receive the request.
+    #       # origin: http://127.0.0.1:3000
+    #       # Path and query that the origin receives.
+    #       # target: /users
+    #       # Headers that the origin receives. An empty value means that the header is absent.
+    #       # request_headers: { X-Tenant: blue }
+    #       # Headers that the edge sets in the response, such as Location. An empty value means
+    #       # that it sets none.
+    #       response_headers: { X-Frame-Options: DENY }
     # Keys of the site that have other values for some requests. The edge reads the rules from top
     # to bottom. If several matching rules set a key, the last one wins; headers count one by one,
     # and `require` adds up. See serve/rules.md.
     # rules:
     #     # Paths to which the rule applies: one pattern, or a list of which one must match. `*`
     #     # matches any characters, `/` too. The pattern is compared with the whole path, without
-    #     # the query, in the normal form that the cache key has. Empty: every path.
+    #     # the query, in the normal form that the cache key has. After `~` follows a regular
+    #     # expression, and after `~*` one that ignores case. Empty: every path.
     #     # path: [/admin/*, "*.php"]
     #     # Conditions on the request. The rule applies if all keys that are set hold. Of a list one
     #     # entry is enough.
     #   - when:
+    #       # Paths, written like the rule's own `path`.
+    #       # path: ["*.html"]
     #       # Scheme of the client's connection, as the edge or a trusted proxy in front of it saw
     #       # it.
     #       scheme: any
@@ -941,7 +1136,8 @@ sites:
     #       # Methods, in capital letters.
     #       # method: [GET, HEAD]
     #       # Request headers: `X-Device` for a header that is there, `X-Device=mobile*` for one
-    #       # whose value matches the pattern.
+    #       # whose value matches the pattern. After `=~` follows a regular expression, and after
+    #       # `=~*` one that ignores case.
     #       # header: ["X-Device=mobile*"]
     #       # Cookies: `session` or `wordpress_logged_in_*` for a cookie that is there, `lang=de`
     #       # for one whose value matches.
@@ -963,6 +1159,8 @@ sites:
     #     # Exceptions, written as in `when`. The rule does not apply if one of the keys that are
     #     # set holds.
     #     unless:
+    #       # Paths, written like the rule's own `path`.
+    #       # path: [/admin/public/*]
     #       # Scheme of the client's connection, as the edge or a trusted proxy in front of it saw
     #       # it.
     #       scheme: any
@@ -971,7 +1169,8 @@ sites:
     #       # Methods, in capital letters.
     #       # method: [GET, HEAD]
     #       # Request headers: `X-Device` for a header that is there, `X-Device=mobile*` for one
-    #       # whose value matches the pattern.
+    #       # whose value matches the pattern. After `=~` follows a regular expression, and after
+    #       # `=~*` one that ignores case.
     #       # header: ["X-Device=mobile*"]
     #       # Cookies: `session` or `wordpress_logged_in_*` for a cookie that is there, `lang=de`
     #       # for one whose value matches.
@@ -991,7 +1190,7 @@ sites:
     #       # `unknown`.
     #       # asn: [64500]
     #     # The settings for requests to which the rule applies: any key of a site except `name`,
-    #     # `hosts` and `rules`.
+    #     # `hosts`, `rules` and `tests`.
     #     cache:
     #       enabled: false
     # Whether the edge compresses text for clients, with brotli, zstd or gzip. The origin is then
@@ -1088,11 +1287,35 @@ sites:
     #   #   # Whether the origin receives the Authorization header too, for an app that checks the
     #   #   # same password. These requests bypass the cache.
     #   #   pass_password: false
+    #   # Another service decides about the request (forward authentication). `forward: URL` is
+    #   # short for `forward: { url: URL }`. See serve/forward-auth.md.
+    #   # forward:
+    #   #   # URL that the edge asks with GET, or `unix:/socket:/path`. A 2xx admits the request.
+    #   #   # The client receives a redirect or a 4xx as it is.
+    #   #   url: http://127.0.0.1:4180/oauth2/auth
+    #   #   # Parts of the request that the service receives, and by which its answer is cached:
+    #   #   # `method`, `url`, `client`, `header:NAME`, `header:NAME=VALUE` and `cookie:PATTERN`.
+    #   #   # Default: the first three, all cookies, Authorization, Accept and X-Requested-With.
+    #   #   # send: ["cookie:_oauth2_proxy*"]
+    #   #   # Headers of the answer that the origin receives, such as `[Remote-User]`. These
+    #   #   # requests bypass the cache, unless `cache.key_headers` names the headers. The edge
+    #   #   # removes these headers from all requests that clients send to the site.
+    #   #   # headers: [X-Auth-Request-Email]
+    #   #   # Where a browser is redirected after a 401, as a template:
+    #   #   # `/oauth2/start?rd={path}{query}`. Empty: the client receives the 401.
+    #   #   # login: "/oauth2/start?rd={path}{query}"
+    #   #   # How long an admission without a lifetime of its own is cached. A logout takes this
+    #   #   # long to take effect.
+    #   #   ttl: 0
+    #   #   # How long the edge waits for the answer. After that the request gets 503.
+    #   #   timeout: 5s
+    #   #   # CA certificates that verify an https `url`. Default: those of the system.
+    #   #   # ca: auth-ca.pem
     #   # Paths to which this `require` does not apply, such as `/health`.
     #   # except: [/health]
-    #   # Whether a CORS preflight needs no signature, token or password; browsers send none with
-    #   # it. Turn this on only if your app answers OPTIONS without content. `network` and `country`
-    #   # still apply.
+    #   # Whether a CORS preflight needs no signature, token, password or `forward` check; browsers
+    #   # send no credentials with it. Turn this on only if your app answers OPTIONS without
+    #   # content. `network` and `country` still apply.
     #   pass_preflights: false
     # Whether the origin gets the header Client-Geo, which says where the client is. See
     # operate/geoip.md.
@@ -1138,9 +1361,9 @@ sites:
     #     # length has more.
     #   - rate: 100/1m
     #     # Which requests count together. `client`: those of one address, or of one IPv6 /64.
-    #     # `header:NAME`, `claim:NAME`: those with one value of this header or verified claim;
-    #     # requests without it count by client. `path`: those for one path. `site`: all. A list
-    #     # counts each combination apart.
+    #     # `header:NAME`, `cookie:NAME`, `query:NAME`, `claim:NAME`: those with one value of this
+    #     # header, cookie, parameter or verified claim; requests without it count by client.
+    #     # `path`: those for one path. `site`: all. A list counts each combination apart.
     #     # by: client
     #     # `requests`: every request counts. `misses`: only those for which the origin is asked.
     #     # Beyond the limit they get a stale copy where `cache.stale_if_error` allows one.
@@ -1258,6 +1481,12 @@ limits:
   # Client connections that may be open at the same time. Further connections are closed at once and
   # counted. 0: as many as the limit on open files allows.
   connections: 0
+  # Levels of ESI fragments that may include one another.
+  esi_depth: 3
+  # Fragments of one ESI page, at all levels together.
+  esi_fragments: 256
+  # Size of one ESI page with all its fragments.
+  esi_page: 16MiB
 # Further limits of client connections that speak HTTP/2. See serve/protocols.md.
 http2:
   # Requests that may run at the same time on one connection. Clients know the number and wait with
@@ -1302,6 +1531,9 @@ reserve: 0.25
 # of clouds, and this edge itself. Loopback is also allowed while the edge listens on loopback only.
 # Origins in this file are not checked.
 # allow_origins: [127.0.0.0/8]
+# Unix sockets that a control plane may use as origins, each by its exact path. All others are
+# refused. Origins in this file are not checked.
+# allow_origin_sockets: [/run/app/http.sock]
 # How the edge resolves the host names of origins.
 resolver:
   # The DNS server to ask. Default: the servers in /etc/resolv.conf.
