@@ -247,7 +247,9 @@ def test_slices_of_two_files_with_one_etag_are_not_mixed(edge, app):
     served = edge(app, ACCEL)
     assert [served.get("/video", {"Range": f"bytes={at}-{at + 1}"}).body for at in (0, 0, size - 2)] == [b"11"] * 3
     app.say("/video", Say(200, {**ONE_HOUR, "X-Accel-Redirect": "/2"}))
-    assert len(set(served.get("/video").body)) == 1
+    # The edge may have sent the old file's first slice before it notices the change.
+    during_change = served.get("/video")
+    assert not during_change.whole or during_change.body == b"2" * size
     assert served.get("/video").body == b"2" * size
 
 

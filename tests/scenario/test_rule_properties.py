@@ -162,3 +162,16 @@ def test_one_off_values_do_not_evict_the_common_variant(edge, app):
     assert served.get("/", {"X-Wanted": "en"}).hit
     # A value that recurs is stored although the variants are full.
     assert [served.get("/", {"X-Wanted": "de"}).hit for _ in range(3)] == [False, False, True]
+
+
+def test_early_hints_of_one_variant_do_not_reach_another(edge, app):
+    def page(connection, asked):
+        headers = {**ONE_HOUR, "Content-Type": "text/html", "Link": f"</{asked['X-Said']}.css>; rel=preload; as=style"}
+        return Say(200, headers, "page")(connection, asked)
+
+    app.say("*", page)
+    served = edge(app, 'early_hints: { make: all }\nrequest_headers: { X-Said: "{header:X-Tenant}" }')
+    assert served.get("/", {"X-Tenant": "one"}).status == 200
+    assert served.get("/", {"X-Tenant": "two"}).informational == []
+    again = served.get("/", {"X-Tenant": "one", "Cache-Control": "no-cache"})
+    assert [hint["Link"] for hint in again.informational] == ["</one.css>; rel=preload; as=style"]

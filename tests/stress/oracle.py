@@ -106,7 +106,8 @@ def _check_representation(request, response, expected):
     version, coding = int(fields.get("x-version", 0)), fields.get("content-encoding")
     require(1 <= version <= resource.version, "wrong head", f"the origin never had version {version}")
     require(version >= expected.oldest_allowed, "purged body", f"version {version}, but all before {expected.oldest_allowed} were purged")
-    require(fields.get("etag", "").removeprefix("W/").startswith(f'"{version}-{expected.variant}') or "etag" not in fields, "wrong head", "ETag")
+    # After a further attempt, an ETag has a prefix, or encodes Last-Modified.
+    require("etag" not in fields or re.match(rf'(W/)?"(\d+\.)?({version}-{expected.variant}|date\.)', fields["etag"]), "wrong head", "ETag")
     require(not coding or coding in request.fields.get("accept-encoding", ""), "wrong head", f"{coding} was not accepted")
     if resource.folder in ("members", "me"):
         require(re.search("private|no-store", fields.get("cache-control", "")), "wrong head", "a protected response is not private")

@@ -23,8 +23,8 @@ def rules_of_routes(number, auth_url):
         route("by-cookie", request_headers={"X-Variant": "{cookie:variant}"}, cache={"cookies": {"ignore": ["*"]}}),
         route("paced", download_rate="1MiB"),
         route("cors", cors={"origins": [CORS_ORIGIN]}),
-        route("authorized", cache={"key_headers": ["X-Variant"]}, require={"forward": {
-            "url": f"{auth_url}/authorize", "send": ["header:X-Pass"], "headers": ["X-Variant"], "timeout": "10m"}}),
+        route("authorized", cache={"key_headers": ["X-Group"]}, request_headers={"X-Variant": "{header:X-Group}"}, require={"forward": {
+            "url": f"{auth_url}/authorize", "send": ["header:X-Pass"], "headers": ["X-Group"], "timeout": "10m"}}),
         {"path": "/missing/*", "on_response": [{"when": {"status": 404}, "next": "/{1}"}]},
         {"path": "/moved/*", "on_response": [{"follow": "self"}]},
     ]
@@ -46,7 +46,7 @@ def choose(rng, request, expected):
     elif route == "authorized":
         expected.is_authorized = rng.random() < 0.8
         request.fields["x-pass"] = f"{'yes' if expected.is_authorized else 'no'} {expected.variant} {rng.randrange(20)}"
-        request.fields["x-variant"] = "forged"
+        request.fields |= {"x-variant": "forged", "x-group": "forged"}
     return route
 
 
@@ -77,5 +77,5 @@ async def _redirect(run, stream, request):
 async def _authorize(run, stream, request):
     """The service of forward authentication. It admits by X-Pass, and names the client's variant."""
     verdict, variant, number = request["x-pass"].split()
-    stream.send_head({":status": "200" if verdict == "yes" else "401", "x-variant": variant, "content-length": "0",
+    stream.send_head({":status": "200" if verdict == "yes" else "401", "x-group": variant, "content-length": "0",
                       "cache-control": "max-age=5" if int(number) % 2 else "no-store"}, end=True)

@@ -8,6 +8,7 @@
 #include "lib/http/cookies.h"
 #include "lib/http/hop_by_hop.h"
 #include "lib/http/link.h"
+#include "lib/http/vary.h"
 
 namespace meridian::edge {
 namespace {
@@ -55,7 +56,9 @@ bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
     return false;
   const Site& site = *request_state_.site;
   to.name.assign(key.text, 0, key.path_begin).append(target).append("\n").append(std::to_string(site.id));
-  to.name.append("\n").append(site.serialized_match).append("\n").append(site.selector.value_or(""));
+  to.name.append("\n").append(site.serialized_match).append("\n");
+  http::append_selector(request_state_.head().fields, request_state_.worker_site_state().vary_policy,
+                        to.name);
   to.key = std::move(key.text);
   return true;
 }
