@@ -23,8 +23,8 @@ class PathPatternMatcher {
   };
   explicit PathPatternMatcher(std::vector<Pattern> patterns);
 
-  // Appends the Pattern::number of each matching pattern to `to`, in any order. `to` gets duplicates if
-  // several matching patterns have the same number.
+  // Appends the Pattern::number of each matching pattern to `to`, in any order. `to` may get
+  // duplicates.
   void find(std::string_view path, std::vector<std::uint32_t>& to) const;
   bool matches(std::string_view path) const;
 

@@ -196,8 +196,10 @@ ValueTemplate::ValueTemplate(std::string_view text, TemplatePlace place, Capture
               earlier.source == kNoPlaceholder && std::ranges::count(earlier.text, '"') % 2 != 0;
         parts_.push_back(std::move(part));
       } else {
+        // The loader reports a "${NAME}" that it has not replaced.
+        const bool is_variable = !parts_.empty() && parts_.back().text.ends_with('$');
         add_literal(text.substr(0, consumed));
-        if (problems != nullptr)
+        if (problems != nullptr && (!is_variable || place == TemplatePlace::kUrl))
           problems->push_back("found " + std::string(text.substr(0, consumed)) + problem);
       }
     } else {

@@ -14,6 +14,7 @@ std::vector<std::uint32_t> matching_numbers(const PathPatternMatcher& patterns, 
   std::vector<std::uint32_t> numbers;
   patterns.find(path, numbers);
   std::sort(numbers.begin(), numbers.end());
+  numbers.erase(std::unique(numbers.begin(), numbers.end()), numbers.end());
   return numbers;
 }
 
@@ -81,9 +82,7 @@ TEST(PathPatterns, MiddlesAndExpressionsAgreeWithComparingOneByOne) {
     for (std::uint32_t number = 0; number < patterns.size(); ++number) {
       if (patterns[number].matches(path)) expected.push_back(number);
     }
-    std::vector<std::uint32_t> numbers = matching_numbers(matcher, path);
-    numbers.erase(std::unique(numbers.begin(), numbers.end()), numbers.end());
-    EXPECT_EQ(numbers, expected) << path;
+    EXPECT_EQ(matching_numbers(matcher, path), expected) << path;
   }
 }
 

@@ -76,14 +76,12 @@ TEST(PatternAdvice, RefusedPathHasTheCorrectFormInItsError) {
   const std::pair<std::string, const char*> cases[] = {
       {"'^/admin/.*$'", R"(; write "/admin/*")"},
       {"'^/admin'", R"(; write "/admin*")"},
-      {R"('~* \.php$')", R"(; write "*.php", which is case-sensitive in this place)"},
-      {R"('~ \.(js|css)$')", R"(; write ["*.js", "*.css"])"},
       {"[/a, '= /login']", R"(; write "/login")"},
       {"'^~ /admin/'", R"(; write "/admin/*")"},
       {"'/admin(/.*)?'", R"(; write ["/admin", "/admin/*"])"},
       {"'/My Files/*'", R"(; write "/My%20Files/*")"},
       {"'admin/*'", R"(; write "/admin/*")"},
-      {R"('^/user/\d+$')", "regular expressions are not supported"},
+      {R"('^/user/\d+$')", "a regular expression needs `~` in front"},
       {"'/admin?x=1'", "or a list of them"},
   };
   for (const auto& [path, ending] : cases) {

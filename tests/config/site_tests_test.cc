@@ -52,7 +52,7 @@ TEST_F(SiteTestsTest, EachExpectationPassesAndFails) {
       {"", "", "key: 'https://www.example.test/a'", "key: /a", "found \"https://www.example.test/a\""},
       {"", "", "origin: 'http://192.0.2.9/base', target: /base/a", "origin: 'http://192.0.2.7'",
        "found \"http://192.0.2.8\" and"},
-      {"host_header: app", "", "request_headers: { host: app }", "request_headers: { Host: '' }",
+      {"host_header: app.test", "", "request_headers: { host: app.test }", "request_headers: { Host: '' }",
        "expected no such header"},
       {"", "headers: { X-Real-IP: 10.0.0.1 },", "request_headers: { X-Real-IP: '' }",
        "request_headers: { X-Real-IP: 10.0.0.1 }", "found no such header"},

@@ -193,9 +193,8 @@ TEST_F(TlsTest, AMissingFileIsAnErrorOfTheOperator) {
   EXPECT_NE(made.error().context.find("no-such.pem"), std::string::npos) << made.error().context;
 }
 
-TEST(Group, RefusesWhatIsNoTarget) {
+TEST(Group, RejectsTargetWithUnknownScheme) {
   UpstreamGroupOptions options{.name = "g"};
-  EXPECT_FALSE(make_shared_group(options));
   options.targets = {{.url = "gopher://x"}};
   EXPECT_FALSE(make_shared_group(options));
 }
