@@ -213,6 +213,11 @@ def test_personal_fragment_makes_the_page_private_despite_response_headers(stage
     assert got["Cache-Control"].startswith("private") and "public" not in got["Cache-Control"]
 
 
+def test_response_headers_of_a_private_fragment_do_not_make_the_page_public(stage):
+    got = stage.get(under(stage, "/public", html(include(under(stage, "/public", html("x", "private"))))))
+    assert got.body == b"x" and got["Cache-Control"] == "private, max-age=999"
+
+
 @pytest.mark.parametrize("failure", [html("no", UNSTORED, 500), html("no", UNSTORED, 302, Location="/"), html("no", Content_Encoding="deflate"),
                                      Raw(b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf")])
 def test_failed_fragment_follows_alt_and_onerror(stage, failure):

@@ -53,6 +53,14 @@ void EsiFragment::reset() {
   is_done_ = is_charged_ = false;
 }
 
+void EsiFragment::inspect_unedited_headers(std::string_view block) {
+  response_fields_.clear();
+  http::parse_header_block(block, response_fields_);
+  EsiCachePolicy unedited;
+  unedited.add_response(response_fields_, 0, context_.now_s());
+  if (unedited.is_private()) policy_.make_private();
+}
+
 void EsiFragment::send_head(const http::OutgoingResponseHead& start) {
   if (start.status / 100 != 2 || start.status == 206) return fail("status " + std::to_string(start.status));
   if (start.is_event_stream) return fail("the response is an event stream");

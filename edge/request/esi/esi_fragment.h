@@ -66,6 +66,8 @@ class EsiFragment final : public http::Exchange {
   // For the fragment's own request, if its response has includes too.
   const RequestState& including_request() const { return *page_; }
   EsiBudget& budget() const { return *budget_; }
+  // Call before `response_headers` edit the block, so that they cannot make a private fragment public.
+  void inspect_unedited_headers(std::string_view block);
   // Tells that the body consists of parts that have already been charged to the budget.
   void mark_body_as_charged() { is_charged_ = true; }
 

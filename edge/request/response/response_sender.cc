@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/values.h"
+#include "edge/request/esi/esi_fragment.h"
 #include "edge/request/forward/grpc_call.h"
 #include "edge/request/response/error_page.h"
 #include "edge/request/response/private_headers.h"
@@ -169,6 +170,7 @@ void ResponseSender::send_head_with_edge_headers(int status, std::string_view bl
   if (forwarding.request_id_response && !forwarding.request_id_header.empty())
     http::append_field(lines_, forwarding.request_id_header, caller_.ensure_request_id());
   if (should_edit_headers()) {
+    if (request_state_.esi_fragment != nullptr) request_state_.esi_fragment->inspect_unedited_headers(block);
     block = editor_.edit_origin_headers(status, block, lines_);
     lines_.clear();
   }
