@@ -72,11 +72,10 @@ def test_recipe_serves_a_static_site(store, start, tmp_path):
     assert edge.get("/a+b%20c/gr%C3%BC%C3%9Fe%20(1).txt").body.decode() == "a+b c/grüße (1).txt"
     got = [edge.get("/assets/app-1.js", {"Authorization": "Basic YTpi"}) for _ in range(2)][-1]
     assert got.hit and "immutable" in got["Cache-Control"] and not [name for name, _ in got.fields if "amz" in name.lower() or "seaweed" in name.lower()]
-    for path in ("/absent", "/../archive/private.txt", "/..%2Farchive%2Fprivate.txt"):
+    for path in ("/absent.html", "/absent/", "/../archive/private.txt", "/..%2Farchive%2Fprivate.txt"):
         got = edge.get(path)
         assert got.status == 404 and b"<Error>" not in got.body, (path, got.body)
-    # SeaweedFS presents a folder as an empty object.
-    assert b"index.html" not in edge.get("/docs?list-type=2").body
+    assert edge.get("/docs?list-type=2")["Location"] == "/docs/?list-type=2"
     assert edge.get("/index.html", method="DELETE").status == 405 and edge.get("/index.html").status == 200
 
 
