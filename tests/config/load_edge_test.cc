@@ -199,8 +199,8 @@ TEST(LoadEdge, WhatMustBeThereIsAskedFor) {
   EXPECT_NE(said.find("edge.yaml:1:11: listen[0].address: found nothing, allowed: an address"),
             std::string::npos);
   EXPECT_NE(said.find("sites[0].hosts: found a list of 0, allowed: a list of hosts"), std::string::npos);
-  EXPECT_NE(said.find("sites[0].origins: found a list of 0, allowed: a list of 1 to 256 mappings"),
-            std::string::npos);
+  EXPECT_EQ(refusal("listen: [{address: \"127.0.0.1:1\"}]\nsites: [{hosts: [a], origins: []}]\n"),
+            "edge.yaml:2:31: sites[0].origins: found nothing, allowed: a list of 1 to 256 mappings");
 }
 
 TEST(LoadEdge, DuplicateKeysAreRefused) {
