@@ -95,6 +95,9 @@ struct LimitsConfig {
 struct Http2Config {
 #include "config/params/http2.def"
 };
+struct Http3Config {
+#include "config/params/http3.def"
+};
 struct OverloadConfig {
 #include "config/params/overload.def"
 };

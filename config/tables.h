@@ -88,6 +88,10 @@ void visit(Visitor& visitor, Http2Config& to) {
 #include "config/params/http2.def"
 }
 template <class Visitor>
+void visit(Visitor& visitor, Http3Config& to) {
+#include "config/params/http3.def"
+}
+template <class Visitor>
 void visit(Visitor& visitor, OverloadConfig& to) {
 #include "config/params/overload.def"
 }

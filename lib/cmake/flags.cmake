@@ -10,6 +10,9 @@ target_compile_options(meridian_flags INTERFACE
   # Messages name a source as the project does, and builds in different folders are the same.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_include_directories(meridian_flags INTERFACE ${PROJECT_SOURCE_DIR})
+if(QUIC_FOUND)
+  target_compile_definitions(meridian_flags INTERFACE MERIDIAN_HTTP3)
+endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
   target_compile_options(meridian_flags INTERFACE -Wthread-safety)
 else()

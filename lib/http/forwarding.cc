@@ -18,6 +18,8 @@ std::string_view version_text(Version version) {
       return "1.1";
     case Version::kHttp2:
       return "2";
+    case Version::kHttp3:
+      return "3";
   }
   return "1.1";
 }

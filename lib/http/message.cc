@@ -166,6 +166,8 @@ std::string_view version_name(Version version) {
       return "HTTP/1.1";
     case Version::kHttp2:
       return "HTTP/2";
+    case Version::kHttp3:
+      return "HTTP/3";
   }
   return "";
 }

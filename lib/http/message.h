@@ -115,7 +115,9 @@ Method parse_method(std::string_view name);  // case-sensitive (RFC 9110 section
 bool is_safe_method(Method method);  // true for safe methods (RFC 9110 section 9.2.1); false for kOther
 bool is_idempotent(Method method);   // RFC 9110 section 9.2.2
 
-enum class Version : std::uint8_t { kHttp10, kHttp11, kHttp2 };
+enum class Version : std::uint8_t { kHttp10, kHttp11, kHttp2, kHttp3 };
+// Returns true if each request has a stream of its own, as in HTTP/2 and HTTP/3.
+constexpr bool is_multiplexed(Version version) { return version >= Version::kHttp2; }
 std::string_view version_name(Version version);  // for example "HTTP/1.1"
 
 struct RequestHead {
