@@ -25,7 +25,7 @@ endforeach()
 target_link_libraries(bare_tls PRIVATE OpenSSL::SSL)
 target_link_libraries(bare_h2 PRIVATE OpenSSL::SSL PkgConfig::NGHTTP2)
 add_executable(bench_origin load/bench_origin.cc)
-target_link_libraries(bench_origin PRIVATE bench_loopback)
+target_link_libraries(bench_origin PRIVATE bench_loopback ZLIB::ZLIB)
 add_executable(bench_load load/bench_load.cc load/client.cc load/schedule.cc)
 target_link_libraries(bench_load PRIVATE bench_loopback OpenSSL::SSL)
 # Loaded into an edge, it measures the turns of its event loops.

@@ -8,13 +8,16 @@ import resource
 import shutil
 import socket
 import subprocess
-import threading
 from typing import Any
 
 from harness import ROOT, BenchError, free_port, number_in, wait_for_port
 
 TEMPLATES = ROOT / "bench" / "peers"
 HOST = "www.example.test"
+
+
+def output_of(*argv: str | pathlib.Path) -> str:
+    return subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
 
 
 class Server:
@@ -24,6 +27,7 @@ class Server:
     program = ""
     package = ""
     speaks_tls = True
+    speaks_http2 = True
 
     def __init__(self, stage, settings):
         self.stage = stage
@@ -40,6 +44,13 @@ class Server:
     @classmethod
     def missing(cls, _build):
         return None if shutil.which(cls.program) else f"{cls.program} (package {cls.package})"
+
+    @classmethod
+    def speaks_http3(cls, _settings: dict[str, Any]) -> bool:
+        return False
+
+    def for_http3(self, text: str) -> str:
+        return text if self.settings.get("http3") else ""
 
     def start(self):
         self.child = self.stage.start(self.command(), self.name, self.stage.server_core, self.environment(), self.group)
@@ -63,6 +74,7 @@ class Server:
     def words(self):
         return {
             "rules": "",
+            "shared": "",
             **self.settings,
             "dir": self.folder,
             "storage": self.storage,
@@ -91,9 +103,13 @@ class Edge(Server):
     def missing(cls, build):
         return None if (build / cls.program).exists() else f"{cls.program} (not built yet)"
 
+    @classmethod
+    def speaks_http3(cls, settings: dict[str, Any]) -> bool:
+        return "libngtcp2" in output_of("ldd", settings["build"] / cls.program)
+
     def words(self):
         log = f'access_log: {{ path: "{self.folder}/access.log" }}' if self.settings["logs"] else ""
-        return {**super().words(), "access_log": log, "cold_tiers": "", "region": ""}
+        return {**super().words(), "access_log": log, "cold_tiers": "", "region": "", "quic": self.for_http3(", http3: true")}
 
     def command(self):
         return [self.settings["build"] / self.program, "--config", self.render("edge.yaml")]
@@ -104,6 +120,10 @@ class Nginx(Server):
     program = "nginx"
     package = "nginx"
 
+    @classmethod
+    def speaks_http3(cls, _settings: dict[str, Any]) -> bool:
+        return "http_v3_module" in output_of("nginx", "-V")
+
     def words(self):
         log = f"access_log {self.folder}/access.log combined buffer=64k flush=1s;"
         # As many files kept open as its descriptors allow, with room for connections.
@@ -112,6 +132,7 @@ class Nginx(Server):
             **super().words(),
             "access_log": log if self.settings["logs"] else "access_log off;",
             "disk_io": "",
+            "quic": self.for_http3(f"listen 127.0.0.1:{self.tls_port} quic rcvbuf=4m sndbuf=4m; quic_gso on;"),
             "open_files": max(1000, min(200_000, descriptors - 4000)),
         }
 
@@ -141,28 +162,22 @@ class HAProxy(Server):
         super().__init__(stage, settings)
         self.control = self.folder / "control"
 
+    @classmethod
+    def speaks_http3(cls, _settings: dict[str, Any]) -> bool:
+        return "+QUIC " in output_of("haproxy", "-vv")
+
     def words(self):
         logs = self.settings["logs"]
         return {
             **super().words(),
             "control": self.control,
             "haproxy_cache_mb": min(4095, self.settings["cache_mib"]),
-            "log_global": f"log {self._log_socket()} len 1024 local0" if logs else "",
+            "log_global": "log stdout format raw local0" if logs else "",
+            "quic": self.for_http3(f"bind quic4@127.0.0.1:{self.tls_port} ssl crt {self.settings['pem']} alpn h3"),
+            # The edge and nginx allow 128 streams by default.
+            "tuning": self.for_http3("limited-quic\n  tune.quic.frontend.max-streams-bidi 128"),
             "log_defaults": "log global\n  option httplog" if logs else "",
         }
-
-    def _log_socket(self):
-        """Opens the datagram socket that HAProxy logs to, and discards the lines."""
-        path = self.folder / "log"
-        if not path.exists():
-            self._log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-            self._log.bind(str(path))
-            threading.Thread(target=self._drain, daemon=True).start()
-        return path
-
-    def _drain(self):
-        while self._log.recv(65536):
-            pass
 
     def command(self):
         return ["haproxy", "-db", "-f", self.render("haproxy.cfg")]
@@ -203,6 +218,7 @@ class Varnish(Server):
     program = "varnishd"
     package = "varnish"
     speaks_tls = False  # Debian's has none; a terminator in front of it would be another program's figure
+    speaks_http2 = False
 
     def store(self):
         return f"malloc,{self.settings['cache_mib']}m"
@@ -214,13 +230,16 @@ class Varnish(Server):
         # Its shared-memory log is its access log.
         if self.settings["logs"]:
             return command
-        return [*command, "-p", "vsl_mask=" + ",".join(f"-{tag}" for tag in VARNISH_LOG)]
+        # Varnish refuses the tags that its version lacks.
+        known = output_of("varnishd", "-x", "vsl").split()
+        return [*command, "-p", "vsl_mask=" + ",".join(f"-{tag}" for tag in VARNISH_LOG if tag in known)]
 
 
 class TrafficServer(Server):
     name = "ats"
     program = "traffic_server"
     package = "trafficserver"
+    speaks_http2 = False  # bench/peers/ has no tuned configuration for it
 
     def words(self):
         return {**super().words(), "logging": 3 if self.settings["logs"] else 0,

@@ -1,9 +1,12 @@
 """Compares the edge's figures with the bars and the other servers, and makes the table of results.
 
-Results are {name: {"title", "figures": {server: {"value"}}, "unit" (optional)}}. A bar is {"against": a column, or
-`bytes` for an absolute figure, "at_most": the highest ratio, "ahead_of_peers": whether the edge must beat every other
-server}. Servers with "in_memory" in their figure do not count: they answered from memory in place of the disk.
+Results are {name: {"title", "figures": {server: {"value"}}, "unit" (optional)}}. A bar is {"against": a column,
+`best peer`, or `bytes` for an absolute figure, "at_most": the highest ratio, "ahead_of_peers": whether the edge must beat every other
+server, "best_peer_at_most" (optional): a second bar}.
+Servers with "in_memory" in their figure do not count: they answered from memory in place of the disk.
 """
+
+import math
 
 import harness
 
@@ -18,6 +21,9 @@ def judge(results, bars, peers):
             continue
         result["bar"] = bar["at_most"]
         against = bar["against"]
+        rivals = [peer.name for peer in peers if peer.name in figures and not figures[peer.name].get("in_memory")]
+        if rivals:
+            figures = {**figures, "best peer": {"value": min(figures[peer]["value"] for peer in rivals)}}
         if edge is None or (against != "bytes" and against not in figures):
             continue
         base = 1.0 if against == "bytes" else figures[against]["value"]
@@ -26,9 +32,11 @@ def judge(results, bars, peers):
         if result["ratio"] > bar["at_most"]:
             what = f"{edge['value']:.0f} B" if against == "bytes" else f"{result['ratio']:.2f} x {against}"
             reasons.append(f"{what}, the bar is {bar['at_most']}")
-        rivals = [peer.name for peer in peers if bar["ahead_of_peers"] and peer.name in figures
-                  and not figures[peer.name].get("in_memory")]
-        behind = [peer for peer in rivals if figures[peer]["value"] <= edge["value"]]
+        if rivals and figures["best peer"]["value"] > 0:
+            result["best_peer_ratio"] = edge["value"] / figures["best peer"]["value"]
+            if result["best_peer_ratio"] > bar.get("best_peer_at_most", math.inf):
+                reasons.append(f"{result['best_peer_ratio']:.2f} x best peer, the bar is {bar['best_peer_at_most']}")
+        behind = [peer for peer in rivals if bar["ahead_of_peers"] and figures[peer]["value"] <= edge["value"]]
         if behind:
             reasons.append("behind " + ", ".join(behind))
         result["ok"] = not reasons
@@ -51,5 +59,6 @@ def show(results, bars, kinds, title="CPU us per request"):
         if bar is not None:
             limit = f"<= {bar['at_most']} B" if in_bytes else f"<= {bar['at_most']} x {bar['against']}"
         verdict = {True: "ok", False: "MISSED", None: "-"}[result.get("ok")]
-        rows.append([result["title"], *cells, ratio, limit, verdict])
-    return harness.table([title, *columns, "ratio", "bar", ""], rows)
+        of_best = f"{result['best_peer_ratio']:.2f}" if "best_peer_ratio" in result else "-"
+        rows.append([result["title"], *cells, of_best, ratio, limit, verdict])
+    return harness.table([title, *columns, "/ best peer", "ratio", "bar", ""], rows)

@@ -3,13 +3,22 @@ that it answered in that time."""
 
 import dataclasses
 import http.client
+import itertools
+import ssl
 import statistics
 import subprocess
+from typing import Any
 
+import multiplexed_load
+import setups
 from harness import BenchError, parse_last_json, wait_for_port
 from servers import HOST
 
 CONNECTIONS = 32
+MISS_BYTES = 16384
+UNLIMITED = 2**40
+# The workloads of latency: the share of the peak rate that is offered, and the requests a second beside the hits.
+LOAD_SHARE, MISSES_PER_S, PURGES_PER_S = 0.7, 200, 50
 
 
 @dataclasses.dataclass(frozen=True)
@@ -18,11 +27,13 @@ class Workload:
     title: str
     path: str = ""
     limit: tuple = ()       # the program that shows the limit, and its arguments
-    load: str = "wrk"       # wrk, zipf, handshakes or memory
+    load: str = "wrk"       # wrk, zipf, handshakes, http2, http3, misses, latency or memory
     tls: bool = False
     hit: bool = True        # no request reaches the origin during the measurement; otherwise all do
     connections: int = CONNECTIONS
     warm_passes: int = 2    # after the first pass, one of these must have no miss
+    setup: setups.Setup = setups.DEFAULT
+    same_rate: bool = False  # for latency: the peak rate of the slowest server counts for all
 
 
 WORKLOADS = [
@@ -34,6 +45,13 @@ WORKLOADS = [
              ("bare_tls", "--size", "1024", "--close", "1"), load="handshakes", tls=True),
     Workload("pass", "pass-through, 1 KiB", "/nostore/1024", ("bare_proxy",), hit=False),
     Workload("zipf", "Zipf, 1-32 KiB", "/z/", load="zipf"),
+    Workload("h2-hit", "HTTP/2 hit, 1 KiB", "/b/1024", ("bare_h2", "--size", "1024"), load="http2", tls=True),
+    Workload("h3-hit-1k", "HTTP/3 hit, 1 KiB", "/b/1024", load="http3", tls=True, setup=setups.HTTP3),
+    Workload("h3-hit-1m", "HTTP/3 hit, 1 MiB", "/b/1048576", load="http3", tls=True, setup=setups.HTTP3),
+    Workload("production", "production hit", "/assets/site.css", load="http2", tls=True, setup=setups.PRODUCTION),
+    Workload("miss", "stored miss, 16 KiB", load="misses", hit=False, setup=setups.SMALL_CACHE),
+    Workload("latency", "p99.9 us, 70 % of own peak", "/b/1024", load="latency", setup=setups.PURGING),
+    Workload("latency-same-rate", "p99.9 us, same rate", "/b/1024", load="latency", setup=setups.PURGING, same_rate=True),
     Workload("memory", "memory over a 1 KiB body", "/m/", load="memory"),
 ]
 
@@ -83,12 +101,15 @@ class Runner:
         self.origin = Origin(stage, settings["build"])
         settings["origin"] = self.origin.port
         self.running = {}
+        self.setup = setups.DEFAULT
+        self.new_prefixes = (f"/b/{MISS_BYTES}-{number}-" for number in itertools.count())
 
     def server(self, kind):
         """Returns the server, and starts it on first use. It keeps running, idle while others are measured."""
         if kind.name not in self.running:
             self.progress(f"starting {kind.name}")
-            self.running[kind.name] = kind(self.stage, dict(self.settings)).start()
+            settings = {**self.settings, **self.setup.settings, **self.setup.words.get(kind.name, {})}
+            self.running[kind.name] = kind(self.stage, settings).start()
         return self.running[kind.name]
 
     def stop_servers(self):
@@ -110,9 +131,9 @@ class Runner:
                           "-H", f"Host: {HOST}", "-s", self.settings["report"],
                           f"{scheme}://127.0.0.1:{port}{workload.path}"], seconds)
 
-    def _own(self, port, mode, prefix, count=1, seconds=None, connections=CONNECTIONS):
+    def _own(self, port, mode, prefix, count=1, seconds=None, connections=CONNECTIONS, rate=0):
         argv = [self.settings["build"] / "bench_load", "--port", port, "--mode", mode, "--prefix", prefix,
-                "--count", count, "--connections", connections]
+                "--count", count, "--connections", connections, "--rate", rate]
         if seconds is not None:
             argv += ["--seconds", seconds]
         if mode == "zipf":
@@ -124,11 +145,45 @@ class Runner:
             return self._own(server.port, "zipf", workload.path, self.sizes["zipf_objects"], seconds)
         if workload.load == "handshakes":
             return self._own(server.tls_port, "handshakes", workload.path, 1, seconds, 16)
+        if workload.load == "http2":
+            return multiplexed_load.http2(self.stage.load_core, server.tls_port, workload.path, workload.setup.request_headers.items(), seconds)
+        if workload.load == "http3":
+            return multiplexed_load.http3(self.stage.load_core, server.tls_port, workload.path, int(workload.path.split("/")[-1]), seconds)
+        if workload.load == "misses":
+            return self._own(server.port, "each", next(self.new_prefixes), UNLIMITED, seconds)
         return self._wrk(server, workload, seconds)
+
+    def _fill_cache(self, server: Any, workload: Workload) -> None:
+        """Overfills the cache, then checks that the server still stores new objects."""
+        self._sound(server, workload, self._own(server.port, "each", next(self.new_prefixes), 2 * setups.SMALL_CACHE_MIB * 2**20 // MISS_BYTES))
+        prefix, count, before = next(self.new_prefixes), 20, self.origin.requests()
+        for _ in range(2):
+            self._sound(server, workload, self._own(server.port, "each", prefix, count, connections=1))
+        if self.origin.requests() - before != count:
+            raise BenchError(f"{server.name} does not store new objects in a full cache")
+
+    def _warm_over_tls(self, server: Any, workload: Workload) -> None:
+        """Stores the variant that the workload asks for, and checks the headers of its hits."""
+        context = ssl.create_default_context(cafile=self.settings["certificate"])
+        connection = http.client.HTTPSConnection("127.0.0.1", server.tls_port, timeout=10, context=context)
+        for _ in range(3):
+            connection.request("GET", workload.path, headers={"Host": HOST, **workload.setup.request_headers})
+            response = connection.getresponse()
+            response.read()
+        connection.close()
+        if response.status != 200 or not all(map(response.getheader, workload.setup.expected_headers)):
+            raise BenchError(f"{server.name}, {workload.name}: wrong response with status {response.status}:\n{response.headers}")
+        if workload.load == "http3":
+            multiplexed_load.check_http3(self.stage.load_core, server.tls_port, workload.path)
 
     def _warm(self, server, workload):
         """Loads the objects into the cache, then checks that they are there."""
+        if workload.load == "misses":
+            self._fill_cache(server, workload)
         if not workload.hit or server.name == "limit":
+            return
+        if workload.load in ("http2", "http3"):
+            self._warm_over_tls(server, workload)
             return
         count = self.sizes["zipf_objects"] if workload.load == "zipf" else 1
         mode = "each" if workload.load == "zipf" else "one"
@@ -170,12 +225,47 @@ class Runner:
         # wrk's report has none.
         return {**taken, **{name: told[name] for name in ("p50_us", "p99_us") if name in told}}
 
+    def _hits_beside_misses(self, server: Any, workload: Workload, rate: int) -> dict[str, float]:
+        """Offers hits at this rate, or in a closed loop for 0. The purges remove objects that the misses have stored."""
+        seconds = self.sizes["seconds"]
+        argv = [self.settings["build"] / "bench_load", "--port", server.port, "--prefix", next(self.new_prefixes), "--count", UNLIMITED,
+                "--connections", 4, "--seconds", seconds]
+        rates = {"GET": MISSES_PER_S} | ({"PURGE": PURGES_PER_S} if server.name in workload.setup.words else {})
+        others = [self.stage.start([*argv, "--method", method, "--rate", each], method, self.stage.load_core) for method, each in rates.items()]
+        before = self.origin.requests()
+        told = self._own(server.port, "one", workload.path, 1, seconds, rate=rate)
+        self._sound(server, workload, told)
+        for other in others:
+            other.wait()
+            self._sound(server, workload, parse_last_json(other.output(), "bench_load"))
+            self.stage.stop(other)
+        if self.origin.requests() - before > MISSES_PER_S * seconds + told["requests"] * self.sizes["stray_share"]:
+            raise BenchError(f"{server.name}, {workload.name}: requests for the cached object reached the origin")
+        return {"requests_per_s": told["requests"] / told["seconds"], **{name: told[name] for name in ("p50_us", "p99_us", "p999_us")}}
+
+    def _latency_round(self, contenders: list[Any], workload: Workload) -> list[dict[str, float]]:
+        peaks = [self._hits_beside_misses(server, workload, 0)["requests_per_s"] for server in contenders]
+        return [self._hits_beside_misses(server, workload, round(LOAD_SHARE * (min(peaks) if workload.same_rate else peak)))
+                for server, peak in zip(contenders, peaks)]
+
+    def _round(self, contenders: list[Any], workload: Workload) -> list[dict[str, float]]:
+        if workload.load == "latency":
+            return self._latency_round(contenders, workload)
+        return [self._measure(server, workload) for server in contenders]
+
+    def _can_serve(self, kind: Any, workload: Workload) -> bool:
+        if workload.load == "http3":
+            return kind.speaks_http3(self.settings)
+        return kind.speaks_http2 if workload.load == "http2" else kind.speaks_tls or not workload.tls
+
     def run(self, workload, kinds):
         """Returns the figures of one workload: {server: {"value", "rounds", ...}}."""
         if workload.load == "memory":
             return {kind.name: self._memory(kind, workload) for kind in kinds}
-        kinds = [kind for kind in kinds if kind.speaks_tls or not workload.tls]
-        contenders = [self.server(kind) for kind in kinds]
+        if workload.setup is not self.setup:
+            self.stop_servers()
+            self.setup = workload.setup
+        contenders = [self.server(kind) for kind in kinds if self._can_serve(kind, workload)]
         limit = Limit(self.stage, self.settings, workload) if workload.limit else None
         if limit:
             wait_for_port(limit.port, limit.child)
@@ -186,17 +276,18 @@ class Runner:
                 self._warm(server, workload)
             rounds: dict[str, list] = {server.name: [] for server in contenders}
             for number in range(self.sizes["rounds"]):
-                for server in contenders:
-                    self.progress(f"{workload.name}: round {number + 1}, {server.name}")
-                    rounds[server.name].append(self._measure(server, workload))
+                self.progress(f"{workload.name}: round {number + 1}")
+                for server, figures in zip(contenders, self._round(contenders, workload)):
+                    rounds[server.name].append(figures)
         finally:
             if limit:
                 limit.stop()
+        main = "p999_us" if workload.load == "latency" else "cpu_us"
         return {
             name: {
-                "value": statistics.median(one["cpu_us"] for one in taken),
-                "rounds": [one["cpu_us"] for one in taken],
-                **{what: statistics.median(one[what] for one in taken) for what in taken[0] if what != "cpu_us"},
+                "value": statistics.median(one[main] for one in taken),
+                "rounds": [one[main] for one in taken],
+                **{what: statistics.median(one[what] for one in taken) for what in taken[0] if what != main},
             }
             for name, taken in rounds.items()
         }

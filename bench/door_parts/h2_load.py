@@ -21,13 +21,6 @@ CONNECTIONS, STREAMS = 16, 32
 PATIENCE_S = 60
 
 
-class HAProxy(servers.HAProxy):
-    def render(self, template: str, target: str | None = None) -> pathlib.Path:
-        path: pathlib.Path = super().render(template, target)
-        path.write_text(path.read_text(encoding="utf-8").replace("alpn http/1.1", "alpn h2"), encoding="utf-8")
-        return path
-
-
 def start_origin(setting: Setting) -> dict[str, Any]:
     """Returns the settings of a server in front of it."""
     setting.program("meridian-edge")
@@ -48,7 +41,7 @@ def cpu_us_of_hit(setting: Setting, server: harness.Child, port: int, requests: 
 def hit(setting: Setting) -> Figures:
     need("h2load", "haproxy", "taskset")
     stage, settings = setting.stage, start_origin(setting)
-    edge, haproxy = servers.Edge(stage, settings).start(), HAProxy(stage, settings).start()
+    edge, haproxy = servers.Edge(stage, settings).start(), servers.HAProxy(stage, settings).start()
     bare = stage.start([setting.program("bare_h2"), "--certificate", settings["certificate"], "--key", settings["key"]], "bare", stage.server_core)
     all_servers = {"the edge": (edge.child, edge.tls_port), "HAProxy": (haproxy.child, haproxy.tls_port), "bare nghttp2": (bare, bare.announced_port())}
     rounds, requests = (1, 10_000) if setting.quick else (5, 150_000)

@@ -5,8 +5,11 @@
 //   bench_load --port N --connections 32 --mode each --prefix /m/ --count 500000
 //   bench_load --port N --mode zipf --prefix /z/ --count 100000 --exponent 1.0 --seconds 5
 //   bench_load --port N --mode handshakes --prefix /b/1024 --seconds 5
+//   bench_load --port N --mode one --prefix /b/1024 --rate 20000 --seconds 5
+//   bench_load --port N --mode each --prefix /m/ --count 100 --method PURGE
 #include <openssl/ssl.h>
 #include <sys/epoll.h>
+#include <sys/prctl.h>
 
 #include <array>
 #include <chrono>
@@ -59,6 +62,45 @@ void run(Load& load, std::size_t connections, Clock::time_point until) {
   }
 }
 
+// Waits once for events and handles them. Returns false if there was none.
+bool poll_clients(const Load& load, std::chrono::nanoseconds timeout) {
+  std::array<epoll_event, 256> events;
+  const timespec wait{timeout.count() / 1'000'000'000, timeout.count() % 1'000'000'000};
+  const int ready =
+      epoll_pwait2(load.epoll_fd, events.data(), static_cast<int>(events.size()), &wait, nullptr);
+  for (int i = 0; i < ready; ++i)
+    static_cast<Client*>(events[static_cast<std::size_t>(i)].data.ptr)->on_event();
+  return ready > 0;
+}
+
+// Sends `rate` requests a second, however slow the server is. A latency counts from the time at which the
+// request was due, so it includes the wait for a free connection.
+void run_open_loop(Load& load, std::size_t connections, std::uint64_t rate, Clock::time_point until) {
+  prctl(PR_SET_TIMERSLACK, 1);
+  load.is_open_loop = true;
+  std::vector<std::unique_ptr<Client>> clients;
+  const auto wait_for_idle = [&](std::size_t count) {
+    while (load.idle.size() < count) {
+      if (!poll_clients(load, std::chrono::seconds(10))) fail("no response");
+    }
+  };
+  // The first request of each client opens its connection, and is not timed.
+  for (std::size_t i = 0; i < connections; ++i) clients.emplace_back(std::make_unique<Client>(load))->begin();
+  wait_for_idle(connections);
+  const std::chrono::nanoseconds interval(1'000'000'000 / rate);
+  // Touching the memory now keeps page faults out of the latencies.
+  load.tally.latencies_us.resize(std::size_t{1} << 18U);
+  load.tally.latencies_us.clear();
+  for (Clock::time_point due = Clock::now(); due < until; due += interval) {
+    for (auto now = Clock::now(); now < due; now = Clock::now()) poll_clients(load, due - now);
+    wait_for_idle(1);
+    Client* const client = load.idle.back();
+    load.idle.pop_back();
+    if (!client->begin(due)) fail("--count is too small for --rate and --seconds");
+  }
+  wait_for_idle(connections);
+}
+
 Schedule schedule_of(int argc, char** argv, const std::string& mode) {
   const std::string prefix = option(argc, argv, "--prefix", "/b/1024");
   const std::uint64_t count = option_number(argc, argv, "--count", 1);
@@ -80,20 +122,25 @@ int main(int argc, char** argv) {
   Load load;
   load.port = static_cast<std::uint16_t>(option_number(argc, argv, "--port", 0));
   load.epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+  load.method = option(argc, argv, "--method", "GET");
   load.close_after = mode == "handshakes";
   if (load.close_after) load.tls = tls_without_resumption();
   load.schedule = schedule_of(argc, argv, mode);
   const double seconds = std::strtod(option(argc, argv, "--seconds", "86400").c_str(), nullptr);
   const Clock::time_point start = Clock::now();
-  run(load, option_number(argc, argv, "--connections", 32),
-      start + std::chrono::microseconds(static_cast<std::int64_t>(seconds * 1e6)));
+  const Clock::time_point until = start + std::chrono::microseconds(static_cast<std::int64_t>(seconds * 1e6));
+  const std::size_t connections = option_number(argc, argv, "--connections", 32);
+  if (const std::uint64_t rate = option_number(argc, argv, "--rate", 0); rate > 0)
+    run_open_loop(load, connections, rate, until);
+  else
+    run(load, connections, until);
   const double took = std::chrono::duration<double>(Clock::now() - start).count();
   std::printf(
       "{\"requests\": %llu, \"errors\": %llu, \"body_bytes\": %llu, \"resumed\": %llu, \"seconds\": %.3f, "
-      "\"p50_us\": %u, \"p99_us\": %u}\n",
+      "\"p50_us\": %u, \"p99_us\": %u, \"p999_us\": %u}\n",
       static_cast<unsigned long long>(load.tally.requests),
       static_cast<unsigned long long>(load.tally.errors),
       static_cast<unsigned long long>(load.tally.body_bytes),
       static_cast<unsigned long long>(load.tally.resumed), took, quantile(load.tally.latencies_us, 0.5),
-      quantile(load.tally.latencies_us, 0.99));
+      quantile(load.tally.latencies_us, 0.99), quantile(load.tally.latencies_us, 0.999));
 }

@@ -4,11 +4,13 @@
 //   /z/ID          cacheable, 1 to 32 KiB by ID
 //   /m/ID          cacheable, 1 KiB
 //   /nostore/SIZE  not cacheable, SIZE bytes
+//   /assets/NAME   cacheable, a style sheet of 4 KiB; with gzip if the request names that coding
 //   /requests      the number of requests for the above so far, by which bench/run tells hits from misses
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include <array>
 #include <cerrno>
@@ -29,6 +31,32 @@ constexpr std::size_t kLargestBody = std::size_t{16} << 20U;
 std::size_t zipf_body_bytes(std::uint64_t id) {
   const std::uint64_t mixed = (id + 1) * 0x9E3779B97F4A7C15ULL;
   return 1024 + (mixed >> 40U) % (31 * 1024 + 1);
+}
+
+// Returns 4 KiB of text that compresses to about a quarter, as real style sheets do.
+std::string style_sheet() {
+  std::string text;
+  for (std::uint64_t id = 0; text.size() < 4096; ++id) {
+    const std::size_t number = zipf_body_bytes(id);
+    text += ".item-" + std::to_string(number) + "{margin:" + std::to_string(number % 97) + "px;color:#" +
+            std::to_string(100000 + number * 27) + "}\n";
+  }
+  return text.substr(0, 4096);
+}
+
+std::string gzip(std::string text) {
+  z_stream stream{};
+  if (deflateInit2(&stream, Z_BEST_COMPRESSION, Z_DEFLATED, 16 + MAX_WBITS, 8, Z_DEFAULT_STRATEGY) != Z_OK)
+    fail("zlib");
+  std::string packed(deflateBound(&stream, text.size()), '\0');
+  stream.next_in = reinterpret_cast<Bytef*>(text.data());
+  stream.avail_in = static_cast<uInt>(text.size());
+  stream.next_out = reinterpret_cast<Bytef*>(packed.data());
+  stream.avail_out = static_cast<uInt>(packed.size());
+  if (deflate(&stream, Z_FINISH) != Z_STREAM_END) fail("zlib");
+  packed.resize(stream.total_out);
+  deflateEnd(&stream);
+  return packed;
 }
 
 struct Connection {
@@ -108,7 +136,7 @@ class Origin {
     return true;
   }
 
-  // The target is all that counts. A proxy may send it in absolute form; then the path follows the authority.
+  // A proxy may send the target in absolute form; then the path follows the authority.
   void answer(Connection& connection, std::string_view request) {
     std::string_view target = request.substr(0, request.find("\r\n"));
     target.remove_prefix(std::min(target.size(), target.find(' ') + 1));
@@ -121,7 +149,19 @@ class Origin {
       return;
     }
     ++requests_;
+    if (target.starts_with("/assets/"))
+      return begin_style_sheet(connection, request.find("gzip") != std::string_view::npos);
     begin(connection, target, request.starts_with("HEAD"));
+  }
+
+  void begin_style_sheet(Connection& connection, bool is_compressed) const {
+    const std::string body = is_compressed ? gzip(style_sheet()) : style_sheet();
+    connection.head = "HTTP/1.1 200 OK\r\nDate: " + date_ +
+                      "\r\nContent-Type: text/css\r\nLast-Modified: " + last_modified_ +
+                      "\r\nCache-Control: public, max-age=86400\r\nVary: Accept-Encoding\r\n" +
+                      (is_compressed ? "ETag: \"1-gzip\"\r\nContent-Encoding: gzip" : "ETag: \"1\"") +
+                      "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+    connection.body_bytes = 0;
   }
 
   void begin(Connection& connection, std::string_view target, bool head_only) {

@@ -49,15 +49,15 @@ void Client::disconnect() {
   fd_ = -1;
 }
 
-bool Client::begin() {
+bool Client::begin(std::chrono::steady_clock::time_point due) {
+  asked_ = due;
   if (load_.tally.over || !load_.schedule.next(path_)) return false;
   return prepare();
 }
 
 bool Client::prepare() {
-  request_ = "GET " + path_ + " HTTP/1.1\r\nHost: www.example.test\r\n";
+  request_ = load_.method + " " + path_ + " HTTP/1.1\r\nHost: www.example.test\r\n";
   request_ += load_.close_after ? "Connection: close\r\n\r\n" : "\r\n";
-  asked_ = std::chrono::steady_clock::now();
   written_ = 0;
   head_.clear();
   in_body_ = response_done_ = false;
@@ -95,7 +95,9 @@ bool Client::finish(bool good) {
     ++load_.tally.errors;
   }
   if (load_.close_after || !good) disconnect();
-  return begin();
+  if (!load_.is_open_loop) return begin();
+  if (std::find(load_.idle.begin(), load_.idle.end(), this) == load_.idle.end()) load_.idle.push_back(this);
+  return true;
 }
 
 Client::Step Client::advance() { return written_ < request_.size() ? write_request() : read_response(); }

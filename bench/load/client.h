@@ -22,17 +22,23 @@ struct Tally {
   bool over = false;                        // no new request is begun
 };
 
+class Client;
+
 // The settings and state that all connections of a load share.
 struct Load {
   std::uint16_t port = 0;
   int epoll_fd = -1;
   SSL_CTX* tls = nullptr;    // nullptr: plain
   bool close_after = false;  // a new connection, and over TLS a full handshake, for each request
+  std::string method = "GET";
+  // In an open loop a client waits in `idle` after each response, until the next request is due.
+  bool is_open_loop = false;
+  std::vector<Client*> idle;
   Schedule schedule;
   Tally tally;
 };
 
-// One connection of a closed loop: asks, reads the response whole, asks again. Lives on one epoll loop.
+// One connection of a load: asks, reads the response whole, asks again. Lives on one epoll loop.
 class Client {
  public:
   explicit Client(Load& load) : load_(load) {}
@@ -40,8 +46,8 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // Connects and asks for what is next. False when nothing is left to ask for.
-  bool begin();
+  // Connects and asks for what is next. False when nothing is left to ask for. The latency counts from `due`.
+  bool begin(std::chrono::steady_clock::time_point due = std::chrono::steady_clock::now());
   // False when the client has come to its end.
   bool on_event();
 

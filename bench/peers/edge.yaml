@@ -2,7 +2,7 @@
 listen:
   - address: 127.0.0.1:@port@
   - address: 127.0.0.1:@tls_port@
-    tls: { certificate: @certificate@, key: @key@ }
+    tls: { certificate: @certificate@, key: @key@@quic@ }
 workers: 1
 cache: { ram: @cache_mib@MiB@cold_tiers@ }
 @access_log@

@@ -179,7 +179,7 @@ inline const std::vector<ThirdParty> kThirdParty = {
     {"brotli/", {"lib/coding/"}},
     {"zstd.h", {"lib/coding/"}},
     {"libdeflate.h", {"lib/coding/"}},
-    {"zlib.h", {"lib/http/gzip.", "lib/coding/", "lib/geo/archive.", "tests/http/"}},
+    {"zlib.h", {"lib/http/gzip.", "lib/coding/", "lib/geo/archive.", "tests/http/", "bench/"}},
     {"sqlite3.h", {"control-plane/store/sqlite_", "tests/control-plane/"}},
     {"libmemcached/", {"edge/tiers/memcached/", "bench/"}},
     {"gtest/", {"tests/"}},
