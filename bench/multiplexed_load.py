@@ -32,7 +32,9 @@ def http2(core: int, port: int, path: str, headers: Iterable[tuple[str, str]], s
 
 
 def _http3_command(port: int, path: str, requests: int) -> list[str]:
-    return ["gtlsclient", "--exit-on-all-streams-close", "--timeout=5s", f"--nstreams={requests}", "127.0.0.1", str(port), f"https://{HOST}{path}"]
+    # The client keeps the kernel's default receive buffer. A larger window would overflow it, and the row would measure retransmissions.
+    return ["gtlsclient", "--exit-on-all-streams-close", "--timeout=5s", "--max-data=160K", f"--nstreams={requests}",
+            "127.0.0.1", str(port), f"https://{HOST}{path}"]
 
 
 def check_http3(core: int, port: int, path: str) -> None:
