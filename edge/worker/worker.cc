@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "edge/health/answer.h"
@@ -27,10 +26,6 @@ http::h2::Http2Limits http2_limits(const config::Http2Config& config) {
 }
 
 }  // namespace
-
-unsigned worker_count(const config::EdgeConfig& config) {
-  return config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency());
-}
 
 Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
                std::atomic<std::uint64_t>& connections, stats::ThreadCounters& counters,
@@ -78,23 +73,34 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
     }
     const auto has_peer = [&](const Cidr& network) { return network.contains(peer); };
     if (std::none_of(spoken->proxy_protocol.begin(), spoken->proxy_protocol.end(), has_peer))
-      return accept_client_socket(fd, peer, *spoken, false);
+      return dispatch_socket({fd, peer, spoken});
     read_proxy_header(fd, peer, spoken);
     return true;
   };
   listeners_.push_back(std::make_unique<Listener>(loop_, socket, on_socket, reserve));
+  if (balancer_ != nullptr) balancer_->resume(balancer_index_);
 }
 
-bool Worker::accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols,
-                                  bool is_proxied, bool is_client_tls) {
-  std::unique_ptr<Stream> stream = protocols.sni ? protocols.sni->accept(loop_, fd, client, *this)
-                                   : protocols.edge_tls
-                                       ? make_tls_server_stream(loop_, fd, client, protocols.edge_tls)
-                                       : make_tcp_stream(loop_, fd, client);
+void Worker::stop_listening() {
+  listeners_.clear();
+  if (balancer_ != nullptr) balancer_->pause(balancer_index_);
+}
+
+bool Worker::dispatch_socket(const AcceptedSocket& socket) {
+  if (balancer_ == nullptr || socket.fd >= first_reserved_fd()) return serve_socket(socket, {});
+  return balancer_->dispatch(balancer_index_, socket);
+}
+
+bool Worker::serve_socket(const AcceptedSocket& socket, ConnectionBalancer::Registration registration) {
+  const Protocols& protocols = *socket.protocols;
+  std::unique_ptr<Stream> stream =
+      protocols.sni        ? protocols.sni->accept(loop_, socket.fd, socket.client, *this)
+      : protocols.edge_tls ? make_tls_server_stream(loop_, socket.fd, socket.client, protocols.edge_tls)
+                           : make_tcp_stream(loop_, socket.fd, socket.client);
   if (stream == nullptr) return false;
-  if (is_client_tls || protocols.is_tls_terminated) stream->set_tls_terminated();
-  accept(std::move(stream), protocols.sni || protocols.edge_tls, protocols.offers_http2, is_proxied,
-         fd >= first_reserved_fd());
+  if (socket.is_client_tls || protocols.is_tls_terminated) stream->set_tls_terminated();
+  accept(std::move(stream), protocols.sni || protocols.edge_tls, protocols.offers_http2, socket.is_proxied,
+         socket.fd >= first_reserved_fd(), std::move(registration));
   return true;
 }
 
@@ -116,7 +122,7 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
                                                const SocketAddress& client, bool is_client_tls) {
         proxied_.erase(&done);
         open_connections_.fetch_sub(1, std::memory_order_relaxed);
-        if (its_fd >= 0) accept_client_socket(its_fd, client, *protocols, true, is_client_tls);
+        if (its_fd >= 0) dispatch_socket({its_fd, client, protocols, true, is_client_tls});
         // If the drain's grace period is already over, drain this new connection too.
         if (drained_ && !grace_timer_.is_armed()) drain_connections();
         finish_drain_if_idle();
@@ -128,6 +134,12 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
 void Worker::attach_dependency(ClientTrafficSampler& traffic) {
   traffic_ = &traffic;
   requests_.set_traffic_counter(traffic);
+}
+
+void Worker::attach_dependency(ConnectionBalancer& balancer, std::size_t index) {
+  balancer_ = &balancer;
+  balancer_index_ = index;
+  balancer.attach(index, loop_, counters_, std::bind_front(&Worker::serve_socket, this));
 }
 
 void Worker::attach_dependency(TraceExporter& tracing) {
@@ -158,7 +170,7 @@ void Worker::prefetch_for_draining_peers(const std::set<DrainTarget>& places, co
 }
 
 void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied,
-                    bool is_reserved) {
+                    bool is_reserved, ConnectionBalancer::Registration registration) {
   const stats::Transport transport = is_tls ? stats::Transport::kTls : stats::Transport::kPlain;
   const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
   if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
@@ -186,7 +198,8 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
                           [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
                     : http::ServerConnection::create(loop_, std::move(stream), limits, host);
   http::ServerConnection* key = server.get();
-  connections_.emplace(key, Connection{std::move(server), is_tls, is_reserved ? reserved_.add(*key) : 0});
+  connections_.emplace(key, Connection{std::move(server), is_tls, is_reserved ? reserved_.add(*key) : 0,
+                                       std::move(registration)});
 }
 
 // Swaps in the HTTP/1.1 or HTTP/2 connection once the client's protocol version is known.
@@ -369,7 +382,7 @@ void Worker::count_limit_violation(std::string_view refusal) {
 }
 
 void Worker::drain(std::int64_t grace_ms, std::function<void()> empty) {
-  listeners_.clear();
+  stop_listening();
   prefetches_.clear();
   drained_ = std::move(empty);
   const std::int64_t left_ms = context_.current_site_view()->table->config().drain_timeout_ms;

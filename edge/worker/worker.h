@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "config/worker_count.h"
 #include "edge/fill/loop_context.h"
 #include "edge/fill/region_prefetch.h"
 #include "edge/limits/rate_limit_usage_receiver.h"
@@ -18,6 +19,7 @@
 #include "edge/request/request_pool.h"
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/telemetry/tracer.h"
+#include "edge/worker/connection_balancer.h"
 #include "edge/worker/health_probe_status.h"
 #include "edge/worker/outside_check_responder.h"
 #include "edge/worker/rejection_logger.h"
@@ -29,9 +31,6 @@
 #include "lib/net/sni_tls_context.h"
 
 namespace meridian::edge {
-
-// Returns `workers`, or the number of processors if that is not set.
-unsigned worker_count(const config::EdgeConfig& config);
 
 // The client connections of one event loop, and the requests on them. Use it only on that loop's thread, or
 // before the loop runs.
@@ -56,15 +55,7 @@ class Worker final : public http::ServerConnectionOwner,
   void set_steered_regions(std::shared_ptr<const RegionSteeringState> regions) {
     context_.attach(std::move(regions));
   }
-  // The protocols of a listener. At most one of `sni` and `edge_tls` is set.
-  struct Protocols {
-    std::shared_ptr<SniTlsContext> sni;
-    std::shared_ptr<TlsServerContext> edge_tls;
-    bool offers_http2 = false;
-    std::vector<Cidr> proxy_protocol;
-    bool is_tls_terminated = false;
-    bool is_proxy_protocol_optional = false;
-  };
+  using Protocols = ListenerProtocols;
   void listen(const ListenSocket& socket, Protocols protocols);
   // Sets the logger of rejected connections. Call before the worker runs.
   void attach_dependency(RejectionLogger& rejections) { rejections_ = &rejections; }
@@ -73,6 +64,8 @@ class Worker final : public http::ServerConnectionOwner,
   void attach_dependency(RequestedHostSampler& hosts) { requests_.set_host_sampler(hosts); }
   // Sets the status reported to health probes. Call before the worker runs.
   void attach_dependency(HealthProbeStatus& status) { probe_status_ = &status; }
+  // Shares new connections with the other workers, as number `index`. Call before listen().
+  void attach_dependency(ConnectionBalancer& balancer, std::size_t index);
   // Enables tracing. Call before the worker runs.
   void attach_dependency(TraceExporter& tracing);
   // Sets the rate limit counters and the overload monitor. Call before the worker runs.
@@ -88,9 +81,9 @@ class Worker final : public http::ServerConnectionOwner,
   // Serves a new client connection. `is_proxied` is true if its TCP peer is a load balancer. `is_reserved` is
   // true if it uses one of the last file descriptors, which are kept in reserve; see ReservedConnections.
   void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
-              bool is_reserved = false);
+              bool is_reserved = false, ConnectionBalancer::Registration registration = {});
   void mark_shutting_down() { is_stopping_ = true; }
-  void stop_listening() { listeners_.clear(); }
+  void stop_listening();
   // Starts a graceful shutdown: finishes running requests, closes idle connections, and calls `empty` when no
   // connection is left. For `grace_ms`, new requests on keep-alive connections are still answered, with
   // `Connection: close`. HTTP/2 clients are notified at once.
@@ -106,8 +99,8 @@ class Worker final : public http::ServerConnectionOwner,
   std::uint64_t oldest_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
-  bool accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied,
-                            bool is_client_tls = false);
+  bool dispatch_socket(const AcceptedSocket& socket);
+  bool serve_socket(const AcceptedSocket& socket, ConnectionBalancer::Registration registration);
   void read_proxy_header(int fd, const SocketAddress& balancer, std::shared_ptr<const Protocols> protocols);
   void count_limit_violation(std::string_view refusal);
   void record_rejected_connection(stats::Limit limit, const std::string& why);
@@ -138,6 +131,7 @@ class Worker final : public http::ServerConnectionOwner,
     std::unique_ptr<http::ServerConnection> server;
     bool is_tls = false;
     std::uint64_t reserved_id = 0;  // ID in `reserved_`; 0 for a normal connection
+    ConnectionBalancer::Registration registration;
   };
 
   EventLoop& loop_;
@@ -159,6 +153,8 @@ class Worker final : public http::ServerConnectionOwner,
   const unsigned workers_;
   std::int64_t next_idle_scan_ms_ = 0;  // earliest time of the next scan for idle connections
   std::map<DrainTarget, std::unique_ptr<RegionPrefetch>> prefetches_;
+  ConnectionBalancer* balancer_ = nullptr;  // nullptr if this is the only worker
+  std::size_t balancer_index_ = 0;
   HealthProbeStatus* probe_status_ = nullptr;
   RejectionLogger* rejections_ = nullptr;
   ClientTrafficSampler* traffic_ = nullptr;

@@ -24,20 +24,22 @@ void WorkerCpuMonitor::sample() {
     if (clock_gettime(clock, &used) != 0) return samples_.clear();
     now.used_ns.push_back(used.tv_sec * 1'000'000'000 + used.tv_nsec);
   }
+  if (on_step_ && !samples_.empty()) on_step_(utilization_between(samples_.back(), now));
   samples_.push_back(std::move(now));
   if (samples_.size() > kSteps + 1) samples_.pop_front();
 }
 
 std::optional<double> WorkerCpuMonitor::max_utilization() const {
   if (samples_.size() < 2) return std::nullopt;
-  const Sample& first = samples_.front();
-  const Sample& last = samples_.back();
-  std::int64_t max_ns = 0;
-  for (std::size_t i = 0; i < last.used_ns.size(); ++i)
-    max_ns = std::max(max_ns, last.used_ns[i] - first.used_ns[i]);
-  return std::min(
-      static_cast<double>(max_ns) / static_cast<double>(std::max<std::int64_t>(last.at_ns - first.at_ns, 1)),
-      1.0);
+  return std::ranges::max(utilization_between(samples_.front(), samples_.back()));
+}
+
+std::vector<double> WorkerCpuMonitor::utilization_between(const Sample& first, const Sample& last) {
+  const auto elapsed_ns = static_cast<double>(std::max<std::int64_t>(last.at_ns - first.at_ns, 1));
+  std::vector<double> each(last.used_ns.size());
+  for (std::size_t i = 0; i < each.size(); ++i)
+    each[i] = std::min(static_cast<double>(last.used_ns[i] - first.used_ns[i]) / elapsed_ns, 1.0);
+  return each;
 }
 
 }  // namespace meridian::edge

@@ -2,8 +2,11 @@
 
 #include <ctime>
 #include <deque>
+#include <functional>
 #include <optional>
+#include <span>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "lib/net/event_loop.h"
@@ -16,7 +19,11 @@ class WorkerCpuMonitor {
   static constexpr std::int64_t kStepMs = 1000;
   static constexpr std::size_t kSteps = 10;
 
-  explicit WorkerCpuMonitor(EventLoop& loop) : loop_(loop), timer_(loop, [this] { sample(); }) {}
+  // Receives each worker's utilization during the last step.
+  using OnStep = std::function<void(std::span<const double>)>;
+
+  explicit WorkerCpuMonitor(EventLoop& loop, OnStep on_step = nullptr)
+      : loop_(loop), on_step_(std::move(on_step)), timer_(loop, [this] { sample(); }) {}
 
   // Starts measuring a worker thread, which must be running.
   void add_worker_thread(std::thread& worker);
@@ -30,8 +37,10 @@ class WorkerCpuMonitor {
     std::vector<std::int64_t> used_ns;  // CPU time used by each worker
   };
   void sample();
+  static std::vector<double> utilization_between(const Sample& first, const Sample& last);
 
   EventLoop& loop_;
+  OnStep on_step_;
   std::vector<clockid_t> clocks_;  // CPU-time clocks of the worker threads
   std::deque<Sample> samples_;
   Timer timer_;

@@ -7,13 +7,18 @@
 
 namespace meridian::edge {
 
-WorkerPool::WorkerPool(EventLoop& main_loop, Logger logger)
-    : main_loop_(main_loop), logger_(std::move(logger)), rejections_(logger_), load_(main_loop) {}
+WorkerPool::WorkerPool(EventLoop& main_loop, std::size_t workers, Logger logger)
+    : main_loop_(main_loop),
+      logger_(std::move(logger)),
+      rejections_(logger_),
+      balancer_(workers),
+      load_(main_loop, [this](std::span<const double> each) { balancer_.record_utilization(each); }) {}
 
 Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, const Dependencies& parts,
                                                        const std::shared_ptr<const SiteTable>& sites,
                                                        Logger logger) {
-  auto pool = std::unique_ptr<WorkerPool>(new WorkerPool(main_loop, std::move(logger)));
+  auto pool = std::unique_ptr<WorkerPool>(
+      new WorkerPool(main_loop, parts.counters.worker_count(), std::move(logger)));
   const std::size_t min_file_bytes = measure_sendfile_threshold();
   for (std::size_t i = 0; i < parts.counters.worker_count(); ++i) {
     auto loop = EventLoop::create();
@@ -26,6 +31,7 @@ Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, con
         std::make_unique<Worker>(*thread.loop, parts.shared, parts.log, pool->open_connection_count_,
                                  parts.counters.counters_for_worker(i), sites->config());
     thread.worker->attach_dependency(pool->rejections_);
+    if (parts.counters.worker_count() > 1) thread.worker->attach_dependency(pool->balancer_, i);
     thread.worker->attach_dependency(parts.probe_status);
     thread.worker->attach_dependency(parts.rates, parts.overload);
     if (parts.tracing != nullptr) thread.worker->attach_dependency(*parts.tracing);

@@ -95,7 +95,7 @@ class WorkerPool {
     std::thread thread;
   };
 
-  WorkerPool(EventLoop& main_loop, Logger logger);
+  WorkerPool(EventLoop& main_loop, std::size_t workers, Logger logger);
   void post_to_all_workers(const std::function<void(Worker&)>& work);
   // Returns a function that each worker calls once. After the last call, `done` runs on the main loop.
   std::function<void()> make_completion_barrier(std::function<void()> done);
@@ -105,6 +105,7 @@ class WorkerPool {
   const Logger logger_;
   RejectionLogger rejections_;
   std::atomic<std::uint64_t> open_connection_count_{0};
+  ConnectionBalancer balancer_;
   std::vector<Thread> threads_;  // not resized after create(), so the workers may read it
   bool is_started_ = false;
   WorkerCpuMonitor load_;
