@@ -32,7 +32,8 @@ meridian_module(meridian_dns UNIT lib_hot DIR dns LINK meridian_base meridian_ne
 meridian_module(meridian_http UNIT lib_hot DIR http
   COLD blocking_post client metrics_renderer page_server
   LINK meridian_base meridian_net meridian_stats ZLIB::ZLIB PkgConfig::RE2)
-meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_http PkgConfig::NGHTTP2)
+meridian_module(meridian_multiplexed UNIT edge_hot DIR http/multiplexed LINK meridian_http)
+meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_multiplexed PkgConfig::NGHTTP2)
 meridian_module(meridian_coding UNIT lib_hot DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)
 meridian_module(meridian_signing UNIT lib_hot DIR signing
   COLD aws_credentials key_file password_file

@@ -18,7 +18,7 @@
 namespace meridian::edge {
 namespace {
 
-http::h2::Http2Limits http2_limits(const config::Http2Config& config) {
+http::StreamLimits http2_limits(const config::Http2Config& config) {
   return {.streams = config.streams,
           .upload_window_bytes = config.upload_window_bytes,
           .resets = config.resets,

@@ -154,6 +154,15 @@ void OutputQueue::compact() {
   }
 }
 
+SharedBytes OutputQueue::take_front(std::size_t max_bytes) {
+  const SharedBytes& slice = parts_[first_].slice;
+  const std::size_t bytes = std::min(max_bytes, slice.size);
+  SharedBytes piece = slice.data != nullptr ? slice.subrange(0, bytes)
+                                            : SharedBytes::copy_of({text_.data() + text_sent_, bytes});
+  discard_sent_bytes(bytes);
+  return piece;
+}
+
 void OutputQueue::move_front_to_string(std::string& to, std::size_t bytes) {
   while (bytes != 0) {
     const SharedBytes& slice = parts_[first_].slice;

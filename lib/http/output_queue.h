@@ -42,6 +42,8 @@ class OutputQueue {
 
   // Moves the first `bytes` to the end of `to`.
   void move_front_to_string(std::string& to, std::size_t bytes);
+  // Removes and returns the first contiguous piece, of at most `max_bytes`. The queue must not be empty.
+  SharedBytes take_front(std::size_t max_bytes);
   // Empties the queue and returns its contents as one buffer.
   SharedBytes drain_to_buffer();
   // Drops the last `bytes` and copies the rest, so that the queue references no external buffers.

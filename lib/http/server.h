@@ -152,7 +152,7 @@ class Exchange {
   // upgrade() ends the exchange without calling on_closed(). For the rest of the event loop iteration, only
   // the request, the addresses and bytes_sent() may be read, and tls() returns nullptr.
   //
-  // In HTTP/2 the tunnel uses the request's own stream; see lib/http/h2/websocket.h.
+  // In HTTP/2 the tunnel uses the request's own stream; see lib/http/multiplexed/websocket.h.
   struct Tunnel {
     std::unique_ptr<Stream> stream;
     // Input already read beyond the request head; these are the tunnel's first bytes from the client.

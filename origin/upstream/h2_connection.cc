@@ -66,7 +66,7 @@ H2Connection::H2Connection(const Context& setting, std::unique_ptr<Stream> strea
   const nghttp2_settings_entry ours[] = {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
                                          {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kFirstWindowBytes}};
   nghttp2_submit_settings(session_.native_handle(), NGHTTP2_FLAG_NONE, ours, std::size(ours));
-  window_.submit_window_update(session_.native_handle(), 0);
+  session_.submit_window_update(window_, 0);
   stream_->set_handler(this);
   timer_.arm(ready_within_ms);
   deferred_flush_.schedule();
@@ -145,7 +145,7 @@ http::h2::BodySource::NextChunk H2Connection::StreamEntry::peek_next_chunk(std::
   offered = piece.bytes;
   const bool has_trailers = piece.is_last && !stream->request_trailers().empty();
   if (has_trailers) {
-    http::h2::HeaderNvList& trailers = http::h2::scratch_header_list();
+    http::h2::HeaderNvList& trailers = http::h2::HeaderNvList::scratch();
     trailers.add_header_block(stream->request_trailers());
     nghttp2_submit_trailer(session, stream->id(), trailers.data(), trailers.size());
   }
@@ -157,8 +157,8 @@ void H2Connection::resume_request_body(std::int32_t id) {
   deferred_flush_.schedule();
 }
 
-void H2Connection::send_window_update(std::int32_t id, const http::h2::ReceiveWindow& window) {
-  window.submit_window_update(session_.native_handle(), id);
+void H2Connection::send_window_update(std::int32_t id, const http::ReceiveWindow& window) {
+  session_.submit_window_update(window, id);
   deferred_flush_.schedule();
 }
 
@@ -211,7 +211,7 @@ void H2Connection::on_readable() {
   const std::optional<Error> failure = read_and_parse_frames(buffer);
   context_.blocks.recycle(std::move(buffer));
   if (failure) return close_with_error(*failure);
-  window_.submit_window_update(session_.native_handle(), 0);
+  session_.submit_window_update(window_, 0);
   last_read_ms_ = loop().now_ms();
   if (is_ready_) restart_timeout();
   deferred_flush_.schedule();

@@ -8,10 +8,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include "lib/http/h2/abuse_budget.h"
 #include "lib/http/h2/header_nv_list.h"
-#include "lib/http/h2/receive_window.h"
 #include "lib/http/h2/session.h"
+#include "lib/http/multiplexed/abuse_budget.h"
+#include "lib/http/multiplexed/receive_window.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/stream.h"
 #include "origin/upstream/read_buffer_pool.h"
@@ -82,7 +82,7 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   // Submits a request. Returns the stream ID, or 0 if the connection accepts no more streams.
   std::int32_t submit_request(H2Stream& stream, const http::h2::HeaderNvList& fields, bool has_body);
   void resume_request_body(std::int32_t id);
-  void send_window_update(std::int32_t id, const http::h2::ReceiveWindow& window);
+  void send_window_update(std::int32_t id, const http::ReceiveWindow& window);
 
  private:
   // Per-stream state that exists as long as nghttp2 knows the stream, which may be longer than the H2Stream
@@ -120,7 +120,7 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   std::unordered_map<std::int32_t, std::unique_ptr<StreamEntry>> stream_entries_;
   std::vector<H2Stream*> streams_;
   http::h2::Session session_;
-  const http::h2::ReceiveWindow window_;
+  const http::ReceiveWindow window_;
   std::optional<std::int64_t> probed_us_;      // send time of the unacknowledged SETTINGS frame
   std::optional<std::int64_t> round_trip_us_;  // minimum RTT so far
   std::optional<Error> fault_;                 // set if the origin violated the protocol
@@ -128,8 +128,8 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   std::int64_t last_read_ms_ = 0;              // time of the last read
   bool is_ready_ = false;
   bool is_unwritable_ = false;
-  bool is_retired_ = false;       // gets no new streams, after ENHANCE_YOUR_CALM or too many resets
-  http::h2::AbuseBudget resets_;  // the resets that this connection may still send
+  bool is_retired_ = false;   // gets no new streams, after ENHANCE_YOUR_CALM or too many resets
+  http::AbuseBudget resets_;  // the resets that this connection may still send
 
   // True if the last stream has detached and the owner's on_idle() has not been called yet.
   bool has_emptied_ = false;

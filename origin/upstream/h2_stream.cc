@@ -66,7 +66,7 @@ void H2Stream::start_exchange(const Exchange& exchange) {
   exchange_ = exchange;
   if (connection_ == nullptr) return deferred_dispatch_.schedule();
   std::string timeout;
-  http::h2::HeaderNvList& fields = http::h2::scratch_header_list();
+  http::h2::HeaderNvList& fields = http::h2::HeaderNvList::scratch();
   // Fail early, because some servers close the whole connection on an oversized header list.
   if (build_header_list(timeout, fields) > connection_->max_header_list_bytes()) {
     return fail({ErrorCode::kTooLarge, ErrorSource::kClient, false,

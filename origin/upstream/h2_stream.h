@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "lib/http/h2/header_nv_list.h"
-#include "lib/http/h2/receive_window.h"
+#include "lib/http/multiplexed/receive_window.h"
 #include "lib/net/destruction_guard.h"
 #include "lib/net/event_loop.h"
 #include "origin/upstream/exchange_transport.h"
@@ -63,7 +63,7 @@ class H2Stream final : public ExchangeTransport {
   std::int32_t id_ = 0;
   Exchange exchange_;
   H2ResponseBuffer response_;
-  http::h2::ReceiveWindow window_;
+  http::ReceiveWindow window_;
   std::optional<ExchangeFailure> failure_;
   bool is_sent_ = false;               // the request headers may have reached the origin
   bool has_request_progress_ = false;  // request data was sent and on_request_progress() is still due

@@ -198,13 +198,19 @@ inline const std::vector<std::string_view> kSystemHeaders = {
 // Classes, by folder and name, whose member functions are still defined in more than one source file. Remove
 // an entry when its class has been split, and add none.
 inline const std::vector<std::string_view> kClassesInSeveralFiles = {
-    "config/YamlMappingReader",       "control-plane/ControlNodeProcess",
-    "control-plane/api/EdgeRoutes",   "control-plane/log/Membership",
-    "control-plane/log/ClusterState", "control-plane/store/EtcdStore",
-    "edge/store/TieredStore",         "edge/tiers/Object",
-    "edge/tiers/ssd/SegmentLog",      "edge/tiers/ssd/SsdReader",
-    "edge/tiers/ssd/SsdTier",         "lib/http/H1Connection",
-    "lib/http/h2/ServerExchange",     "lib/wire/Json",
+    "config/YamlMappingReader",
+    "control-plane/ControlNodeProcess",
+    "control-plane/api/EdgeRoutes",
+    "control-plane/log/Membership",
+    "control-plane/log/ClusterState",
+    "control-plane/store/EtcdStore",
+    "edge/store/TieredStore",
+    "edge/tiers/Object",
+    "edge/tiers/ssd/SegmentLog",
+    "edge/tiers/ssd/SsdReader",
+    "edge/tiers/ssd/SsdTier",
+    "lib/http/H1Connection",
+    "lib/wire/Json",
 };
 
 inline constexpr std::size_t kMostLines = 500;

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "lib/http/h2/connection_context.h"
-#include "lib/http/h2/write_progress_tracker.h"
+#include "lib/http/multiplexed/write_progress_tracker.h"
 
 namespace meridian::http::h2 {
 

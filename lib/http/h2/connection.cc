@@ -13,38 +13,26 @@ constexpr int kMaxRoundsPerIteration = 16;
 // Reading pauses while nghttp2 has more than this many outbound frames queued. This lets the PING and
 // SETTINGS replies be written before nghttp2's own queue limit is reached.
 constexpr std::size_t kQueuedFrames = 16;
-constexpr std::size_t kFirstWindowBytes = std::size_t{1} << 20U;
 // How long the second GOAWAY waits for the PING reply.
 constexpr std::int64_t kPingMs = 2000;
-// A connection that carries a WebSocket gets its GOAWAY this long before the shutdown deadline. The margin
-// lets the connection's other requests finish.
-constexpr std::int64_t kLateGoawayMarginMs = 3000;
-// Under overload, the advertised limit on concurrent streams is cut to a quarter, but not below this number.
-// This many streams are enough to load a page.
-constexpr std::size_t kMinAdvertisedStreams = 16;
 constexpr std::int64_t kOverloadPollMs = 1000;
 
 }  // namespace
 
 Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-                       const Http2Limits& h2_limits, ServerConnectionOwner& host, std::string_view early)
-    : frames_(context_, *this, h2_limits, loop.now_ms()),
-      context_{loop,
-               host,
-               *this,
-               limits,
-               h2_limits,
+                       const StreamLimits& stream_limits, ServerConnectionOwner& host, std::string_view early)
+    : frames_(context_, *this, stream_limits, loop.now_ms()),
+      context_{{loop, host, *this, limits, stream_limits},
                std::move(stream),
-               Session(Session::Side::kServer, frames_, HeaderLimitChecker::hard_limit_bytes(limits)),
-               ReceiveWindow(std::min(kFirstWindowBytes, h2_limits.upload_window_bytes),
-                             h2_limits.upload_window_bytes)},
+               Session(Session::Side::kServer, frames_, HeaderLimitChecker::hard_limit_bytes(limits))},
       socket_(context_),
       timer_(loop, [this] { on_timer(); }),
       soon_(loop, [this] { run_state_machine(); }),
       idle_since_ms_(loop.now_ms()) {
   const nghttp2_settings_entry settings[] = {
-      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, static_cast<std::uint32_t>(h2_limits.streams)},
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<std::uint32_t>(context_.initial_upload_window())},
+      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, static_cast<std::uint32_t>(stream_limits.streams)},
+      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
+       static_cast<std::uint32_t>(stream_limits.initial_stream_window())},
       {NGHTTP2_SETTINGS_ENABLE_CONNECT_PROTOCOL, 1},
       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
   nghttp2_submit_settings(context_.session.native_handle(), NGHTTP2_FLAG_NONE, settings, std::size(settings));
@@ -65,73 +53,48 @@ Connection::~Connection() {
     context_.session.write(*context_.stream);
   }
   abort_all_exchanges();
-  for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) exchange->notify_closed();
+  for (const auto& exchange : exchanges_) exchange->notify_closed();
 }
 
 void Connection::drain() {
   is_draining_ = true;
-  if (goaway_state_ == GoawayState::kNone) schedule_goaway(0);
-}
-
-// Schedules GOAWAY. If the connection carries a WebSocket, GOAWAY is delayed until shortly before the
-// shutdown, because Firefox closes its WebSockets at the first GOAWAY.
-void Connection::announce_shutdown(std::int64_t left_ms) {
-  schedule_goaway(context_.loop.now_ms() + left_ms - std::min(kLateGoawayMarginMs, left_ms / 2));
-}
-
-void Connection::schedule_goaway(std::int64_t deadline_ms) {
-  if (goaway_state_ > GoawayState::kWanted) return;
-  goaway_deadline_ms_ =
-      goaway_state_ == GoawayState::kNone ? deadline_ms : std::min(goaway_deadline_ms_, deadline_ms);
-  goaway_state_ = GoawayState::kWanted;
+  if (!goaway_.has_begun()) goaway_.begin_now();
   soon_.schedule();
 }
 
+void Connection::announce_shutdown(std::int64_t left_ms) {
+  goaway_.begin_for_shutdown(context_.loop.now_ms(), left_ms);
+  soon_.schedule();
+}
+
+// A PING follows the first GOAWAY. Its reply proves that all requests in flight have arrived.
 void Connection::advance_graceful_shutdown() {
   nghttp2_session* const session = context_.session.native_handle();
-  const std::int64_t now_ms = context_.loop.now_ms();
-  const auto is_websocket = [](const auto& exchange) { return exchange->is_websocket(); };
-  if (goaway_state_ == GoawayState::kWanted &&
-      (now_ms >= goaway_deadline_ms_ || std::none_of(exchanges_.begin(), exchanges_.end(), is_websocket))) {
+  const auto action = goaway_.advance(context_.loop.now_ms(), exchanges_.has_websocket(), kPingMs);
+  if (action == GoawaySchedule::Action::kSendNotice) {
     nghttp2_submit_shutdown_notice(session);
     // Serialize the GOAWAY now, or nghttp2 would send the PING first.
     context_.session.serialize_frames(0);
     nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, nullptr);
-    goaway_state_ = GoawayState::kAnnounced;
-    goaway_deadline_ms_ = now_ms + kPingMs;
   }
-  if (now_ms < goaway_deadline_ms_) return schedule_deadline_check(goaway_deadline_ms_);
+  if (action != GoawaySchedule::Action::kSendFinal) return schedule_deadline_check(goaway_.deadline_ms());
   nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session),
                         NGHTTP2_NO_ERROR, nullptr, 0);
-  goaway_state_ = GoawayState::kFinal;
 }
 
-void Connection::on_ping_answered() {
-  if (goaway_state_ == GoawayState::kAnnounced) goaway_deadline_ms_ = 0;
-}
+void Connection::on_ping_answered() { goaway_.on_notice_acknowledged(); }
 
 ServerExchange& Connection::open_exchange(std::int32_t stream_id) {
-  ServerExchange& exchange = *exchanges_.emplace_back(std::make_unique<ServerExchange>(context_, stream_id));
-  exchange.index = exchanges_.size() - 1;
+  ServerExchange& exchange = exchanges_.add(std::make_unique<ServerExchange>(context_, stream_id));
   schedule_deadline_check(context_.loop.now_ms() + context_.limits.header_timeout_ms);
   // Send GOAWAY now if the request limit is reached, or if this request arrived while draining. This cancels
   // any delay that announce_shutdown() set to keep WebSockets open.
-  if (++requests_ == context_.limits.requests_per_connection || is_draining_) schedule_goaway(0);
+  if (++requests_ == context_.limits.requests_per_connection || is_draining_) goaway_.begin_now();
   return exchange;
 }
 
-void Connection::remove_exchange(const ServerExchange& exchange) {
-  const std::size_t index = exchange.index;
-  exchanges_[index].swap(exchanges_.back());
-  exchanges_[index]->index = index;
-  exchanges_.pop_back();
-  idle_since_ms_ = context_.loop.now_ms();
-}
-
-void Connection::schedule_exchange(ServerExchange& exchange) {
-  if (std::exchange(exchange.is_scheduled, true)) return;
-  scheduled_exchanges_.push_back(&exchange);
-  soon_.schedule();
+void Connection::schedule_exchange(StreamExchange& exchange) {
+  if (exchanges_.schedule(exchange)) soon_.schedule();
 }
 
 void Connection::schedule_deadline_check(std::int64_t deadline_ms) {
@@ -144,7 +107,7 @@ void Connection::on_readable() {
   char* const buffer = context_.loop.scratch_buffer();
   // Stop reading once more exchanges are waiting to run than the concurrent stream limit allows. This bounds
   // the number of exchanges.
-  for (int i = 0; i < kMaxReadsPerIteration && scheduled_exchanges_.size() <= context_.h2_limits.streams;
+  for (int i = 0; i < kMaxReadsPerIteration && exchanges_.scheduled_count() <= context_.stream_limits.streams;
        ++i) {
     const IoResult result = context_.stream->read(buffer, EventLoop::kScratchBytes);
     if (result.kind == IoResult::Kind::kWouldBlock) break;
@@ -171,13 +134,11 @@ void Connection::on_writable() {
 
 void Connection::on_timer() {
   wake_ms_ = 0;
-  bool may_be_slow = false;
-  for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) {
+  for (const auto& exchange : exchanges_) {
     if (!exchange->check_deadlines())
       frames_.set_connection_error(BadMessageReason::kHeaderTimeout, NGHTTP2_ENHANCE_YOUR_CALM);
-    may_be_slow = may_be_slow || exchange->response_sender().is_event_stream();
   }
-  socket_.enforce_write_timeout(may_be_slow ? 0 : context_.limits.write_rate_bytes);
+  socket_.enforce_write_timeout(exchanges_.has_event_stream() ? 0 : context_.limits.write_rate_bytes);
   if (exchanges_.empty() && !is_finished_ &&
       context_.loop.now_ms() >= idle_since_ms_ + context_.limits.idle_timeout_ms) {
     context_.host.on_timeout_without_response(ServerConnectionOwner::TimeoutKind::kIdle);
@@ -189,38 +150,21 @@ void Connection::on_timer() {
 void Connection::run_state_machine() {
   if (context_.stream == nullptr) return;
   const DestructionGuard::Scope scope(destruction_guard_);
+  const auto on_end = [this](const StreamExchange& exchange) {
+    if (!is_finished_) frames_.record_exchange_end(exchange);
+    idle_since_ms_ = context_.loop.now_ms();
+  };
   bool has_more = true;
   for (int round = 0; has_more && round < kMaxRoundsPerIteration; ++round) {
     if (frames_.connection_error() || socket_.is_broken()) static_cast<void>(send_frames());
-    if (!run_scheduled_exchanges(scope)) return;
-    has_more = send_frames() || !scheduled_exchanges_.empty();
+    if (!exchanges_.run_scheduled(scope, on_end)) return;
+    has_more = send_frames() || exchanges_.scheduled_count() > 0;
   }
   if (has_more)
     soon_.schedule();
   else
     soon_.cancel();
   close_or_update_poll_events();
-}
-
-// Runs the scheduled exchanges. Returns false if a callback destroyed the connection.
-bool Connection::run_scheduled_exchanges(const DestructionGuard::Scope& scope) {
-  // A handler may schedule other exchanges, which then run in the same round.
-  for (std::size_t i = 0; i < scheduled_exchanges_.size(); ++i) {
-    ServerExchange& exchange = *scheduled_exchanges_[i];
-    while (exchange.run_next_action()) {
-      if (!scope.alive()) return false;
-    }
-    if (!exchange.is_finished()) {
-      exchange.is_scheduled = false;
-      continue;
-    }
-    if (!is_finished_) frames_.record_exchange_end(exchange);
-    exchange.notify_closed();
-    if (!scope.alive()) return false;
-    remove_exchange(exchange);
-  }
-  scheduled_exchanges_.clear();
-  return true;
 }
 
 // Serializes and writes pending frames. Returns true if there is more to do immediately.
@@ -230,10 +174,10 @@ bool Connection::send_frames() {
   const std::uint64_t body_bytes = context_.body_bytes;
   bool has_more = false;
   if (!frames_.connection_error() && !socket_.is_broken()) {
-    if (goaway_state_ == GoawayState::kWanted || goaway_state_ == GoawayState::kAnnounced)
-      advance_graceful_shutdown();
+    if (goaway_.is_in_progress()) advance_graceful_shutdown();
     update_stream_limit();
-    context_.update_connection_window();
+    context_.grow_window_for_waiting_readers();
+    session.submit_window_update(context_.window, 0);
     has_more = socket_.write_frames();
     frames_.record_body_bytes_sent(context_.body_bytes - body_bytes);
   }
@@ -256,29 +200,21 @@ void Connection::update_stream_limit() {
   // so nothing else would run this function again.
   if (is_overloaded && !exchanges_.empty()) schedule_deadline_check(context_.loop.now_ms() + kOverloadPollMs);
   if (std::exchange(has_reduced_limit_, is_overloaded) == is_overloaded) return;
-  const std::size_t all = context_.h2_limits.streams;
-  const std::size_t streams = is_overloaded ? std::min(all, std::max(all / 4, kMinAdvertisedStreams)) : all;
+  const std::size_t streams = context_.stream_limits.allowed_streams(is_overloaded);
   const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
                                        static_cast<std::uint32_t>(streams)};
   nghttp2_submit_settings(context_.session.native_handle(), NGHTTP2_FLAG_NONE, &setting, 1);
 }
 
 std::size_t Connection::buffered_body_bytes() const {
-  std::size_t bytes = context_.window.buffered_bytes();
-  for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) {
-    // Count the queued response bytes. Also count the bytes received of an incomplete request body, because
-    // the handler may be buffering them; cap those at the initial flow-control window.
-    bytes +=
-        exchange->queued_bytes() + std::min<std::uint64_t>(exchange->request_body().incomplete_body_bytes(),
-                                                           context_.initial_upload_window());
-  }
-  return bytes;
+  return context_.window.buffered_bytes() +
+         exchanges_.buffered_bytes(context_.stream_limits.initial_stream_window());
 }
 
 // Stops using nghttp2, so that the exchanges can be closed and destroyed safely.
 void Connection::abort_all_exchanges() {
   context_.session.terminate_without_goaway();
-  for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) exchange->on_closed(false);
+  for (const auto& exchange : exchanges_) exchange->on_closed(false);
 }
 
 void Connection::close_or_update_poll_events() {
@@ -290,9 +226,8 @@ void Connection::close_or_update_poll_events() {
     context_.stream.reset();
     return context_.host.on_connection_closed(*this);
   }
-  const auto owes = [](const auto& exchange) { return exchange->response_sender().has_unsent_data(); };
   socket_.update_write_timeout_and_polling(!exchanges_.empty() && socket_.is_send_window_closed() &&
-                                           std::any_of(exchanges_.begin(), exchanges_.end(), owes));
+                                           exchanges_.has_unsent_data());
   if (exchanges_.empty() && !is_finished_)
     schedule_deadline_check(idle_since_ms_ + context_.limits.idle_timeout_ms);
 }

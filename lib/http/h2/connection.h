@@ -5,12 +5,13 @@
 #include <optional>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "lib/http/h2/client_socket.h"
 #include "lib/http/h2/connection_context.h"
 #include "lib/http/h2/frame_dispatcher.h"
 #include "lib/http/h2/server_exchange.h"
+#include "lib/http/multiplexed/exchange_list.h"
+#include "lib/http/multiplexed/goaway_schedule.h"
 #include "lib/net/destruction_guard.h"
 
 namespace meridian::http::h2 {
@@ -29,7 +30,7 @@ class Connection final : public ServerConnection,
  public:
   // Creates the connection. `early` holds bytes that were already read from the stream.
   Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-             const Http2Limits& h2_limits, ServerConnectionOwner& host, std::string_view early);
+             const StreamLimits& stream_limits, ServerConnectionOwner& host, std::string_view early);
   ~Connection() override;
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -45,16 +46,11 @@ class Connection final : public ServerConnection,
   std::uint64_t collect_received_byte_count() override { return std::exchange(context_.received_bytes, 0); }
 
  private:
-  // State of the two-step graceful shutdown (RFC 9113 section 6.8). The first GOAWAY (kAnnounced) tells the
-  // client to stop opening streams, and is followed by a PING. The PING reply proves that all in-flight
-  // requests have arrived. The second GOAWAY (kFinal) then carries the last stream id.
-  enum class GoawayState : std::uint8_t { kNone, kWanted, kAnnounced, kFinal };
-
   // Implementation of StreamHandler.
   void on_readable() override;
   void on_writable() override;
   // Implementation of ConnectionContext::Owner.
-  void schedule_exchange(ServerExchange& exchange) override;
+  void schedule_exchange(StreamExchange& exchange) override;
   void schedule_deadline_check(std::int64_t deadline_ms) override;
   // Implementation of FrameDispatcher::Owner.
   ServerExchange& open_exchange(std::int32_t stream_id) override;
@@ -62,28 +58,23 @@ class Connection final : public ServerConnection,
 
   void on_timer();
   void run_state_machine();
-  bool run_scheduled_exchanges(const DestructionGuard::Scope& scope);
-  void remove_exchange(const ServerExchange& exchange);
   bool send_frames();
   void update_stream_limit();
   void close_or_update_poll_events();
-  void schedule_goaway(std::int64_t deadline_ms);
   void advance_graceful_shutdown();
   void abort_all_exchanges();
 
   FrameDispatcher frames_;
   ConnectionContext context_;
   ClientSocket socket_;
-  std::vector<std::unique_ptr<ServerExchange>> exchanges_;
-  std::vector<ServerExchange*> scheduled_exchanges_;
+  ExchangeList exchanges_;
   Timer timer_;
   DeferredCall soon_;
   DestructionGuard destruction_guard_;
   std::int64_t wake_ms_ = 0;  // time at which `timer_` fires
   std::int64_t idle_since_ms_;
-  std::int64_t goaway_deadline_ms_ = 0;  // deadline for sending the next GOAWAY
   std::uint64_t requests_ = 0;
-  GoawayState goaway_state_ = GoawayState::kNone;
+  GoawaySchedule goaway_;
   // True while a reduced stream limit is advertised because the server is overloaded.
   bool has_reduced_limit_ = false;
   bool is_draining_ = false;

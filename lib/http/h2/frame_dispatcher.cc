@@ -18,7 +18,7 @@ constexpr std::uint64_t kSavedBudgets = 100;
 
 }  // namespace
 
-FrameDispatcher::FrameDispatcher(ConnectionContext& context, Owner& owner, const Http2Limits& limits,
+FrameDispatcher::FrameDispatcher(ConnectionContext& context, Owner& owner, const StreamLimits& limits,
                                  std::int64_t now_ms)
     : context_(context),
       owner_(owner),
@@ -90,7 +90,7 @@ void FrameDispatcher::update_priority(const PeekedFrameHeader& frame) {
   early_priority_ = *priority;
 }
 
-void FrameDispatcher::record_exchange_end(const ServerExchange& exchange) {
+void FrameDispatcher::record_exchange_end(const StreamExchange& exchange) {
   if (exchange.has_sent_full_response()) return resets_.add_credit(0.25);
   if (exchange.has_ended_early()) charge_reset_budget();
 }

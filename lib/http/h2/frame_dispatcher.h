@@ -4,9 +4,9 @@
 #include <optional>
 #include <string_view>
 
-#include "lib/http/h2/abuse_budget.h"
 #include "lib/http/h2/frame_splitter.h"
 #include "lib/http/h2/server_exchange.h"
+#include "lib/http/multiplexed/abuse_budget.h"
 
 namespace meridian::http::h2 {
 
@@ -24,10 +24,10 @@ class FrameDispatcher final : public SessionListener {
   };
   // The constructor does not access `context`, so `context` may still be under construction. It is first used
   // in receive().
-  FrameDispatcher(ConnectionContext& context, Owner& owner, const Http2Limits& limits, std::int64_t now_ms);
+  FrameDispatcher(ConnectionContext& context, Owner& owner, const StreamLimits& limits, std::int64_t now_ms);
 
   void receive(std::string_view bytes);
-  void record_exchange_end(const ServerExchange& exchange);
+  void record_exchange_end(const StreamExchange& exchange);
   void record_body_bytes_sent(std::uint64_t body_bytes);
 
   // A connection error, which ends the connection immediately.

@@ -17,12 +17,12 @@ constexpr std::int64_t kGraceMs = 2000;
 class VersionNegotiator final : public ServerConnection, private StreamHandler {
  public:
   VersionNegotiator(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-                    const Http2Limits& h2_limits, ServerConnectionOwner& host,
+                    const StreamLimits& stream_limits, ServerConnectionOwner& host,
                     VersionNegotiatedCallback on_chosen)
       : loop_(loop),
         stream_(std::move(stream)),
         limits_(limits),
-        own_limits_(h2_limits),
+        own_limits_(stream_limits),
         host_(host),
         on_chosen_(std::move(on_chosen)),
         timer_(loop, [this] { give_up(); }),
@@ -79,7 +79,7 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
   EventLoop& loop_;
   std::unique_ptr<Stream> stream_;
   const ServerLimits limits_;
-  const Http2Limits own_limits_;
+  const StreamLimits own_limits_;
   ServerConnectionOwner& host_;
   VersionNegotiatedCallback on_chosen_;
   Timer timer_;
@@ -93,10 +93,10 @@ class VersionNegotiator final : public ServerConnection, private StreamHandler {
 
 std::unique_ptr<ServerConnection> negotiate_http_version(EventLoop& loop, std::unique_ptr<Stream> stream,
                                                          const ServerLimits& limits,
-                                                         const Http2Limits& h2_limits,
+                                                         const StreamLimits& stream_limits,
                                                          ServerConnectionOwner& host,
                                                          VersionNegotiatedCallback on_chosen) {
-  return std::make_unique<VersionNegotiator>(loop, std::move(stream), limits, h2_limits, host,
+  return std::make_unique<VersionNegotiator>(loop, std::move(stream), limits, stream_limits, host,
                                              std::move(on_chosen));
 }
 

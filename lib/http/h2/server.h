@@ -5,18 +5,11 @@
 #include <functional>
 #include <memory>
 
+#include "lib/http/multiplexed/stream_limits.h"
 #include "lib/http/server.h"
 
 // The HTTP/2 server, behind the interfaces of lib/http/server.h.
 namespace meridian::http::h2 {
-
-// HTTP/2 limits per connection, in addition to ServerLimits. Documented in config/params/http2.def.
-struct Http2Limits {
-  std::size_t streams = 128;
-  std::size_t upload_window_bytes = std::size_t{16} << 20U;
-  std::uint64_t resets = 1000;
-  std::uint64_t control_frames = 10'000;
-};
 
 // Called once the HTTP version is known. The callee must replace the placeholder connection `old` with
 // `chosen`, the real HTTP/1.1 or HTTP/2 connection. It may destroy `old`.
@@ -26,7 +19,7 @@ using VersionNegotiatedCallback =
 // Returns a placeholder connection that detects the HTTP version, by ALPN with TLS and otherwise from the
 // first bytes (RFC 9113 section 3.3). It then passes the real connection to `on_chosen`.
 [[nodiscard]] std::unique_ptr<ServerConnection> negotiate_http_version(
-    EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits, const Http2Limits& h2_limits,
-    ServerConnectionOwner& host, VersionNegotiatedCallback on_chosen);
+    EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
+    const StreamLimits& stream_limits, ServerConnectionOwner& host, VersionNegotiatedCallback on_chosen);
 
 }  // namespace meridian::http::h2

@@ -1,105 +1,80 @@
 #include "lib/http/h2/server_exchange.h"
 
-#include <string>
+#include "lib/http/h2/header_nv_list.h"
 
-#include "lib/base/check.h"
-#include "lib/http/h2/websocket.h"
-
-// The Exchange methods of an HTTP/2 stream, which the handler calls.
 namespace meridian::http::h2 {
+namespace {
 
-ServerExchange::ServerExchange(ConnectionContext& context, std::int32_t stream_id)
-    : context_(context),
-      stream_id_(stream_id),
-      started_us_(context.loop.now_us()),
-      fields_(context.header_memory),
-      request_body_(context, stream_id),
-      response_sender_(context, stream_id) {}
-
-void ServerExchange::set_handler(ExchangeHandler* handler) {
-  handler_ = handler;
-  if (is_tunnel_ && handler == nullptr) context_.owner.schedule_deadline_check(context_.loop.now_ms());
-  context_.owner.schedule_exchange(*this);
-}
-
-// Reports the length of a fully received body even without Content-Length, because many HTTP/1.1 applications
-// cannot read chunked bodies.
-std::optional<std::uint64_t> ServerExchange::request_content_length() const {
-  if (!has_body_) return std::nullopt;
-  return fields_.content_length() || fields_.has_grpc_content_type() ? fields_.content_length()
-                                                                     : request_body_.complete_body_size();
-}
-
-void ServerExchange::read_body() {
-  request_body_.request_next_piece();
-  // Skip 100 Continue if the client has already started sending the body (RFC 9110 section 10.1.1).
-  if (std::exchange(expects_continue_, false) && !request_body_.has_received_data())
-    send_1xx_response(100, {});
-  context_.owner.schedule_exchange(*this);
-}
-
-void ServerExchange::send_1xx_response(int status, std::string_view block) {
-  if (!is_open() || response_sender_.has_begun() || status < 100 || status > 199 || status == 101) return;
-  if (status == 100) expects_continue_ = false;
-  response_sender_.send_1xx_response(status, block);
-  context_.owner.schedule_exchange(*this);
-}
-
-void ServerExchange::send_head(const OutgoingResponseHead& start) {
-  if (!may_send()) return;
-  if (response_sender_.has_begun()) return BUG_COUNT();
-  response_sender_.begin_response(start, request().method == Method::kHead);
-  context_.owner.schedule_exchange(*this);
-}
-
-void ServerExchange::send_body(SharedBytes bytes) {
-  if (!may_send()) return;
-  if (!response_sender_.has_begun()) return BUG_COUNT();
-  response_sender_.queue_body(std::move(bytes));
-  if (queued_bytes() >= kHighWater) low_water_ = kHighWater / 4;
-  context_.owner.schedule_exchange(*this);
-}
-
-void ServerExchange::finish(std::string_view trailer_block) {
-  if (!may_send()) return;
-  if (!response_sender_.has_begun()) {
-    BUG_COUNT();
-    return abort();
+std::uint32_t to_error_code(StreamError error) {
+  switch (error) {
+    case StreamError::kUploadUnwanted:
+      return NGHTTP2_NO_ERROR;
+    case StreamError::kRefused:
+      return NGHTTP2_REFUSED_STREAM;
+    case StreamError::kCancelled:
+      return NGHTTP2_CANCEL;
+    case StreamError::kConnectFailed:
+      return NGHTTP2_CONNECT_ERROR;
+    case StreamError::kExcessiveLoad:
+      return NGHTTP2_ENHANCE_YOUR_CALM;
+    case StreamError::kInternal:
+      break;
   }
-  if (!response_sender_.finish(trailer_block)) return abort();
-  context_.owner.schedule_exchange(*this);
+  return NGHTTP2_INTERNAL_ERROR;
 }
 
-void ServerExchange::notify_when_drained_to(std::size_t queued) {
-  low_water_ = queued;
-  context_.owner.schedule_exchange(*this);
+}  // namespace
+
+void ServerExchange::on_priority(Priority priority) {
+  updated_priority_ = priority;
+  if (response().has_begun()) apply_priority(priority);
 }
 
-std::size_t ServerExchange::withdraw_unsent_body(std::size_t bytes) {
-  if (!is_open() || !response_sender_.has_begun()) return 0;
-  const std::size_t taken = response_sender_.withdraw_unsent_body(bytes);
-  notify_when_drained_to(queued_bytes() / 2);
-  return taken;
+// Returns nullopt if the stream keeps the priority that nghttp2 has given it.
+std::optional<Priority> ServerExchange::choose_priority(std::string_view content_type) const {
+  if (updated_priority_) return updated_priority_;
+  if (!has_priority_header()) return priority_for_content_type(content_type);
+  // nghttp2 reads the Priority header only as a part of its own message validation.
+  if (Session::default_validation_mode() != Session::MessageValidationMode::kOwn) return std::nullopt;
+  const Field* const field = request().fields.find("priority");
+  return field != nullptr ? parse_priority(field->value) : std::nullopt;
 }
 
-void ServerExchange::reset_stream(std::uint32_t error_code) {
-  if (is_closed_ || std::exchange(is_reset_, true)) return;
-  nghttp2_submit_rst_stream(context_.session.native_handle(), NGHTTP2_FLAG_NONE, stream_id_, error_code);
-  context_.owner.schedule_exchange(*this);
+void ServerExchange::apply_priority(Priority priority) {
+  const nghttp2_extpri value{priority.urgency, priority.is_incremental ? 1 : 0};
+  nghttp2_session_change_extpri_stream_priority(session(), stream_id_, &value, 1);
 }
 
-Exchange::Tunnel ServerExchange::upgrade(const OutgoingResponseHead& start) {
-  CHECK(!response_sender_.has_begun());
-  std::string block;
-  if (is_websocket() && translate_upgrade_response(request(), start.blocks, block)) {
-    const std::string_view blocks[] = {block};
-    send_head({.status = 200, .reason = {}, .blocks = blocks, .is_event_stream = true});
-  } else {
-    reset_stream(NGHTTP2_CONNECT_ERROR);
+void ServerExchange::submit_interim_head(const Head& head) {
+  HeaderNvList& fields = HeaderNvList::scratch();
+  fields.add_response_head(head);
+  nghttp2_submit_headers(session(), NGHTTP2_FLAG_NONE, stream_id_, nullptr, fields.data(), fields.size(),
+                         nullptr);
+}
+
+void ServerExchange::submit_head(const Head& head, bool ends_stream) {
+  HeaderNvList& fields = HeaderNvList::scratch();
+  const std::string_view type = fields.add_response_head(head);
+  if (const auto priority = ends_stream ? std::nullopt : choose_priority(type)) apply_priority(*priority);
+  const nghttp2_data_provider body = Session::data_provider_for(*this);
+  nghttp2_submit_response(session(), stream_id_, fields.data(), fields.size(), ends_stream ? nullptr : &body);
+}
+
+void ServerExchange::submit_reset(StreamError error) {
+  nghttp2_submit_rst_stream(session(), NGHTTP2_FLAG_NONE, stream_id_, to_error_code(error));
+}
+
+BodySource::NextChunk ServerExchange::peek_next_chunk(std::size_t max_bytes) {
+  const ResponseBuffer::Chunk chunk = response_buffer().peek_chunk(max_bytes);
+  NextChunk next;
+  next.bytes = chunk.bytes;
+  next.is_last = chunk.is_last;
+  if (next.is_last && !response().trailers().empty()) {
+    HeaderNvList& fields = HeaderNvList::scratch();
+    fields.add_header_block(response().trailers());
+    next.has_trailers = nghttp2_submit_trailer(session(), stream_id_, fields.data(), fields.size()) == 0;
   }
-  is_tunnel_ = true;
-  low_water_.reset();
-  return {make_tunnel_stream(*this), {}, {}};
+  return next;
 }
 
 }  // namespace meridian::http::h2

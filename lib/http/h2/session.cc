@@ -321,4 +321,17 @@ bool Session::is_finished() const {
          (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
 }
 
+// Sends WINDOW_UPDATE earlier than nghttp2 would. nghttp2 waits until half of the window is consumed. If some
+// streams held more than half of the connection window unread, that would never happen and all other streams
+// would block.
+void Session::submit_window_update(const ReceiveWindow& window, std::int32_t stream_id) {
+  nghttp2_session* const session = native_handle();
+  const std::int64_t open = stream_id == 0 ? nghttp2_session_get_local_window_size(session)
+                                           : nghttp2_session_get_stream_local_window_size(session, stream_id);
+  const auto free_bytes = static_cast<std::int64_t>(window.free_bytes());
+  if (open < 0 || free_bytes - open <= free_bytes / 8) return;
+  nghttp2_submit_window_update(session, NGHTTP2_FLAG_NONE, stream_id,
+                               static_cast<std::int32_t>(free_bytes - open));
+}
+
 }  // namespace meridian::http::h2

@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "lib/http/h2/message_validator.h"
+#include "lib/http/multiplexed/receive_window.h"
 #include "lib/net/stream.h"
 
 // An nghttp2-based HTTP/2 (RFC 9113) session, for both clients and servers.
@@ -77,6 +78,9 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   nghttp2_session* native_handle() const { return session_; }
+  // Submits WINDOW_UPDATE if the increment is large enough to justify a frame. `stream_id` 0 means the
+  // connection.
+  void submit_window_update(const ReceiveWindow& window, std::int32_t stream_id);
   static nghttp2_data_provider data_provider_for(BodySource& source);
 
   // Processes received bytes. Returns 0, or an nghttp2_error after which only terminate_with_goaway() and

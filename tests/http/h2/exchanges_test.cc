@@ -3,7 +3,7 @@
 
 #include <random>
 
-#include "lib/http/h2/priority.h"
+#include "lib/http/multiplexed/priority.h"
 #include "tests/http/h2/frames.h"
 
 namespace meridian::http::h2 {

@@ -43,7 +43,7 @@ struct Frame {
 // A client that writes frames by hand, at a server connection in memory.
 class FrameClient {
  public:
-  explicit FrameClient(const ServerLimits& limits = {}, const Http2Limits& own_limits = {},
+  explicit FrameClient(const ServerLimits& limits = {}, const StreamLimits& own_limits = {},
                        std::uint32_t window = 65535, std::size_t socket_bytes = 1 << 20)
       : h(limits) {
     CHECK(nghttp2_hd_deflate_new(&deflater_, 4096) == 0 && nghttp2_hd_inflate_new(&inflater_) == 0);

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "lib/base/digest.h"
-#include "lib/http/h2/websocket.h"
+#include "lib/http/multiplexed/websocket.h"
 #include "tests/http/h2/frames.h"
 
 namespace meridian::http::h2 {

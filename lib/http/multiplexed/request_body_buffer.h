@@ -6,19 +6,20 @@
 #include <string>
 #include <string_view>
 
-#include "lib/http/h2/connection_context.h"
+#include "lib/http/multiplexed/multiplex_context.h"
+#include "lib/http/multiplexed/stream_framing.h"
 #include "lib/http/transfer_rate_meter.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
-// Buffers one HTTP/2 request body between its DATA frames and its reader. The stream's flow-control window
+// Buffers one request body between its DATA frames and its reader. The stream's flow-control window
 // bounds the buffered bytes.
 class RequestBodyBuffer {
  public:
-  RequestBodyBuffer(ConnectionContext& context, std::int32_t stream_id)
+  RequestBodyBuffer(MultiplexContext& context, StreamFraming& framing)
       : context_(context),
-        stream_id_(stream_id),
-        window_(context.initial_upload_window(), context.max_upload_window()) {}
+        framing_(framing),
+        window_(context.stream_limits.initial_stream_window(), context.stream_limits.max_stream_window()) {}
   ~RequestBodyBuffer();
   RequestBodyBuffer(const RequestBodyBuffer&) = delete;
   RequestBodyBuffer& operator=(const RequestBodyBuffer&) = delete;
@@ -28,7 +29,7 @@ class RequestBodyBuffer {
   // Adds a trailer field. Returns false if the trailer block is far over the limit.
   bool add_trailer(std::string_view name, std::string_view value);
   void mark_ended() { has_ended_ = true; }
-  // Submits a stream WINDOW_UPDATE if needed. Call after every frame, because padding also consumes the
+  // Reopens the stream's window if needed. Call after every frame, because padding also consumes the
   // window.
   void update_stream_window() const;
   bool has_ended() const { return has_ended_; }
@@ -59,8 +60,8 @@ class RequestBodyBuffer {
   std::optional<BadMessageReason> check_timeouts(bool has_length);
 
  private:
-  ConnectionContext& context_;
-  const std::int32_t stream_id_;
+  MultiplexContext& context_;
+  StreamFraming& framing_;
   ReceiveWindow window_;
   std::list<std::string> pieces_;
   std::string trailers_;
@@ -75,4 +76,4 @@ class RequestBodyBuffer {
   bool is_delivered_ = false;
 };
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

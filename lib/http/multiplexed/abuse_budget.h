@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
 // A token bucket that limits abusive client actions, such as stream resets and control frames. Tokens refill
 // over time up to `size`. add_credit() rewards useful work with extra tokens, up to `max_credit`.
@@ -33,4 +33,4 @@ class AbuseBudget {
   std::int64_t at_ms_;
 };
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

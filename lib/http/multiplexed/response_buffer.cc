@@ -1,14 +1,10 @@
-#include "lib/http/h2/response_sender.h"
+#include "lib/http/multiplexed/response_buffer.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <utility>
 #include <vector>
 
-#include "lib/http/h2/header_nv_list.h"
-
-namespace meridian::http::h2 {
+namespace meridian::http {
 namespace {
 
 // A stream that has sent nothing for this long counts as stalled.
@@ -19,80 +15,34 @@ constexpr std::size_t kSpareQueueBytes = 16384;
 // Per-thread pool of empty queues, whose memory later responses reuse.
 thread_local std::vector<OutputQueue> spare_queues;
 
-class Digits {
- public:
-  explicit Digits(std::uint64_t number)
-      : size_(static_cast<std::size_t>(std::to_chars(text_.data(), text_.data() + text_.size(), number).ptr -
-                                       text_.data())) {}
-  std::string_view view() const { return {text_.data(), size_}; }
-
- private:
-  std::array<char, 20> text_{};
-  std::size_t size_;
-};
-
 }  // namespace
 
-ResponseSender::ResponseSender(ConnectionContext& context, std::int32_t stream_id)
-    : context_(context), stream_id_(stream_id) {
+ResponseBuffer::ResponseBuffer(MultiplexContext& context, StreamFraming& framing)
+    : context_(context), framing_(framing) {
   if (spare_queues.empty()) return;
   queue_ = std::move(spare_queues.back());
   spare_queues.pop_back();
 }
 
-ResponseSender::~ResponseSender() {
+ResponseBuffer::~ResponseBuffer() {
   if (queue_.empty() && queue_.memory_bytes() <= kSpareQueueBytes && spare_queues.size() < kSpareQueues)
     spare_queues.push_back(std::move(queue_));
 }
 
-void ResponseSender::set_client_priority(std::optional<Priority> priority) {
-  has_priority_ = true;
-  if (priority) apply_priority(*priority);
-}
-
-void ResponseSender::apply_priority(Priority priority) {
-  const nghttp2_extpri value{priority.urgency, priority.is_incremental ? 1 : 0};
-  nghttp2_session_change_extpri_stream_priority(context_.session.native_handle(), stream_id_, &value, 1);
-}
-
-void ResponseSender::send_1xx_response(int status, std::string_view block) {
-  const Digits code(static_cast<std::uint64_t>(status));
-  HeaderNvList& fields = scratch_header_list();
-  fields.add(":status", code.view());
-  fields.add_header_block(block);
-  nghttp2_submit_headers(context_.session.native_handle(), NGHTTP2_FLAG_NONE, stream_id_, nullptr,
-                         fields.data(), fields.size(), nullptr);
-}
-
-void ResponseSender::begin_response(const OutgoingResponseHead& start, bool to_head) {
+void ResponseBuffer::begin_response(const OutgoingResponseHead& start, bool to_head) {
   status_ = start.status;
   is_event_stream_ = start.is_event_stream;
   has_body_ = !to_head && status_ != 204 && status_ != 304;
   if (start.has_length && status_ != 204) length_ = start.length;
-  if (has_body_ && length_.value_or(0) > 0) return submit_head(start.blocks, false);
+  if (has_body_ && length_.value_or(0) > 0)
+    return framing_.submit_head({status_, start.blocks, length_}, false);
   // Defer the headers, so that an immediate finish() can end the stream in the HEADERS frame, as gRPC
   // requires for a status-only response.
   for (const std::string_view block : start.blocks) head_.append(block);
   head_waits_ = true;
 }
 
-void ResponseSender::submit_head(std::span<const std::string_view> blocks, bool ends_stream) {
-  const Digits code(static_cast<std::uint64_t>(status_));
-  const Digits length(length_.value_or(0));
-  HeaderNvList& fields = scratch_header_list();
-  fields.add(":status", code.view());
-  std::string_view type;
-  for (const std::string_view block : blocks) {
-    if (const std::string_view named = fields.add_header_block(block); !named.empty()) type = named;
-  }
-  if (length_) fields.add("content-length", length.view());
-  if (!ends_stream && !has_priority_) apply_priority(priority_for_content_type(type));
-  const nghttp2_data_provider body = Session::data_provider_for(*this);
-  nghttp2_submit_response(context_.session.native_handle(), stream_id_, fields.data(), fields.size(),
-                          ends_stream ? nullptr : &body);
-}
-
-void ResponseSender::queue_body(SharedBytes bytes) {
+void ResponseBuffer::queue_body(SharedBytes bytes) {
   if (!has_body_ || bytes.size == 0) return;
   if (length_ && bytes.size > *length_ - added_bytes_) {
     is_overflown_ = true;
@@ -103,7 +53,7 @@ void ResponseSender::queue_body(SharedBytes bytes) {
   queue_.append(std::move(bytes));
 }
 
-bool ResponseSender::finish(std::string_view trailer_block) {
+bool ResponseBuffer::finish(std::string_view trailer_block) {
   if (queue_.empty()) start_stall_tracking();
   is_finished_ = true;
   if (!has_body_) return true;
@@ -111,7 +61,7 @@ bool ResponseSender::finish(std::string_view trailer_block) {
   return !is_overflown_ && length_.value_or(added_bytes_) == added_bytes_;
 }
 
-void ResponseSender::start_stall_tracking() {
+void ResponseBuffer::start_stall_tracking() {
   moved_ms_ = context_.loop.now_ms();
   stall_ms_ = moved_ms_ + kStreamStallMs;
   progress_.start_waiting(moved_ms_);
@@ -119,19 +69,19 @@ void ResponseSender::start_stall_tracking() {
                                          std::min(kStreamStallMs, context_.limits.write_timeout_ms));
 }
 
-void ResponseSender::submit_pending_frames() {
+void ResponseBuffer::submit_pending_frames() {
   if (std::exchange(head_waits_, false)) {
     const std::string head = std::exchange(head_, {});
     const std::string_view blocks[] = {head};
-    submit_head(blocks, is_finished_ && queue_.empty() && trailers_.empty());
+    framing_.submit_head({status_, blocks, length_}, is_finished_ && queue_.empty() && trailers_.empty());
   }
   if (is_deferred_ && has_unsent_data()) {
     is_deferred_ = false;
-    nghttp2_session_resume_data(context_.session.native_handle(), stream_id_);
+    framing_.resume_body();
   }
 }
 
-std::size_t ResponseSender::withdraw_unsent_body(std::size_t bytes) {
+std::size_t ResponseBuffer::withdraw_unsent_body(std::size_t bytes) {
   // Withdraw bytes only if the body has a declared length. This matches HTTP/1.1, which cannot withdraw part
   // of a chunked body, so callers never expect to resend a body of unknown length.
   bytes = length_ ? std::min(bytes, queue_.size()) : 0;
@@ -141,22 +91,26 @@ std::size_t ResponseSender::withdraw_unsent_body(std::size_t bytes) {
   return bytes;
 }
 
-BodySource::NextChunk ResponseSender::peek_next_chunk(std::size_t max_bytes) {
-  NextChunk next;
+ResponseBuffer::Chunk ResponseBuffer::peek_chunk(std::size_t max_bytes) {
+  Chunk next;
   next.bytes = std::min(max_bytes, queue_.size());
   next.is_last = is_finished_ && next.bytes == queue_.size();
   is_deferred_ = next.bytes == 0 && !next.is_last;
-  if (next.is_last && !trailers_.empty()) {
-    HeaderNvList& fields = scratch_header_list();
-    fields.add_header_block(trailers_);
-    next.has_trailers = nghttp2_submit_trailer(context_.session.native_handle(), stream_id_, fields.data(),
-                                               fields.size()) == 0;
-  }
   return next;
 }
 
-void ResponseSender::move_chunk_to(std::string& output, std::size_t bytes) {
+void ResponseBuffer::move_chunk_to(std::string& output, std::size_t bytes) {
   queue_.move_front_to_string(output, bytes);
+  record_chunk_taken(bytes);
+}
+
+SharedBytes ResponseBuffer::take_piece(std::size_t max_bytes) {
+  SharedBytes piece = queue_.take_front(max_bytes);
+  record_chunk_taken(piece.size);
+  return piece;
+}
+
+void ResponseBuffer::record_chunk_taken(std::size_t bytes) {
   body_bytes_ += bytes;
   context_.body_bytes += bytes;
   moved_ms_ = context_.loop.now_ms();
@@ -167,12 +121,7 @@ void ResponseSender::move_chunk_to(std::string& output, std::size_t bytes) {
   context_.owner.schedule_deadline_check(stall_ms_);
 }
 
-void ResponseSender::record_frame_sent(const nghttp2_frame& frame) {
-  frame_bytes_ += kFrameHeadBytes + frame.hd.length;
-  is_fully_sent_ = (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-}
-
-std::optional<std::int64_t> ResponseSender::stall_ms_if_report_due() {
+std::optional<std::int64_t> ResponseBuffer::stall_ms_if_report_due() {
   if (queue_.empty()) return std::nullopt;
   const std::int64_t now_ms = context_.loop.now_ms();
   const bool is_due = now_ms >= stall_ms_;
@@ -181,14 +130,13 @@ std::optional<std::int64_t> ResponseSender::stall_ms_if_report_due() {
   return is_due ? std::optional(now_ms - moved_ms_) : std::nullopt;
 }
 
-std::optional<ServerConnectionOwner::TimeoutKind> ResponseSender::check_write_timeout() {
+std::optional<ServerConnectionOwner::TimeoutKind> ResponseBuffer::check_write_timeout() {
   if (!has_unsent_data()) return std::nullopt;
   const ServerLimits& limits = context_.limits;
   const std::int64_t now_ms = context_.loop.now_ms();
   // Restart the write timeout while this stream's flow-control window is open. The client is not blocking the
   // stream then: it waits for more urgent streams or for the connection, which has its own timeout.
-  if (nghttp2_session_get_stream_remote_window_size(context_.session.native_handle(), stream_id_) > 0)
-    progress_.stop_waiting();
+  if (framing_.is_send_window_open()) progress_.stop_waiting();
   progress_.start_waiting(now_ms);
   const auto broken = progress_.check_timeout(now_ms, limits.write_timeout_ms,
                                               is_event_stream_ ? 0 : limits.write_rate_bytes);
@@ -197,4 +145,4 @@ std::optional<ServerConnectionOwner::TimeoutKind> ResponseSender::check_write_ti
   return broken;
 }
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

@@ -12,10 +12,10 @@
 #include "lib/http/bad_message.h"
 #include "lib/http/server.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
-// Limits the total memory of one connection's request headers, because HPACK lets a few bytes expand to many.
-// Requests with identical cookies or credentials share one copy. Outlives its requests.
+// Limits the total memory of one connection's request headers, because compression lets a few bytes expand to
+// many. Requests with identical cookies or credentials share one copy. Outlives its requests.
 class HeaderMemoryBudget {
  public:
   static constexpr std::size_t kMaxBytes = std::size_t{512} << 10U;
@@ -52,8 +52,8 @@ class HeaderLimitChecker {
   std::optional<BadMessageReason> excess_;
 };
 
-// Converts HTTP/2 request fields into the equivalent HTTP/1.1 request head, with Host and a single Cookie
-// header (RFC 9113 section 8.2.3). A WebSocket CONNECT becomes a GET with Upgrade (RFC 8441).
+// Converts HTTP/2 or HTTP/3 request fields into the equivalent HTTP/1.1 request head, with Host and a single
+// Cookie header (RFC 9113 section 8.2.3). A WebSocket CONNECT becomes a GET with Upgrade (RFC 8441).
 class RequestHeadBuilder {
  public:
   explicit RequestHeadBuilder(HeaderMemoryBudget& memory);
@@ -61,11 +61,13 @@ class RequestHeadBuilder {
   RequestHeadBuilder(const RequestHeadBuilder&) = delete;
   RequestHeadBuilder& operator=(const RequestHeadBuilder&) = delete;
 
-  // Adds a field that nghttp2 has validated. Returns false if the header block is far over the limit.
+  // Adds a field that nghttp2 or nghttp3 has validated. Returns false if the header block is far over the
+  // limit.
   bool add_field(std::string_view name, std::string_view value, const ServerLimits& limits);
   // Builds and validates the request head after the last field. `scheme` is the connection's scheme. On
   // error, returns the reason and discards the fields.
-  std::optional<BadMessageReason> finish(std::string_view scheme, const ServerLimits& limits);
+  std::optional<BadMessageReason> finish(Version version, std::string_view scheme,
+                                         const ServerLimits& limits);
 
   const RequestHead& head() const { return buffers_.head; }
   std::optional<std::uint64_t> content_length() const { return length_; }
@@ -119,4 +121,4 @@ class RequestHeadBuilder {
   bool has_grpc_content_type_ = false;
 };
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

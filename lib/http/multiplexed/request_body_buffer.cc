@@ -1,10 +1,10 @@
-#include "lib/http/h2/request_body_buffer.h"
+#include "lib/http/multiplexed/request_body_buffer.h"
 
 #include <utility>
 
 #include "lib/http/http1.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
 RequestBodyBuffer::~RequestBodyBuffer() {
   if (is_wanted_) --context_.waiting_body_readers;
@@ -37,7 +37,7 @@ bool RequestBodyBuffer::add_trailer(std::string_view name, std::string_view valu
 }
 
 void RequestBodyBuffer::update_stream_window() const {
-  if (!has_ended_) window_.submit_window_update(context_.session.native_handle(), stream_id_);
+  if (!has_ended_) framing_.update_receive_window(window_);
 }
 
 std::optional<BadMessageReason> RequestBodyBuffer::exceeded_limit() const {
@@ -97,4 +97,4 @@ std::optional<BadMessageReason> RequestBodyBuffer::check_timeouts(bool has_lengt
   return std::nullopt;
 }
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

@@ -1,4 +1,4 @@
-#include "lib/http/h2/websocket.h"
+#include "lib/http/multiplexed/websocket.h"
 
 #include <array>
 #include <cerrno>
@@ -7,7 +7,7 @@
 #include "lib/base/aead.h"
 #include "lib/base/digest.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 namespace {
 
 class TunnelStream final : public Stream, private ExchangeHandler {
@@ -138,4 +138,4 @@ std::unique_ptr<Stream> make_tunnel_stream(Exchange& exchange) {
   return std::make_unique<TunnelStream>(exchange);
 }
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

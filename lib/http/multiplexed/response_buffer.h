@@ -5,39 +5,50 @@
 #include <string>
 #include <string_view>
 
-#include "lib/http/h2/connection_context.h"
-#include "lib/http/h2/priority.h"
-#include "lib/http/h2/write_progress_tracker.h"
+#include "lib/http/multiplexed/multiplex_context.h"
+#include "lib/http/multiplexed/stream_framing.h"
+#include "lib/http/multiplexed/write_progress_tracker.h"
 #include "lib/http/output_queue.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
-// Turns the response of one HTTP/2 stream into frames. The body is queued by reference until the stream is
+// Holds the response of one stream until it is framed. The body is queued by reference until the stream is
 // scheduled and has flow-control window.
-class ResponseSender final : private BodySource {
+class ResponseBuffer {
  public:
-  ResponseSender(ConnectionContext& context, std::int32_t stream_id);
-  ~ResponseSender();
-  ResponseSender(const ResponseSender&) = delete;
-  ResponseSender& operator=(const ResponseSender&) = delete;
+  ResponseBuffer(MultiplexContext& context, StreamFraming& framing);
+  ~ResponseBuffer();
+  ResponseBuffer(const ResponseBuffer&) = delete;
+  ResponseBuffer& operator=(const ResponseBuffer&) = delete;
 
-  // Applies the client's priority to the stream, and disables the default priority based on Content-Type.
-  // Pass nullopt if nghttp2 has already applied the request's Priority header.
-  void set_client_priority(std::optional<Priority> priority);
-  void send_1xx_response(int status, std::string_view block);
   void begin_response(const OutgoingResponseHead& start, bool to_head);
   void queue_body(SharedBytes bytes);
   // Ends the response. Returns false if the body length differs from the declared length.
   [[nodiscard]] bool finish(std::string_view trailer_block);
-  // Submits the pending response head and body data to nghttp2.
+  // Submits the pending response head and body data.
   void submit_pending_frames();
   // Implements Exchange::withdraw_unsent_body() for this stream.
   std::size_t withdraw_unsent_body(std::size_t bytes);
-  void record_frame_sent(const nghttp2_frame& frame);
+
+  struct Chunk {
+    std::size_t bytes = 0;
+    bool is_last = false;
+  };
+  // Describes the next DATA frame. If it is empty and not the last, the caller must pause the stream until
+  // StreamFraming::resume_body().
+  Chunk peek_chunk(std::size_t max_bytes);
+  void move_chunk_to(std::string& output, std::size_t bytes);
+  // Removes and returns the first contiguous piece of the queued body, of at most `max_bytes`.
+  SharedBytes take_piece(std::size_t max_bytes);
+  std::string_view trailers() const { return trailers_; }
+  void record_sent(std::size_t frame_bytes, bool ends_stream) {
+    frame_bytes_ += frame_bytes;
+    is_fully_sent_ = ends_stream;
+  }
 
   bool has_begun() const { return status_ != 0; }
   bool is_finished() const { return is_finished_; }
-  // Returns true once the END_STREAM frame is in the connection's output buffer.
+  // Returns true once the end of the stream is in the connection's output buffer.
   bool is_fully_sent() const { return is_fully_sent_; }
   // Returns true if data is waiting for flow-control window or for the scheduler.
   bool has_unsent_data() const { return !is_fully_sent_ && (is_finished_ || !queue_.empty()); }
@@ -54,16 +65,11 @@ class ResponseSender final : private BodySource {
   std::optional<ServerConnectionOwner::TimeoutKind> check_write_timeout();
 
  private:
-  // Implementation of BodySource.
-  NextChunk peek_next_chunk(std::size_t max_bytes) override;
-  void move_chunk_to(std::string& output, std::size_t bytes) override;
-
-  void submit_head(std::span<const std::string_view> blocks, bool ends_stream);
-  void apply_priority(Priority priority);
+  void record_chunk_taken(std::size_t bytes);
   void start_stall_tracking();
 
-  ConnectionContext& context_;
-  const std::int32_t stream_id_;
+  MultiplexContext& context_;
+  StreamFraming& framing_;
   OutputQueue queue_;
   std::string head_;  // response headers, buffered until submit_pending_frames()
   std::string trailers_;
@@ -78,13 +84,12 @@ class ResponseSender final : private BodySource {
   int status_ = 0;
   bool has_body_ = false;
   bool head_waits_ = false;
-  // True if nghttp2 found the queue empty and paused the stream until it is resumed.
+  // True if the protocol library found the queue empty and paused the stream until it is resumed.
   bool is_deferred_ = false;
   bool is_finished_ = false;
   bool is_overflown_ = false;
   bool is_fully_sent_ = false;
   bool is_event_stream_ = false;
-  bool has_priority_ = false;
 };
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

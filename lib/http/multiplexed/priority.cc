@@ -1,9 +1,9 @@
-#include "lib/http/h2/priority.h"
+#include "lib/http/multiplexed/priority.h"
 
 #include "lib/http/message.h"
 #include "lib/http/sf.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
 std::optional<Priority> parse_priority(std::string_view text) {
   const std::optional<sf::Dictionary> members = sf::parse_dictionary(text);
@@ -33,4 +33,4 @@ Priority priority_for_content_type(std::string_view content_type) {
   return {3, true};
 }
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

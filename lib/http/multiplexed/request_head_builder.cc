@@ -1,14 +1,14 @@
-#include "lib/http/h2/request_head_builder.h"
+#include "lib/http/multiplexed/request_head_builder.h"
 
 #include <charconv>
 #include <utility>
 
 #include "lib/http/chars.h"
 #include "lib/http/grpc.h"
-#include "lib/http/h2/websocket.h"
+#include "lib/http/multiplexed/websocket.h"
 #include "lib/http/request_target.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 namespace {
 
 constexpr std::size_t kMaxSpareBuffers = 256;
@@ -115,8 +115,9 @@ bool RequestHeadBuilder::add_field(std::string_view name, std::string_view value
   return true;
 }
 
-std::optional<BadMessageReason> RequestHeadBuilder::finish(std::string_view scheme,
+std::optional<BadMessageReason> RequestHeadBuilder::finish(Version version, std::string_view scheme,
                                                            const ServerLimits& limits) {
+  buffers_.head.version = version;
   std::optional<BadMessageReason> bad = count_.exceeded_limit();
   if (!bad && memory_.is_full()) bad = BadMessageReason::kH2Streams;
   if (!bad) bad = make_head(scheme);
@@ -158,7 +159,6 @@ std::optional<BadMessageReason> RequestHeadBuilder::make_head(std::string_view s
   }
   if (buffers_.text.capacity() > kSpareTextBytes) buffers_.text.shrink_to_fit();
   RequestHead& head = buffers_.head;
-  head.version = Version::kHttp2;
   head.method_name = stored_text(pseudo_[kMethod]);
   head.method = parse_method(head.method_name);
   // Take the scheme from the connection, as in HTTP/1.1. Ignore :scheme, because a load balancer sets it to
@@ -192,7 +192,7 @@ std::optional<BadMessageReason> RequestHeadBuilder::check_target() {
   const std::string_view named = stored_text(pseudo_[kScheme]);
   if (!equals_ignoring_case(named, "https") && !equals_ignoring_case(named, "http"))
     return BadMessageReason::kMisdirected;
-  // nghttp2 has already checked that an http(s) path starts with a slash or is the "*" of OPTIONS.
+  // The library has already checked that an http(s) path starts with a slash or is the "*" of OPTIONS.
   const char* const end = head.path.data() + head.path.size();
   const char* const stop = skip_request_target(head.path.data(), end);
   if (stop == end) return std::nullopt;
@@ -217,4 +217,4 @@ std::optional<BadMessageReason> RequestHeadBuilder::check_body_headers(const Ser
   return std::nullopt;
 }
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

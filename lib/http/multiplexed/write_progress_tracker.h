@@ -6,7 +6,7 @@
 
 #include "lib/http/server.h"
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
 // Tracks whether a client is reading the data queued for it, on one stream or on a whole connection.
 class WriteProgressTracker {
@@ -50,4 +50,4 @@ class WriteProgressTracker {
   bool is_waiting_ = false;
 };
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

@@ -5,7 +5,7 @@
 #include <string_view>
 
 // Response priorities (RFC 9218), as pure functions.
-namespace meridian::http::h2 {
+namespace meridian::http {
 
 struct Priority {
   std::uint32_t urgency = 3;    // 0 is the most urgent, 7 the least
@@ -20,4 +20,4 @@ std::optional<Priority> parse_priority(std::string_view text);
 // first.
 Priority priority_for_content_type(std::string_view content_type);
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http

@@ -1,16 +1,14 @@
 #pragma once
 
-#include <nghttp2/nghttp2.h>
-
 #include <cstddef>
 #include <cstdint>
 
-namespace meridian::http::h2 {
+namespace meridian::http {
 
 // The flow-control window that a stream or a connection advertises to its peer.
 //
 // The window grows to four times the bytes that the reader consumes in 250 ms. For a fast reader it therefore
-// never limits TCP slow start, even on a high-RTT path. For a slow reader it stays small, so little is
+// never limits slow start, even on a high-RTT path. For a slow reader it stays small, so little is
 // buffered.
 class ReceiveWindow {
  public:
@@ -23,12 +21,10 @@ class ReceiveWindow {
   // Releases buffered bytes that will never be read.
   void on_bytes_discarded(std::size_t bytes) { held_ -= bytes; }
   void grow_to(std::size_t bytes);
-  // Submits WINDOW_UPDATE if the increment is large enough to justify a frame. `stream_id` 0 means the
-  // connection.
-  void submit_window_update(nghttp2_session* session, std::int32_t stream_id) const;
 
   std::size_t size() const { return size_; }
   std::size_t buffered_bytes() const { return held_; }
+  std::size_t free_bytes() const { return size_ > held_ ? size_ - held_ : 0; }
 
  private:
   std::size_t size_;
@@ -38,4 +34,4 @@ class ReceiveWindow {
   std::int64_t since_ms_ = 0;
 };
 
-}  // namespace meridian::http::h2
+}  // namespace meridian::http
