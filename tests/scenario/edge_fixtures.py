@@ -8,19 +8,25 @@ import re
 import select
 import signal
 import socket
+import ssl
 import struct
+import threading
 import time
 
 import pytest
 
+from certificates import Authority
 from conftest import PATIENCE_S, Process, binary, until
 from edge_client import Client
 from h2_client import Client2
+from http3_support import require_http3
 from scripted_origin import Say, ScriptedOrigin
 
 
 class Edge:
     """A running meridian-edge. get() opens a new connection for each request."""
+
+    wrap = None  # turns a client's socket into one with TLS
 
     def __init__(self, process: Process, config=None, admin=False):
         self.process, self.config = process, config
@@ -28,7 +34,7 @@ class Edge:
         self.admin = process.address("admin on ") if admin else None
 
     def client(self, **options) -> Client:
-        return Client(self.address, **options)
+        return Client(self.address, **{"wrap": self.wrap, **options})
 
     def get(self, target, fields=(), method="GET", body=None, **options):
         with self.client() as client:
@@ -108,14 +114,15 @@ def app(scripted):
     return scripted()
 
 
-def write_config(file, origin, site="", top="", workers=1, h2c=False):
+def write_config(file, origin, site="", top="", workers=1, h2c=False, http3_pair=None):
     def indented(text, by):
         return "".join(" " * by + line + "\n" for line in text.strip("\n").splitlines())
 
     urls = origin if isinstance(origin, list) else [origin]
     origins = ", ".join(f'{{ url: "{one.url}" }}' for one in urls)
+    tls = ", tls: { certificate: %s, key: %s, http3: true }" % http3_pair if http3_pair else ""
     file.write_text(
-        f"listen: [ {{ address: 127.0.0.1:0{', h2c: true' if h2c else ''} }} ]\n"
+        f"listen: [ {{ address: 127.0.0.1:0{', h2c: true' if h2c else ''}{tls} }} ]\n"
         "admin: { address: 127.0.0.1:0 }\n"
         f"workers: {workers}\n" + indented(top, 0) +
         "sites:\n"
@@ -144,6 +151,7 @@ def at(seconds=0):
 class Stage:
     """One edge in front of one scripted origin for all cases of a module. Each case uses its own paths."""
 
+    scheme = "http"
     _numbers = itertools.count(1)
 
     def __init__(self, served: Edge, app: ScriptedOrigin, speaks_http2=False):
@@ -180,16 +188,49 @@ class Stage:
         return reused
 
 
+class Http3Stage(Stage):
+    """get() sends all requests on one HTTP/3 connection. The raw clients of `edge` use TLS, so that they have the same cache keys."""
+
+    scheme = "https"
+
+    def __init__(self, served: Edge, app: ScriptedOrigin, ca):
+        super().__init__(served, app)
+        context = ssl.create_default_context(cafile=ca)
+        served.wrap = lambda plain: context.wrap_socket(plain, server_hostname="127.0.0.1")
+        self._client, self._connecting = None, threading.Lock()
+
+    def get(self, path, fields=(), **options):
+        from h3_client import Client3  # only these stages need aioquic
+
+        with self._connecting:
+            if not self._client or self._client.is_closed or self._client.goaways:
+                self.close()
+                self._client = Client3(self.edge.address)
+        return self._client.ask(path, fields=fields, **options)
+
+    def close(self):
+        if self._client:
+            self._client.close()
+
+
 @pytest.fixture(scope="module")
 def stage(request, tmp_path_factory):
     """A Stage for the module, which may set SITE and TOP (yaml lines), and VERSIONS to run each case with these of HTTP."""
-    speaks_http2 = getattr(request, "param", None) == "h2"
+    version, folder, authority = getattr(request, "param", "h1"), tmp_path_factory.mktemp("stage"), None
+    if version == "h3":
+        require_http3()
+        authority = Authority(folder)
     app = ScriptedOrigin()
-    file = write_config(tmp_path_factory.mktemp("stage") / "edge.yaml", app, getattr(request.module, "SITE", ""),
-                        getattr(request.module, "TOP", ""), h2c=speaks_http2)
+    file = write_config(folder / "edge.yaml", app, getattr(request.module, "SITE", ""),
+                        getattr(request.module, "TOP", ""), h2c=version == "h2", http3_pair=authority and authority.issue("edge"))
     process = Process([binary("meridian-edge"), "--config", file])
     try:
-        yield Stage(Edge(process, file, admin=True), app, speaks_http2)
+        served = Edge(process, file, admin=True)
+        if authority:
+            with contextlib.closing(Http3Stage(served, app, authority.pem)) as made:
+                yield made
+        else:
+            yield Stage(served, app, version == "h2")
         status = process.stop()
         assert status == 0, f"the edge ended with {status}: {process.stderr[-40:]}"
     finally:

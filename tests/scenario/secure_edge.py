@@ -13,13 +13,15 @@ from edge_fixtures import Edge
 class SecureEdge(Edge):
     """`address` speaks TLS, `plain` does not. `settings` is the configuration, which reload() writes again."""
 
-    def __init__(self, folder, tls, sites, name="edge", listen=(), **top):
+    launcher = []  # the command that starts the program
+
+    def __init__(self, folder, tls, sites, name="edge", listen=(), address="127.0.0.1:0", **top):
         self.log, file = folder / f"{name}.log", folder / f"{name}.yaml"
-        self.settings = {"listen": [{"address": "127.0.0.1:0", "tls": tls, **dict(listen)}, {"address": "127.0.0.2:0", **dict(listen)}],
+        self.settings = {"listen": [{"address": address, "tls": tls, **dict(listen)}, {"address": "127.0.0.2:0", **dict(listen)}],
                          "admin": {"address": "127.0.0.1:0"}, "workers": 1, "access_log": {"path": self.log, "format": "json"},
                          "sites": sites, **top}
         file.write_text(json.dumps(self.settings, default=str))
-        super().__init__(Process([binary("meridian-edge"), "--config", file]), file)
+        super().__init__(Process([*self.launcher, binary("meridian-edge"), "--config", file]), file)
         self.plain = self.process.address()
         self.admin = self.process.address("admin on ")
 

@@ -14,7 +14,7 @@ from edge_fixtures import app, edge, scripted, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Gate, Raw, Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 # So many failures of one origin would open its breaker, and then it is not asked at all.
 SITE = "upstream: { breaker_failures: 10000, eject_error_rate: 1.0, retries: 0 }"
 

@@ -13,7 +13,7 @@ from edge_fixtures import at, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 SITE = "cache: { heuristic: true }"
 DAY = 86_400
 

@@ -11,7 +11,7 @@ from edge_fixtures import stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Gate, Raw, Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 HOUR = {"Cache-Control": "max-age=3600"}
 UNSAFE = ["POST", "PUT", "DELETE", "PATCH", "M-SEARCH", "UNKNOWN"]
 
@@ -48,7 +48,7 @@ def test_4_4_safe_methods_do_not(stage, method):
 def test_rfc_4918_what_is_brought_elsewhere_is_new_there(stage, method):
     source, target = stage.say(Say(201)), stage.say(Say(200, HOUR, "old"), Say(200, HOUR, "new"))
     stage.get(target)
-    assert stage.get(source, {"Destination": "http://www.example.test" + target}, method=method).status == 201
+    assert stage.get(source, {"Destination": f"{stage.scheme}://www.example.test{target}"}, method=method).status == 201
     assert stage.get(target).body == b"new"
 
 
@@ -62,15 +62,15 @@ def test_4_4_a_broken_answer_does_not(stage):
 NAMED = {
     "absolute path": ("{path}-target", True),
     "relative": ("{last}-target", True),
-    "absolute": ("http://www.example.test{path}-target", True),
-    "default port": ("http://www.example.test:80{path}-target", True),
-    "host in capitals": ("http://WWW.Example.TEST{path}-target", True),
+    "absolute": ("{scheme}://www.example.test{path}-target", True),
+    "default port": ("{scheme}://www.example.test:{port}{path}-target", True),
+    "host in capitals": ("{scheme}://WWW.Example.TEST{path}-target", True),
     "no scheme": ("//www.example.test{path}-target", True),
     "dot segments": ("./x/../{last}-target", True),
     "fragment": ("{path}-target#part", True),
-    "other host": ("http://other.example.test{path}-target", False),
-    "other port": ("http://www.example.test:81{path}-target", False),
-    "other scheme": ("https://www.example.test{path}-target", False),
+    "other host": ("{scheme}://other.example.test{path}-target", False),
+    "other port": ("{scheme}://www.example.test:81{path}-target", False),
+    "other scheme": ("{other_scheme}://www.example.test{path}-target", False),
     "no URI": ("http://[", False),
 }
 
@@ -81,7 +81,8 @@ def test_4_4_location_and_content_location_of_the_same_origin(stage, name, value
     path = stage.path()
     target = path + "-target"
     stage.app.say(target, Say(200, HOUR, "old"), Say(200, HOUR, "new"))
-    stage.app.say(path, Say(201, {name: value.format(path=path, last=path[1:])}))
+    port, other_scheme = (80, "https") if stage.scheme == "http" else (443, "http")
+    stage.app.say(path, Say(201, {name: value.format(path=path, last=path[1:], scheme=stage.scheme, port=port, other_scheme=other_scheme)}))
     stage.get(target)
     assert stage.get(path, method="POST", body=b"abc").status == 201
     assert stage.get(target).hit is not hits

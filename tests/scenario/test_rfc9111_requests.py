@@ -10,7 +10,7 @@ from edge_fixtures import app, edge, scripted, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 # Serving stale on errors is the client's wish here, not our policy.
 SITE = "cache: { stale_if_error: 0s }"
 

@@ -11,7 +11,7 @@ from edge_fixtures import at, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 SITE = "cache: { heuristic: true, set_cookie: explicit }"
 DAY = 86_400
 HOUR = [("Cache-Control", "max-age=3600")]

@@ -12,7 +12,7 @@ from edge_fixtures import at, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 SITE = "cache: { set_cookie: explicit }"
 STALE = [("Cache-Control", "max-age=10"), ("Age", "10")]
 FRESH = [("Cache-Control", "max-age=3600")]

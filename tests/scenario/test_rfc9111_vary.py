@@ -10,7 +10,7 @@ from edge_fixtures import edge, app, scripted, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 HOUR = "max-age=3600"
 
 

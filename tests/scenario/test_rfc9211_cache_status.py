@@ -12,7 +12,7 @@ from edge_fixtures import app, edge, scripted, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Raw, Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 HOUR = {"Cache-Control": "max-age=3600"}
 
 

@@ -10,7 +10,7 @@ from edge_fixtures import at, stage  # noqa: F401  (fixtures)
 
 from scripted_origin import Say
 
-VERSIONS = ["h1", "h2"]
+VERSIONS = ["h1", "h2", "h3"]
 CDN, OWN, CC = "CDN-Cache-Control", "Meridian-Cache-Control", "Cache-Control"
 
 CASES = {
