@@ -9,10 +9,10 @@ BodyReadResult MemoryBodySource::read(const BodyReadRequest& wanted) {
     piece_ = 0;
     piece_offset_ = base_;
   }
-  SharedBytes piece = object_->body_piece(piece_);
+  SharedBytes piece = object_->transient_body_piece(piece_);
   while (piece_offset_ + piece.size <= wanted.offset) {
     piece_offset_ += piece.size;
-    piece = object_->body_piece(++piece_);
+    piece = object_->transient_body_piece(++piece_);
   }
   BodyReadResult read = BodyReadResult::from_block(std::move(piece), piece_offset_, wanted);
   read.is_last = read.end_offset() == end();

@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kMaxBestJobs = 32;
 
 bool have_same_body(const Object& one, const Object& other) {
-  if (&one == &other) return true;
+  if (&one.original() == &other.original()) return true;
   if (one.key() != other.key()) return false;
   const std::optional<BodyEncodingInfo> first = body_encoding_info(one);
   const std::optional<BodyEncodingInfo> second = body_encoding_info(other);

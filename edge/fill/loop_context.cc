@@ -16,6 +16,13 @@ std::unique_ptr<Resolver> make_resolver(EventLoop& loop, const config::ResolverC
   return Resolver::create(loop, options);
 }
 
+// Each worker writes bodies to its own file, because the kernel locks a file for every write and every hole.
+// The shared file is the fallback.
+std::shared_ptr<PageFile> worker_page_file(const std::shared_ptr<PageFile>& shared) {
+  const std::shared_ptr<PageFile> own = shared ? PageFile::create() : nullptr;
+  return own ? own : shared;
+}
+
 }  // namespace
 
 LoopContext::LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats::ThreadCounters& counters,
@@ -26,7 +33,7 @@ LoopContext::LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats
       counters_(counters),
       fill_dispatcher_(loop),
       resolver_(make_resolver(loop, config, shared)),
-      store_(shared.ram, shared.pages, shared.cold, loop, *resolver_),
+      store_(shared.ram, worker_page_file(shared.pages), shared.cold, loop, *resolver_),
       sites_(loop, *resolver_, &counters),
       fetches_(loop, std::move(fetch_ended)),
       id_generator_(loop.random()) {}

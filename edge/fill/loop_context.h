@@ -122,9 +122,9 @@ class LoopContext {
   // response.
   void record_cache_access(std::uint64_t hash, const Object& object) {
     // Skip bodies that stay on SSD, because a larger RAM cache would not hold them.
-    if (object.detached_body() == nullptr && miss_ratio_.should_sample(hash)) {
-      miss_ratio_.add_sample(hash, object.footprint_bytes());
-    }
+    if (object.detached_body() != nullptr || !miss_ratio_.should_sample(hash)) return;
+    if (object.is_alias() && miss_ratio_.is_recent_repeat(hash, loop_.now_ms())) return;
+    miss_ratio_.add_sample(hash, object.footprint_bytes());
   }
 
   // Returns the rate limit counters, or nullptr if no rate limit is active.
@@ -152,7 +152,7 @@ class LoopContext {
   FillDispatcher& fill_dispatcher() { return fill_dispatcher_; }
   RunningFetches& fetches() { return fetches_; }
   std::atomic<std::uint64_t>& buffered_fill_bytes() { return shared_.fill_bytes; }
-  const std::shared_ptr<PageFile>& page_file() const { return shared_.pages; }
+  const std::shared_ptr<PageFile>& page_file() const { return store_.page_file(); }
   ColdTierLookupTable& cold_lookups() { return shared_.cold_lookups; }
   ColdTierLookup& acquire_cold_lookup();
   void release_cold_lookup(ColdTierLookup& lookup) { idle_cold_lookups_.push_back(&lookup); }

@@ -35,8 +35,9 @@ SsdOptions make_ssd_options(const config::SsdConfig& ssd) {
   options.waiting_reads = static_cast<unsigned>(ssd.waiting_reads);
   options.read_timeout_ms = ssd.read_timeout_ms;
   options.stall_timeout_ms = ssd.stall_timeout_ms;
-  options.admission = make_admission_policy(static_cast<AdmissionKind>(ssd.admission),
-                                            static_cast<std::size_t>(ssd.size_bytes / kUsualObjectBytes));
+  options.admission =
+      make_sharded_admission_policies(static_cast<AdmissionKind>(ssd.admission),
+                                      static_cast<std::size_t>(ssd.size_bytes / kUsualObjectBytes));
   options.write_budget_bytes = ssd.write_budget_bytes;
   return options;
 }

@@ -79,9 +79,30 @@ std::size_t DetachedBody::footprint_bytes() const noexcept {
 
 TieredStore::TieredStore(RamTier& ram, std::shared_ptr<PageFile> pages, ColdTiers& cold, EventLoop& loop,
                          Resolver& resolver)
-    : ram_(ram), purges_(cold.purge_index()), pages_(std::move(pages)), cold_(&cold), loop_(&loop) {
+    : ram_(ram),
+      purges_(cold.purge_index()),
+      pages_(std::move(pages)),
+      cold_(&cold),
+      loop_(&loop),
+      hot_objects_(std::make_unique<HotObjectTable>(ram)),
+      sweep_timer_(std::make_unique<Timer>(loop, [this] {
+        hot_objects_->sweep();
+        schedule_hot_object_sweep();
+      })) {
   if (cold.memcached() != nullptr)
     memcached_ = std::make_unique<MemcachedTier>(loop, resolver, *cold.memcached());
+}
+
+Ref<const Object> TieredStore::find(std::uint64_t hash, std::string_view key) {
+  if (!hot_objects_) return ram_.find(hash, key);
+  Ref<const Object> object = hot_objects_->find(hash, key);
+  schedule_hot_object_sweep();
+  return object;
+}
+
+void TieredStore::schedule_hot_object_sweep() {
+  if (!sweep_timer_->is_armed() && hot_objects_->needs_sweep())
+    sweep_timer_->arm(HotObjectTable::kSweepIntervalMs);
 }
 
 void TieredStore::attach_ssd_tier() {

@@ -14,11 +14,13 @@
 #include "edge/store/reuse_distance_filter.h"
 #include "edge/store/slice_plan.h"
 #include "edge/store/variant_list_cache.h"
+#include "edge/tiers/hot_object_table.h"
 #include "edge/tiers/memcached/memcached_tier.h"
 #include "edge/tiers/ram_tier.h"
 #include "edge/tiers/ssd/ssd_fill.h"
 #include "edge/tiers/ssd/ssd_reader.h"
 #include "lib/base/page_file.h"
+#include "lib/net/event_loop.h"
 
 namespace meridian::edge {
 
@@ -69,9 +71,10 @@ class TieredStore {
   void remove_purged(const Object& object, const PurgeCheckResult& purge_result);
 
   VariantListCache& variant_list_cache() { return variant_lists_; }
+  const std::shared_ptr<PageFile>& page_file() const { return pages_; }
 
-  // Looks up a key in RAM only.
-  Ref<const Object> find(std::uint64_t hash, std::string_view key) const { return ram_.find(hash, key); }
+  // Looks up a key in RAM only. The result may be an alias, so compare objects by Object::original().
+  Ref<const Object> find(std::uint64_t hash, std::string_view key);
   // Returns true if RAM has any object under this object's key.
   bool has_key_in_ram(const Object& object) const { return ram_.has_key(object.key_hash(), object.key()); }
   // Returns true if RAM holds this exact object instance.
@@ -194,6 +197,7 @@ class TieredStore {
   Ref<const Object> promote_to_ram(Ref<const Object> object, const std::function<bool()>& still_valid);
 
  private:
+  void schedule_hot_object_sweep();
   void remove_from_cold_tiers(std::string_view key);
   void update_cold_tier_heads(const Ref<const Object>& fresh, const std::function<bool()>& still_valid);
   void put_in_memcached_if_hot(const Ref<const Object>& object);
@@ -207,6 +211,9 @@ class TieredStore {
   std::shared_ptr<PageFile> pages_;
   ColdTiers* cold_ = nullptr;
   EventLoop* loop_ = nullptr;
+  // A store without an event loop has no table of hot objects, because nothing would sweep it.
+  std::unique_ptr<HotObjectTable> hot_objects_;
+  std::unique_ptr<Timer> sweep_timer_;
   std::unique_ptr<SsdReader> ssd_;
   std::unique_ptr<MemcachedTier> memcached_;
   // Detects objects that are read from SSD twice in a short time, which are promoted to RAM.

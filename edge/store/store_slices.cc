@@ -36,10 +36,11 @@ Ref<const Object> TieredStore::begin_sliced_object(std::string_view key, const O
   Ref<const Object> made =
       Object::make_with_detached_body(key, meta, head, length, DetachedBody::create(large, on_ssd));
   const std::uint64_t hash = large->hash;
+  const Object* const expected = replaces != nullptr ? &replaces->original() : nullptr;
   // Concurrent requests may each create an object for this key. Only the first is stored in RAM, and all of
   // them add their slices to that one.
   const bool is_first =
-      made && ram_.put_if(made, [&] { return still_valid() && ram_.find(hash, key).get() == replaces; });
+      made && ram_.put_if(made, [&] { return still_valid() && ram_.find(hash, key).get() == expected; });
   if (!is_first) return {};
   // Check that the new object is still current: it may have been invalidated or replaced in RAM meanwhile.
   const auto is_current = [&] { return still_valid() && ram_.find(hash, key).get() == made.get(); };
@@ -59,7 +60,7 @@ bool TieredStore::should_move_to_ssd(const Object& object) const {
 
 Ref<const Object> TieredStore::find_slice(const Object& object, std::uint64_t begin) {
   make_slice_key(object.key(), get_ssd_object(object).fill_id, begin, slice_key_);
-  return ram_.find(hash_cache_key(slice_key_), slice_key_);
+  return find(hash_cache_key(slice_key_), slice_key_);
 }
 
 bool TieredStore::has_slice_range(const Object& object, std::uint64_t begin, const ByteSpan& wanted) {

@@ -26,11 +26,12 @@ bool VariantListCache::contains_variant(const Ref<const Object>& list, std::uint
   const bool is_inline = list->body_piece_count() == 1;
   if (is_inline && list->body_size() <= kLongBytes) {
     ++full_scan_count_;
-    return contains_list_item(list->body_piece(0).view(), variant);
+    return contains_list_item(list->transient_body_piece(0).view(), variant);
   }
   const auto found =
-      std::find_if(indexed_lists_.begin(), indexed_lists_.end(),
-                   [&](const IndexedList& indexed) { return indexed.list.get() == list.get(); });
+      std::find_if(indexed_lists_.begin(), indexed_lists_.end(), [&](const IndexedList& indexed) {
+        return indexed.list && &indexed.list->original() == &list->original();
+      });
   if (found == indexed_lists_.end()) {
     // On the first lookup in this list, scan it linearly; the hash index is built only on the second. Each
     // added variant creates a new list, so many lists are queried only once or twice.

@@ -23,10 +23,12 @@ constexpr double kNearlyFull = 0.8;
 void AdaptiveFifo::set_capacity(std::uint64_t bytes) {
   small_target_bytes_ = static_cast<std::uint64_t>(static_cast<double>(bytes) * options_.small_share);
   main_target_bytes_ = bytes - small_target_bytes_;
+  if (options_.group != nullptr) options_.group->set_small_target_bytes(small_target_bytes_);
 }
 
 void AdaptiveFifo::insert(EntryId id, EntryAccessor& entries) {
   links_.grow_to_include(id);
+  if (partition_count() > 1) sequence_gaps_.grow_to_include(id);
   resize_eviction_history();
   const std::uint64_t hash = entries.hash(id);
   sketch_.add(hash);
@@ -40,32 +42,37 @@ void AdaptiveFifo::insert(EntryId id, EntryAccessor& entries) {
 }
 
 void AdaptiveFifo::resize_eviction_history() {
-  const auto held = std::max(static_cast<std::size_t>(small_.count + main_.count), kMinRemembered);
-  sketch_.reserve_objects(held);
-  ghosts_.set_limit(kGhostEntriesPerObject * held);
-  const std::size_t mistakes = std::max(held / kObjectsPerHistoryEntry, kMinRemembered);
+  const auto held =
+      std::max(static_cast<std::size_t>(total_count(small_) + total_count(main_)), kMinRemembered);
+  sketch_.reserve_objects(held / partition_count());
+  ghosts_.set_limit(kGhostEntriesPerObject * held / partition_count());
+  const std::size_t mistakes = std::max(held / kObjectsPerHistoryEntry, kMinRemembered) / partition_count();
   refused_by_main_.set_limit(mistakes);
   displaced_.set_limit(mistakes);
 }
 
 void AdaptiveFifo::adapt_admission_bonus(std::uint64_t hash) {
-  if (refused_by_main_.test_and_remove(hash))
-    admission_bonus_ = std::min(admission_bonus_ + kAdmissionBonusStep, kMaxAdmissionBonus);
-  if (displaced_.test_and_remove(hash))
-    admission_bonus_ = std::max(admission_bonus_ - kAdmissionBonusStep, kMinAdmissionBonus);
+  if (refused_by_main_.test_and_remove(hash)) add_to_admission_bonus(kAdmissionBonusStep);
+  if (displaced_.test_and_remove(hash)) add_to_admission_bonus(-kAdmissionBonusStep);
+}
+
+void AdaptiveFifo::add_to_admission_bonus(double step) {
+  admission_bonus_ = std::clamp(admission_bonus() + step, kMinAdmissionBonus, kMaxAdmissionBonus);
+  if (options_.group != nullptr) options_.group->set_admission_bonus(admission_bonus_);
 }
 
 bool AdaptiveFifo::should_admit_to_main(EntryId newcomer, EntryAccessor& entries) const {
   // Admit the object if the main queue is empty, because there is nothing to compare it with. With zero
   // capacity, the fullness check below would miss this case.
   if (main_.count == 0) return true;
-  if (static_cast<double>(main_.bytes) < kNearlyFull * static_cast<double>(main_target_bytes_)) return true;
-  return retention_score(newcomer, entries) + admission_bonus_ > retention_score(main_.oldest, entries);
+  if (static_cast<double>(total_bytes(main_)) < kNearlyFull * static_cast<double>(main_target_bytes_))
+    return true;
+  return retention_score(newcomer, entries) + admission_bonus() > retention_score(main_.oldest, entries);
 }
 
 double AdaptiveFifo::retention_score(EntryId id, EntryAccessor& entries) const {
-  const auto count = static_cast<double>(small_.count + main_.count);
-  const double mean_bytes = static_cast<double>(small_.bytes + main_.bytes) / count;
+  const auto count = static_cast<double>(total_count(small_) + total_count(main_));
+  const double mean_bytes = static_cast<double>(total_bytes(small_) + total_bytes(main_)) / count;
   const double beside_mean = static_cast<double>(entries.bytes(id)) / mean_bytes;
   return sketch_.estimate(entries.hash(id)) * std::pow(beside_mean, -options_.size_weight);
 }
@@ -73,15 +80,23 @@ double AdaptiveFifo::retention_score(EntryId id, EntryAccessor& entries) const {
 void AdaptiveFifo::erase(EntryId id, std::uint64_t bytes) { unlink(queue_containing(id), id, bytes); }
 
 void AdaptiveFifo::resize(EntryId id, std::uint64_t old_bytes, std::uint64_t new_bytes) {
-  queue_containing(id).bytes += new_bytes - old_bytes;
+  Queue& queue = queue_containing(id);
+  queue.bytes += new_bytes - old_bytes;
+  if (options_.group != nullptr) options_.group->resize_entry(queue.kind(), old_bytes, new_bytes);
+}
+
+std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict(FifoGroup::QueueKind queue,
+                                                              EntryAccessor& entries, bool may_retain) {
+  if (queue == FifoGroup::kSmall)
+    return small_.count > 0 ? try_evict_from_small_queue(entries, may_retain) : std::nullopt;
+  return main_.count > 0 ? try_evict_from_main_queue(entries, may_retain) : std::nullopt;
 }
 
 std::optional<EvictionPolicy::Victim> AdaptiveFifo::evict(EntryAccessor& entries) {
   for (unsigned rounds = 0; small_.count + main_.count > 0; ++rounds) {
     const bool from_small = small_.count > 0 && (small_.bytes >= small_target_bytes_ || main_.count == 0);
-    const bool may_retain = rounds < kMaxRounds;
-    const auto victim = from_small ? try_evict_from_small_queue(entries, may_retain)
-                                   : try_evict_from_main_queue(entries, may_retain);
+    const auto victim =
+        try_evict(from_small ? FifoGroup::kSmall : FifoGroup::kMain, entries, rounds < kMaxRounds);
     if (victim) return victim;
   }
   return std::nullopt;
@@ -126,8 +141,8 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_from_main_queue(En
 }
 
 std::size_t AdaptiveFifo::footprint_bytes() const {
-  return links_.footprint_bytes() + sketch_.footprint_bytes() + ghosts_.footprint_bytes() +
-         refused_by_main_.footprint_bytes() + displaced_.footprint_bytes();
+  return links_.footprint_bytes() + sequence_gaps_.footprint_bytes() + sketch_.footprint_bytes() +
+         ghosts_.footprint_bytes() + refused_by_main_.footprint_bytes() + displaced_.footprint_bytes();
 }
 
 void AdaptiveFifo::push(Queue& queue, EntryId id, std::uint64_t bytes) {
@@ -137,6 +152,7 @@ void AdaptiveFifo::push(Queue& queue, EntryId id, std::uint64_t bytes) {
   if (queue.oldest == kNone) queue.oldest = id;
   queue.bytes += bytes;
   ++queue.count;
+  if (options_.group != nullptr) add_to_group(queue, id, bytes);
 }
 
 void AdaptiveFifo::unlink(Queue& queue, EntryId id, std::uint64_t bytes) {
@@ -155,6 +171,39 @@ void AdaptiveFifo::unlink(Queue& queue, EntryId id, std::uint64_t bytes) {
   CHECK(queue.bytes >= bytes && queue.count > 0);
   queue.bytes -= bytes;
   --queue.count;
+  if (options_.group != nullptr) remove_from_group(queue, id, bytes);
+}
+
+void AdaptiveFifo::add_to_group(Queue& queue, EntryId id, std::uint64_t bytes) {
+  const std::uint32_t sequence = options_.group->add_entry(queue.kind(), bytes);
+  if (queue.count == 1) {
+    queue.oldest_sequence = queue.newest_sequence = sequence;
+    options_.group->set_oldest({options_.partition, queue.kind()}, sequence);
+  } else if (partition_count() > 1) {
+    sequence_gaps_[id] = 0;
+    widen_sequence_gap(queue, id, sequence - queue.newest_sequence);
+  }
+}
+
+void AdaptiveFifo::remove_from_group(Queue& queue, EntryId id, std::uint64_t bytes) {
+  options_.group->remove_entry(queue.kind(), bytes);
+  if (queue.count == 0) return options_.group->set_oldest({options_.partition, queue.kind()}, std::nullopt);
+  if (partition_count() == 1) return;
+  const EntryId newer = links_[id].newer & ~kInMain;
+  if (links_[id].older == kNone) {
+    queue.oldest_sequence += sequence_gaps_[newer];
+    options_.group->set_oldest({options_.partition, queue.kind()}, queue.oldest_sequence);
+  } else {
+    queue.newest_sequence -= sequence_gaps_[id];
+    if (newer != kNone) widen_sequence_gap(queue, newer, sequence_gaps_[id]);
+  }
+}
+
+void AdaptiveFifo::widen_sequence_gap(Queue& queue, EntryId id, std::uint32_t amount) {
+  const std::uint32_t gap = sequence_gaps_[id];
+  const std::uint32_t added = std::min(amount, std::uint32_t{UINT8_MAX} - gap);
+  sequence_gaps_[id] = static_cast<std::uint8_t>(gap + added);
+  queue.newest_sequence += added;
 }
 
 }  // namespace meridian

@@ -1,6 +1,7 @@
 #include "edge/tiers/admission_policies.h"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 
 #include "lib/base/check.h"
@@ -69,6 +70,16 @@ std::unique_ptr<AdmissionPolicy> make_admission_policy(AdmissionKind kind, std::
       return std::make_unique<SizeAwareAdmission>(objects);
   }
   CHECK(false);
+}
+
+std::vector<std::unique_ptr<AdmissionPolicy>> make_sharded_admission_policies(AdmissionKind kind,
+                                                                              std::size_t objects) {
+  constexpr std::size_t kMinObjectsPerShard = 16'384;
+  constexpr std::size_t kMaxAdmissionShards = 16;
+  std::vector<std::unique_ptr<AdmissionPolicy>> policies(
+      std::bit_floor(std::clamp<std::size_t>(objects / kMinObjectsPerShard, 1, kMaxAdmissionShards)));
+  for (auto& policy : policies) policy = make_admission_policy(kind, objects / policies.size());
+  return policies;
 }
 
 }  // namespace meridian

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "edge/tiers/admission_policy.h"
 #include "edge/tiers/frequency_sketch.h"
@@ -74,5 +75,8 @@ enum class AdmissionKind : std::uint8_t { kAll, kSecondHit, kFrequency, kSizeAwa
 // Creates an admission policy. `objects` is the approximate number of objects in the tier, and sizes the
 // policy's history.
 std::unique_ptr<AdmissionPolicy> make_admission_policy(AdmissionKind kind, std::size_t objects);
+// Creates the policies for the shards of a WriteAdmission. A small tier gets only one.
+std::vector<std::unique_ptr<AdmissionPolicy>> make_sharded_admission_policies(AdmissionKind kind,
+                                                                              std::size_t objects);
 
 }  // namespace meridian

@@ -7,8 +7,8 @@
 namespace meridian {
 
 // Decides which objects are worth writing to a tier with expensive writes (SSD). Sees only hashes, sizes and
-// request counts, so that trace replay runs the same code as the tier. Not thread-safe: the tier calls it
-// under its writer lock. One call costs about one CPU cache miss and allocates nothing.
+// request counts, so that trace replay runs the same code as the tier. Not thread-safe: WriteAdmission calls
+// it under a lock. One call costs about one CPU cache miss and allocates nothing.
 //
 // Tiers use a policy through WriteAdmission (write_admission.h), which adds a write budget.
 class AdmissionPolicy {

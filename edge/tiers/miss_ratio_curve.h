@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "lib/base/mutex.h"
@@ -113,15 +114,24 @@ class MissRatioSampler {
     return hash < threshold_;
   }
   void add_sample(std::uint64_t hash, std::uint64_t bytes);
+  // Returns true if the same key was passed in this tenth of a second. The caller may then omit the sample of
+  // a hot object, and the curve counts the request as a hit at every size.
+  bool is_recent_repeat(std::uint64_t hash, std::int64_t now_ms) {
+    const auto stamp =
+        static_cast<std::uint32_t>(hash / kRecentKeys + static_cast<std::uint64_t>(now_ms / 100));
+    return std::exchange(recent_stamps_[hash % kRecentKeys], stamp) == stamp;
+  }
 
  private:
   static constexpr std::size_t kBatch = 16;
+  static constexpr std::size_t kRecentKeys = 4096;
 
   MissRatioCurve& curve_;
   std::uint64_t threshold_;
   std::uint64_t requests_ = 0;
   std::size_t count_ = 0;
   std::array<MissRatioCurve::Sample, kBatch> batch_;
+  std::vector<std::uint32_t> recent_stamps_ = std::vector<std::uint32_t>(kRecentKeys);
 };
 
 }  // namespace meridian

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <functional>
 #include <new>
 #include <vector>
 
@@ -15,6 +16,15 @@ static_assert(sizeof(Object) == 72, "every stored object pays for each byte of t
 static_assert(alignof(SharedBytes) <= alignof(Object));
 
 namespace {
+
+// An alias fills whole cache lines, so that it shares none with the data of another thread.
+constexpr std::size_t kAliasAlignment = 64;
+constexpr std::size_t kAliasBytes = 2 * kAliasAlignment;
+static_assert(sizeof(Object) + sizeof(void*) <= kAliasBytes);
+// A piece that references an alias keeps the whole body alive, and file_location() searches all pieces. So
+// the pieces of a body beyond these limits reference their own blocks.
+constexpr std::uint64_t kMaxAliasedBodyBytes = 16U << 20U;
+constexpr std::size_t kMaxAliasedPieces = 64;
 
 char* append(char* to, std::string_view bytes) {
   if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
@@ -92,6 +102,26 @@ Ref<Object> Object::make_with_detached_body(std::string_view key, const ObjectMe
   return object;
 }
 
+Ref<Object> Object::make_unbound_alias() {
+  char* const memory = static_cast<char*>(std::aligned_alloc(kAliasAlignment, kAliasBytes));
+  CHECK(memory != nullptr);
+  return Ref<Object>::adopt(new (memory) Object({}, {}, 0, 0, false));
+}
+
+void Object::bind_alias(Ref<const Object> object) {
+  DCHECK(has_one_ref());
+  if (is_alias()) alias_target()->unref();
+  packed_ = 0;
+  if (!object) return;
+  DCHECK(!object->is_alias());
+  packed_ = object->packed_ | kAliasBit;
+  meta_ = object->meta_;
+  head_and_flags_.store(static_cast<std::uint32_t>(object->head_size()) << kHeadShift,
+                        std::memory_order_relaxed);
+  set_purge_index_version_checked(object->purge_index_version_checked());
+  *reinterpret_cast<const Object**>(this + 1) = object.release();
+}
+
 const RefCounted* Object::detached_body() const {
   if (!is_large() || large_body_header().count != 1 || body_buffers()[0].data != nullptr) return nullptr;
   return body_buffers()[0].owner.get();
@@ -101,7 +131,24 @@ SharedBytes Object::body_piece(std::size_t index) const {
   DCHECK(index < body_piece_count());
   if (is_large()) return body_buffers()[index];
   const std::string_view body = inline_body();
-  return {Ref<const RefCounted>::add_ref_and_wrap(this), body.data(), body.size()};
+  return {Ref<const RefCounted>::add_ref_and_wrap(&original()), body.data(), body.size()};
+}
+
+SharedBytes Object::transient_body_piece(std::size_t index) const {
+  if (!is_alias() || body_size() > kMaxAliasedBodyBytes || body_piece_count() > kMaxAliasedPieces)
+    return body_piece(index);
+  const std::string_view piece = is_large() ? body_buffers()[index].view() : inline_body();
+  return {Ref<const RefCounted>::add_ref_and_wrap(this), piece.data(), piece.size()};
+}
+
+FileLocation Object::file_location(const char* data) const noexcept {
+  if (!is_large()) return {};
+  const std::less<> is_before;
+  for (const SharedBytes& piece : std::span(body_buffers(), large_body_header().count)) {
+    if (piece.owner && !is_before(data, piece.data) && is_before(data, piece.data + piece.size))
+      return piece.owner->file_location(data);
+  }
+  return {};
 }
 
 std::string_view Object::inline_body() const {
@@ -118,12 +165,15 @@ Ref<Object> Object::with_new_head(const ObjectMeta& meta, std::string_view head)
 }
 
 std::size_t Object::footprint_bytes() const noexcept {
-  return malloc_footprint_bytes(this) + (is_large() ? large_body_header().block_bytes : 0);
+  return malloc_footprint_bytes(&original()) + (is_large() ? large_body_header().block_bytes : 0);
 }
 
 void Object::destroy() const noexcept {
   auto* self = const_cast<Object*>(this);
-  if (is_large()) std::destroy_n(const_cast<SharedBytes*>(body_buffers()), large_body_header().count);
+  if (is_alias())
+    alias_target()->unref();
+  else if (is_large())
+    std::destroy_n(const_cast<SharedBytes*>(body_buffers()), large_body_header().count);
   self->~Object();
   std::free(self);
 }

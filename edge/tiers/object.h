@@ -30,6 +30,9 @@ static_assert(sizeof(ObjectMeta) == 40);
 // A cached object: key, metadata, head and body. Immutable and safe to share between threads. Key, head and a
 // small body follow a 72-byte header in one allocation. For a large body, that allocation holds a list of
 // references to the blocks that the fill read.
+//
+// An alias is a header that reads like another object, its original, but has its own reference count. Each
+// worker uses a hot object through its own alias, so that hits write no shared memory (hot_object_table.h).
 class Object final : public RefCounted {
  public:
   // Bodies up to this size are stored in the object's own allocation. Larger ones are stored in pages that a
@@ -57,6 +60,14 @@ class Object final : public RefCounted {
                                              std::string_view head, std::uint64_t body_size,
                                              Ref<const RefCounted> body);
 
+  // Creates an alias that must not be read until bind_alias() has given it an original.
+  static Ref<Object> make_unbound_alias();
+  // Sets or releases the original of an alias. The caller must hold the only reference to the alias.
+  void bind_alias(Ref<const Object> object);
+  bool is_alias() const { return (packed_ & kAliasBit) != 0; }
+  // Returns the original of an alias, or else this object. Its address is the identity of an object.
+  const Object& original() const { return is_alias() ? *alias_target() : *this; }
+
   std::string_view key() const { return {key_and_head_data(), key_size()}; }
   std::string_view head() const { return {key_and_head_data() + key_size(), head_size()}; }
   std::uint64_t key_hash() const;
@@ -70,6 +81,8 @@ class Object final : public RefCounted {
     return !is_large() ? 1 : detached_body() != nullptr ? 0 : large_body_header().count;
   }
   SharedBytes body_piece(std::size_t index) const;
+  // Like body_piece(), but the piece may reference an alias. It must not become part of another object.
+  SharedBytes transient_body_piece(std::size_t index) const;
   // Returns the inline body without taking a reference, so it is valid only while the caller holds the
   // object. Empty for a large body.
   std::string_view inline_body() const;
@@ -78,13 +91,21 @@ class Object final : public RefCounted {
   Ref<Object> with_new_head(const ObjectMeta& meta, std::string_view head) const;
   // Records that SSD or memcached also has the object, so that it need not be written there again.
   // Thread-safe.
-  void mark_stored_in_cold_tier() const { head_and_copy_.fetch_or(kColdCopyBit, std::memory_order_relaxed); }
+  void mark_stored_in_cold_tier() const {
+    original().head_and_flags_.fetch_or(kColdCopyBit, std::memory_order_relaxed);
+  }
   // Clears the cold-copy flag, because the cold tier's copy is out of date.
   void clear_stored_in_cold_tier() const {
-    head_and_copy_.fetch_and(~kColdCopyBit, std::memory_order_relaxed);
+    original().head_and_flags_.fetch_and(~kColdCopyBit, std::memory_order_relaxed);
   }
   bool is_stored_in_cold_tier() const {
-    return (head_and_copy_.load(std::memory_order_relaxed) & kColdCopyBit) != 0;
+    return (original().head_and_flags_.load(std::memory_order_relaxed) & kColdCopyBit) != 0;
+  }
+  // Returns true only while the RAM tier maps the key to this object and its hit count is saturated, so that
+  // another lookup would change nothing. ObjectShard maintains the flag under its lock.
+  bool is_hot_in_ram() const { return (original().head_and_flags_.load() & kHotInRamBit) != 0; }
+  void set_hot_in_ram(bool is_hot) const {
+    if (is_hot != is_hot_in_ram()) head_and_flags_.fetch_xor(kHotInRamBit);
   }
   // Marks the object as a local replica of a response that a peer edge owns. SSD and memcached do not store
   // replicas. Call this before other threads can see the object.
@@ -100,6 +121,7 @@ class Object final : public RefCounted {
   }
   // Returns the size of the object's allocation plus the blocks that it keeps alive, each counted once.
   std::size_t footprint_bytes() const noexcept override;
+  FileLocation file_location(const char* data) const noexcept override;
 
  private:
   // Extra header of a large object, followed by its buffer references and then the key.
@@ -109,36 +131,40 @@ class Object final : public RefCounted {
   };
   static constexpr unsigned kBodyShift = 19;
   static constexpr std::uint64_t kHotCopyBit = 1U << 18U;
-  static constexpr unsigned kHeadShift = 1;
+  static constexpr unsigned kHeadShift = 2;
+  static constexpr std::uint32_t kHotInRamBit = 2;
   static constexpr std::uint32_t kColdCopyBit = 1;
   static constexpr std::uint64_t kLargeBit = 1U << 16U;
+  static constexpr std::uint64_t kAliasBit = 1U << 17U;
 
   Object(std::string_view key, const ObjectMeta& meta, std::size_t head_size, std::uint64_t body_size,
          bool large)
-      : head_and_copy_(static_cast<std::uint32_t>(head_size) << kHeadShift),
+      : head_and_flags_(static_cast<std::uint32_t>(head_size) << kHeadShift),
         packed_(body_size << kBodyShift | (large ? kLargeBit : 0) | key.size()),
         meta_(meta) {}
   ~Object() override = default;
   void destroy() const noexcept override;
 
   std::size_t key_size() const { return packed_ & kMaxKey; }
-  std::size_t head_size() const { return head_and_copy_.load(std::memory_order_relaxed) >> kHeadShift; }
+  std::size_t head_size() const { return head_and_flags_.load(std::memory_order_relaxed) >> kHeadShift; }
   bool is_large() const { return (packed_ & kLargeBit) != 0; }
+  // An alias owns one reference to its original. The pointer follows the header.
+  const Object* alias_target() const { return *reinterpret_cast<const Object* const*>(this + 1); }
   const LargeBodyHeader& large_body_header() const {
-    return *reinterpret_cast<const LargeBodyHeader*>(this + 1);
+    return *reinterpret_cast<const LargeBodyHeader*>(&original() + 1);
   }
   const SharedBytes* body_buffers() const {
     return reinterpret_cast<const SharedBytes*>(&large_body_header() + 1);
   }
   const char* key_and_head_data() const {
     return is_large() ? reinterpret_cast<const char*>(body_buffers() + large_body_header().count)
-                      : reinterpret_cast<const char*>(this + 1);
+                      : reinterpret_cast<const char*>(&original() + 1);
   }
   char* write_key_and_head(std::string_view key, std::string_view head);
 
-  // Bit field: the head size and the is_stored_in_cold_tier() flag.
-  mutable std::atomic<std::uint32_t> head_and_copy_;
-  // Bit field: the body size, the is_peer_replica() and is_large() flags, and the key size.
+  // Bit field: the head size, and the is_hot_in_ram() and is_stored_in_cold_tier() flags.
+  mutable std::atomic<std::uint32_t> head_and_flags_;
+  // Bit field: the body size, the is_peer_replica(), is_alias() and is_large() flags, and the key size.
   std::uint64_t packed_;
   mutable std::atomic<std::uint64_t> purge_check_stamp_{0};
   ObjectMeta meta_;

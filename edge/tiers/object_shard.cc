@@ -21,6 +21,8 @@ Ref<const Object> ObjectShard::find(std::uint64_t hash, std::string_view key) {
   // The counter saturates, so hits on popular objects do not dirty the CPU cache line.
   if ((node.fingerprint_and_frequency & kFrequencyMask) < EvictionPolicy::kMaxFrequency) {
     ++node.fingerprint_and_frequency;
+  } else {
+    node.object->set_hot_in_ram(true);
   }
   return Ref<const Object>::add_ref_and_wrap(node.object);
 }
@@ -92,6 +94,7 @@ void ObjectShard::add_bucket() {
 
 Ref<const Object> ObjectShard::replace_object(NodeId node, Ref<const Object> object) {
   MutexLock lock(mutex_);
+  nodes_[node].object->set_hot_in_ram(false);
   return Ref<const Object>::adopt(std::exchange(nodes_[node].object, object.release()));
 }
 
@@ -106,13 +109,11 @@ Ref<const Object> ObjectShard::remove_node(NodeId id) {
   *link = std::exchange(node.next, free_);
   free_ = id + 1;
   --object_count_;
+  node.object->set_hot_in_ram(false);
   return Ref<const Object>::adopt(std::exchange(node.object, nullptr));
 }
 
-const Object& ObjectShard::object(NodeId node) const {
-  MutexLock lock(mutex_);
-  return *nodes_[node].object;
-}
+const Object& ObjectShard::object(NodeId node) const { return *nodes_[node].object; }
 
 unsigned ObjectShard::hit_count(NodeId node) const {
   MutexLock lock(mutex_);
@@ -121,6 +122,7 @@ unsigned ObjectShard::hit_count(NodeId node) const {
 
 void ObjectShard::set_hit_count(NodeId node, unsigned frequency) {
   MutexLock lock(mutex_);
+  nodes_[node].object->set_hot_in_ram(false);
   std::uint32_t& word = nodes_[node].fingerprint_and_frequency;
   word = (word & ~kFrequencyMask) | (frequency & kFrequencyMask);
 }
@@ -128,7 +130,7 @@ void ObjectShard::set_hit_count(NodeId node, unsigned frequency) {
 bool ObjectShard::contains_same_object(std::uint64_t hash, const Object& object) const {
   MutexLock lock(mutex_);
   const Link link = find_link(make_fingerprint(hash), object.key());
-  return link != 0 && nodes_[link - 1].object == &object;
+  return link != 0 && nodes_[link - 1].object == &object.original();
 }
 
 ObjectShard::NodeId ObjectShard::collect_objects(NodeId from, std::size_t max_nodes,
@@ -151,8 +153,10 @@ ObjectShard::NodeId ObjectShard::decay_saturated_hit_counts(NodeId from, std::si
   for (NodeId id = from; id < end; ++id) {
     Node& node = nodes_[id];
     if (node.object != nullptr &&
-        (node.fingerprint_and_frequency & kFrequencyMask) == EvictionPolicy::kMaxFrequency)
+        (node.fingerprint_and_frequency & kFrequencyMask) == EvictionPolicy::kMaxFrequency) {
       --node.fingerprint_and_frequency;
+      node.object->set_hot_in_ram(false);
+    }
   }
   return end < fresh_node_ ? end : 0;
 }
@@ -165,7 +169,9 @@ std::size_t ObjectShard::footprint_bytes() const {
 void ObjectShard::clear() {
   MutexLock lock(mutex_);
   for (NodeId id = 0; id < fresh_node_; ++id) {
-    if (nodes_[id].object != nullptr) nodes_[id].object->unref();
+    if (nodes_[id].object == nullptr) continue;
+    nodes_[id].object->set_hot_in_ram(false);
+    nodes_[id].object->unref();
   }
   buckets_ = {};
   nodes_ = {};

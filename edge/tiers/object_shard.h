@@ -43,8 +43,9 @@ class alignas(64) ObjectShard {
   // preserved.
   Ref<const Object> replace_object(NodeId node, Ref<const Object> object) EXCLUDES(mutex_);
   Ref<const Object> remove_node(NodeId node) EXCLUDES(mutex_);
-  // Returns the node's object. The reference is valid until a writer changes the node.
-  const Object& object(NodeId node) const EXCLUDES(mutex_);
+  // Returns the node's object. The reference is valid until a writer changes the node. Needs no lock, because
+  // only writers change the pointer.
+  const Object& object(NodeId node) const MERIDIAN_TSA(no_thread_safety_analysis);
   unsigned hit_count(NodeId node) const EXCLUDES(mutex_);
   void set_hit_count(NodeId node, unsigned frequency) EXCLUDES(mutex_);
   // Appends the objects of up to `max_nodes` nodes, starting at `from`, to `to`. If `frequency` is set,
@@ -86,8 +87,8 @@ class alignas(64) ObjectShard {
     return nodes_.footprint_bytes() + buckets_.footprint_bytes();
   }
 
-  // Guards this shard's index. The only lock on the hit path, held for a few instructions. Lock order: after
-  // the SSD log's lock.
+  // Guards this shard's index. A hit takes it unless the object is hot. Held for a few instructions. Lock
+  // order: after the SSD log's lock.
   mutable Mutex mutex_;
   PagedArray<Link, 256> buckets_ GUARDED_BY(mutex_);
   PagedArray<Node, 128> nodes_ GUARDED_BY(mutex_);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <iterator>
 #include <random>
 #include <utility>
 
@@ -14,6 +13,8 @@ namespace {
 
 constexpr std::uint64_t kBytesPerShard = 4ULL << 20U;
 constexpr std::uint64_t kMaxShards = 256;
+constexpr std::uint64_t kBytesPerPartition = 64ULL << 20U;
+constexpr unsigned kMaxPartitions = 16;
 // The index and queues never shrink by themselves. They are rebuilt if they would exceed 1/kMaxOverheadShare
 // of a reduced capacity.
 constexpr std::uint64_t kMaxOverheadShare = 8;
@@ -30,6 +31,20 @@ unsigned shards_for(const RamTier::Options& options) {
       std::bit_floor(std::clamp<std::uint64_t>(options.capacity_bytes / kBytesPerShard, 1, kMaxShards)));
 }
 
+unsigned partitions_for(const RamTier::Options& options) {
+  const unsigned limit = std::min(shards_for(options), kMaxPartitions);
+  if (options.partitions != 0) {
+    CHECK(std::has_single_bit(options.partitions) && options.partitions <= limit);
+    return options.partitions;
+  }
+  return static_cast<unsigned>(
+      std::bit_floor(std::clamp<std::uint64_t>(options.capacity_bytes / kBytesPerPartition, 1, limit)));
+}
+
+std::int64_t charged_bytes(const Ref<const Object>& object) {
+  return object ? static_cast<std::int64_t>(object->footprint_bytes()) : 0;
+}
+
 std::uint64_t random_seed() {
   std::random_device device;
   return std::uint64_t{device()} << 32U | device();
@@ -37,33 +52,30 @@ std::uint64_t random_seed() {
 
 }  // namespace
 
-// Gives the eviction policy access to object attributes. Used while the writer lock is held.
-class RamTier::Entries final : public EvictionPolicy::EntryAccessor {
- public:
-  explicit Entries(const RamTier& tier) : tier_(tier) {}
-  std::uint64_t bytes(EntryId id) override { return object(id).footprint_bytes(); }
-  std::uint64_t hash(EntryId id) override { return object(id).key_hash(); }
-  unsigned frequency(EntryId id) override {
-    return tier_.shard_for_entry(id).hit_count(tier_.node_for_entry(id));
-  }
-  void set_frequency(EntryId id, unsigned frequency) override {
-    tier_.shard_for_entry(id).set_hit_count(tier_.node_for_entry(id), frequency);
-  }
+struct alignas(64) RamTier::LockedPartition {
+  LockedPartition(std::span<ObjectShard> shards, FifoGroup& group, unsigned number)
+      : objects(shards, group, number) {}
 
- private:
-  const Object& object(EntryId id) const {
-    return tier_.shard_for_entry(id).object(tier_.node_for_entry(id));
-  }
-  const RamTier& tier_;
+  // Guards the partition. Held for one insertion, removal or eviction step. A thread locks one partition at a
+  // time. Lock order: before a shard.
+  Mutex mutex;
+  RamPartition objects GUARDED_BY(mutex);
+  TierStats counts GUARDED_BY(mutex);
 };
 
 RamTier::RamTier(Options options)
     : options_(std::move(options)),
       seed_(random_seed()),
       shard_count_(shards_for(options_)),
-      shard_bits_(static_cast<unsigned>(std::countr_zero(shard_count_))),
+      partition_shift_(static_cast<unsigned>(std::countr_zero(shard_count_ / partitions_for(options_)))),
       shards_(std::make_unique<ObjectShard[]>(shard_count_)),
-      policy_(std::make_unique<AdaptiveFifo>(AdaptiveFifo::Options{})) {
+      queues_(partitions_for(options_)) {
+  for (unsigned i = 0; i < queues_.partition_count(); ++i) {
+    const std::span shards(&shards_[i << partition_shift_], std::size_t{1} << partition_shift_);
+    partitions_.push_back(std::make_unique<LockedPartition>(shards, queues_, i));
+  }
+  used_bytes_ = static_cast<std::int64_t>(sizeof(*this) + shard_count_ * sizeof(ObjectShard) +
+                                          partitions_.size() * sizeof(LockedPartition));
   set_capacity(options_.capacity_bytes);
 }
 
@@ -74,7 +86,8 @@ RamTier::KeyLocation RamTier::shard_and_hash_for_key(std::uint64_t hash) const {
   const auto product = static_cast<unsigned __int128>(hash ^ seed_) * 0x9E3779B97F4A7C15ULL;
   const std::uint64_t spread =
       static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64U);
-  return {spread, static_cast<unsigned>(spread >> 32U) & (shard_count_ - 1)};
+  const unsigned shard = static_cast<unsigned>(spread >> 32U) & (shard_count_ - 1);
+  return {spread, shard, shard >> partition_shift_};
 }
 
 Ref<const Object> RamTier::find(std::uint64_t hash, std::string_view key) {
@@ -91,20 +104,54 @@ void RamTier::put(Ref<const Object> object) {
 }
 
 bool RamTier::put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
-  const std::uint64_t bytes = object ? object->footprint_bytes() : 0;
-  EvictedList evicted;
-  Ref<const Object> replaced;
-  {
-    MutexLock lock(writer_mutex_);
-    if (!still_valid()) return false;
-    if (!object) {
-      ++counts_.rejections;
-      return false;
-    }
-    replaced = put_locked(object, bytes, evicted);
+  if (!object) {
+    LockedPartition& partition = *partitions_.front();
+    MutexLock lock(partition.mutex);
+    if (still_valid()) ++partition.counts.rejections;
+    return false;
   }
+  CHECK(!object->is_alias());
+  const KeyLocation place = shard_and_hash_for_key(object->key_hash());
+  EvictedList evicted;
+  std::int64_t uncharged_bytes = 0;
+  PutResult result = try_put(place, object, still_valid, uncharged_bytes);
+  if (result == PutResult::kNeedsSpace) {
+    // Evict before the insert, or a large object would be its own victim.
+    charge(charged_bytes(object), place.partition, evicted);
+    uncharged_bytes = -charged_bytes(object);
+    result = try_put(place, object, still_valid, uncharged_bytes);
+  }
+  // The index may have grown by a page, or the object may have replaced one of another size.
+  charge(uncharged_bytes, place.partition, evicted);
   notify_evicted(std::move(evicted));
-  return true;
+  return result == PutResult::kDone;
+}
+
+RamTier::PutResult RamTier::try_put(const KeyLocation& place, const Ref<const Object>& object,
+                                    const std::function<bool()>& still_valid, std::int64_t& uncharged_bytes) {
+  const std::int64_t bytes = charged_bytes(object);
+  LockedPartition& partition = *partitions_[place.partition];
+  Ref<const Object> replaced;
+  MutexLock lock(partition.mutex);
+  if (!still_valid()) return PutResult::kInvalid;
+  const auto held = partition.objects.find(place.shard, place.hash, object->key());
+  if (std::cmp_greater(bytes, max_object_bytes())) {
+    ++partition.counts.rejections;
+    if (held) replaced = partition.objects.erase(*held);
+    uncharged_bytes -= charged_bytes(replaced);
+    return PutResult::kDone;
+  }
+  if (held) {
+    replaced = partition.objects.replace(*held, object);
+    uncharged_bytes += bytes - charged_bytes(replaced);
+  } else {
+    if (uncharged_bytes == 0 && !try_charge(bytes)) return PutResult::kNeedsSpace;
+    const std::uint64_t overhead_before = partition.objects.overhead_bytes();
+    partition.objects.insert(place.shard, place.hash, object);
+    uncharged_bytes = static_cast<std::int64_t>(partition.objects.overhead_bytes() - overhead_before);
+  }
+  ++partition.counts.inserts;
+  return PutResult::kDone;
 }
 
 bool RamTier::put_if_absent(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
@@ -122,95 +169,56 @@ bool RamTier::contains_same_object(const Object& object) const {
   return shards_[place.shard].contains_same_object(place.hash, object);
 }
 
-Ref<const Object> RamTier::put_locked(const Ref<const Object>& object, std::uint64_t bytes,
-                                      EvictedList& evicted) {
-  const KeyLocation place = shard_and_hash_for_key(object->key_hash());
-  ObjectShard& shard = shards_[place.shard];
-  const auto held = shard.find_node(place.hash, object->key());
-  Ref<const Object> replaced;
-  if (bytes > max_object_bytes()) {
-    ++counts_.rejections;
-    if (held) replaced = erase(make_entry_id(place.shard, *held));
-    return replaced;
+bool RamTier::try_charge(std::int64_t bytes) {
+  std::int64_t used = used_bytes_;
+  while (std::cmp_less_equal(used + bytes, capacity_bytes_.load())) {
+    if (bytes == 0 || used_bytes_.compare_exchange_weak(used, used + bytes)) return true;
   }
-  ++counts_.inserts;
-  if (held) {
-    replaced = replace_entry_object(make_entry_id(place.shard, *held), object, bytes);
-  } else {
-    evict_to_fit(bytes, evicted);
-    insert(place, object, bytes);
-  }
-  // Evict again: the index may have grown by a page, or the replacement object may be larger.
-  evict_to_fit(0, evicted);
-  return replaced;
+  return false;
 }
 
-void RamTier::insert(const KeyLocation& place, const Ref<const Object>& object, std::uint64_t bytes) {
-  const auto [node, grown_bytes] = shards_[place.shard].insert(place.hash, object);
-  const EntryId id = make_entry_id(place.shard, node);
-  CHECK(id < EvictionPolicy::kMaxEntries);
-  index_bytes_ += grown_bytes;
-  object_bytes_ += bytes;
-  ++counts_.objects;
-  Entries entries(*this);
-  policy_->insert(id, entries);
-}
-
-Ref<const Object> RamTier::replace_entry_object(EntryId id, Ref<const Object> object, std::uint64_t bytes) {
-  Ref<const Object> old = shard_for_entry(id).replace_object(node_for_entry(id), std::move(object));
-  const std::uint64_t old_bytes = old->footprint_bytes();
-  policy_->resize(id, old_bytes, bytes);
-  object_bytes_ += bytes - old_bytes;
-  return old;
-}
-
-Ref<const Object> RamTier::extract_entry(EntryId id) {
-  Ref<const Object> object = shard_for_entry(id).remove_node(node_for_entry(id));
-  object_bytes_ -= object->footprint_bytes();
-  --counts_.objects;
-  return object;
-}
-
-Ref<const Object> RamTier::erase(EntryId id) {
-  Ref<const Object> object = extract_entry(id);
-  policy_->erase(id, object->footprint_bytes());
-  return object;
-}
-
-std::uint64_t RamTier::overhead_bytes() const {
-  return sizeof(*this) + shard_count_ * sizeof(ObjectShard) + index_bytes_ + policy_->footprint_bytes();
-}
-
-void RamTier::evict_to_fit(std::uint64_t bytes, EvictedList& evicted) {
-  Entries entries(*this);
-  while (used_bytes() + bytes > capacity_bytes_) {
-    const auto victim = policy_->evict(entries);
-    if (!victim) return;
-    evicted.push_back({extract_entry(victim->id), victim->reused});
-    ++counts_.evictions;
+void RamTier::charge(std::int64_t bytes, unsigned preferred_partition, EvictedList& evicted) {
+  while (!try_charge(bytes)) {
+    if (evict_one(preferred_partition, evicted)) continue;
+    used_bytes_ += bytes;
+    return;
   }
 }
 
-void RamTier::rebuild_index(EvictedList& evicted) {
-  Entries entries(*this);
-  EvictedList all;
-  while (const auto victim = policy_->evict(entries)) {
-    all.push_back({extract_entry(victim->id), victim->reused});
+bool RamTier::evict_one(unsigned preferred_partition, EvictedList& evicted) {
+  for (unsigned rounds = 0;; ++rounds) {
+    const auto queue = queues_.next_queue(preferred_partition);
+    if (!queue) return false;
+    LockedPartition& partition = *partitions_[queue->partition];
+    MutexLock lock(partition.mutex);
+    Evicted victim = partition.objects.try_evict(queue->kind, rounds < AdaptiveFifo::kMaxRounds);
+    if (!victim.object) continue;
+    ++partition.counts.evictions;
+    used_bytes_ -= charged_bytes(victim.object);
+    evicted.push_back(std::move(victim));
+    return true;
   }
-  for (unsigned i = 0; i < shard_count_; ++i) shards_[i].clear();
-  index_bytes_ = 0;
-  policy_ = std::make_unique<AdaptiveFifo>(AdaptiveFifo::Options{});
-  policy_->set_capacity(capacity_bytes_);
-  auto first_kept = all.end();
-  for (std::uint64_t bytes = 0; first_kept != all.begin(); --first_kept) {
-    bytes += (first_kept - 1)->object->footprint_bytes();
-    if (bytes > capacity_bytes_) break;
+}
+
+void RamTier::rebuild_index(std::uint64_t capacity_bytes, EvictedList& evicted) {
+  while (queues_.bytes(FifoGroup::kSmall) + queues_.bytes(FifoGroup::kMain) > capacity_bytes) {
+    if (!evict_one(0, evicted)) break;
   }
-  for (auto kept = first_kept; kept != all.end(); ++kept) {
-    insert(shard_and_hash_for_key(kept->object->key_hash()), kept->object, kept->object->footprint_bytes());
+  queues_.set_admission_bonus(0);
+  for (const auto& each : partitions_) {
+    LockedPartition& partition = *each;
+    MutexLock lock(partition.mutex);
+    const std::uint64_t overhead_before = partition.objects.overhead_bytes();
+    EvictedList kept;
+    while (partition.objects.object_count() > 0) kept.push_back(partition.objects.evict());
+    partition.objects.reset();
+    partition.objects.set_tier_capacity(capacity_bytes);
+    for (Evicted& entry : kept) {
+      const KeyLocation place = shard_and_hash_for_key(entry.object->key_hash());
+      partition.objects.insert(place.shard, place.hash, std::move(entry.object));
+    }
+    used_bytes_ += static_cast<std::int64_t>(partition.objects.overhead_bytes() - overhead_before);
   }
-  counts_.evictions += static_cast<std::uint64_t>(first_kept - all.begin());
-  std::move(all.begin(), first_kept, std::back_inserter(evicted));
 }
 
 void RamTier::notify_evicted(EvictedList evicted) const {
@@ -218,42 +226,40 @@ void RamTier::notify_evicted(EvictedList evicted) const {
   for (Evicted& each : evicted) options_.on_evict(std::move(each));
 }
 
-void RamTier::remove(std::string_view key) {
-  const KeyLocation place = shard_and_hash_for_key(hash_cache_key(key));
-  Ref<const Object> removed;
-  MutexLock lock(writer_mutex_);
-  const auto held = shards_[place.shard].find_node(place.hash, key);
-  if (held) removed = erase(make_entry_id(place.shard, *held));
-}
+void RamTier::remove(std::string_view key) { remove_key(key, nullptr); }
 
-bool RamTier::remove_if_current(const Object& object) {
-  const KeyLocation place = shard_and_hash_for_key(object.key_hash());
-  ObjectShard& shard = shards_[place.shard];
+bool RamTier::remove_if_current(const Object& object) { return remove_key(object.key(), &object.original()); }
+
+bool RamTier::remove_key(std::string_view key, const Object* expected) {
+  const KeyLocation place = shard_and_hash_for_key(hash_cache_key(key));
+  LockedPartition& partition = *partitions_[place.partition];
   Ref<const Object> removed;
-  MutexLock lock(writer_mutex_);
-  const auto held = shard.find_node(place.hash, object.key());
+  MutexLock lock(partition.mutex);
+  const auto held = partition.objects.find(place.shard, place.hash, key);
   if (!held) return true;
-  if (&shard.object(*held) != &object) return false;
-  removed = erase(make_entry_id(place.shard, *held));
+  if (expected != nullptr && &partition.objects.object(*held) != expected) return false;
+  removed = partition.objects.erase(*held);
+  used_bytes_ -= charged_bytes(removed);
   return true;
 }
 
 bool RamTier::replace(const Object& expected, Ref<const Object> next) {
-  const std::uint64_t bytes = next ? next->footprint_bytes() : 0;
-  if (!next || bytes > max_object_bytes()) return false;
+  const std::int64_t bytes = charged_bytes(next);
+  if (!next || std::cmp_greater(bytes, max_object_bytes())) return false;
+  CHECK(!next->is_alias());
   DCHECK(next->key() == expected.key());
   const KeyLocation place = shard_and_hash_for_key(expected.key_hash());
-  ObjectShard& shard = shards_[place.shard];
-  EvictedList evicted;
+  LockedPartition& partition = *partitions_[place.partition];
   Ref<const Object> replaced;
   {
-    MutexLock lock(writer_mutex_);
-    const auto held = shard.find_node(place.hash, expected.key());
-    if (!held || &shard.object(*held) != &expected) return false;
-    ++counts_.inserts;
-    replaced = replace_entry_object(make_entry_id(place.shard, *held), std::move(next), bytes);
-    evict_to_fit(0, evicted);
+    MutexLock lock(partition.mutex);
+    const auto held = partition.objects.find(place.shard, place.hash, expected.key());
+    if (!held || &partition.objects.object(*held) != &expected.original()) return false;
+    ++partition.counts.inserts;
+    replaced = partition.objects.replace(*held, std::move(next));
   }
+  EvictedList evicted;
+  charge(bytes - charged_bytes(replaced), place.partition, evicted);
   notify_evicted(std::move(evicted));
   return true;
 }
@@ -261,16 +267,29 @@ bool RamTier::replace(const Object& expected, Ref<const Object> next) {
 void RamTier::set_capacity(std::uint64_t capacity_bytes) {
   EvictedList evicted;
   {
-    MutexLock lock(writer_mutex_);
-    capacity_bytes_ = capacity_bytes;
+    MutexLock admin_lock(admin_mutex_);
     max_object_bytes_.store(
         static_cast<std::uint64_t>(static_cast<double>(capacity_bytes) * options_.max_object_share),
         std::memory_order_relaxed);
-    policy_->set_capacity(capacity_bytes);
-    if (overhead_bytes() > capacity_bytes / kMaxOverheadShare) rebuild_index(evicted);
-    evict_to_fit(0, evicted);
+    std::uint64_t overhead_bytes = 0;
+    for (const auto& each : partitions_) {
+      LockedPartition& partition = *each;
+      MutexLock lock(partition.mutex);
+      partition.objects.set_tier_capacity(capacity_bytes);
+      overhead_bytes += partition.objects.overhead_bytes();
+    }
+    // The new capacity applies only after the rebuild. Otherwise concurrent inserts would evict objects to
+    // make space for the old index.
+    if (overhead_bytes > capacity_bytes / kMaxOverheadShare) rebuild_index(capacity_bytes, evicted);
+    capacity_bytes_ = capacity_bytes;
+    charge(0, 0, evicted);
   }
   notify_evicted(std::move(evicted));
+}
+
+RamTier::HitCounter& RamTier::add_hit_counter() {
+  MutexLock lock(admin_mutex_);
+  return *hit_counters_.emplace_back(std::make_unique<HitCounter>());
 }
 
 bool RamTier::scan_next_batch(ScanCursor& place, std::vector<Ref<const Object>>& to,
@@ -293,12 +312,18 @@ bool RamTier::advance_cursor(ScanCursor& place) const {
 
 TierStats RamTier::stats() const {
   TierStats stats;
-  {
-    MutexLock lock(writer_mutex_);
-    stats = counts_;
-    stats.bytes = used_bytes();
-    stats.capacity_bytes = capacity_bytes_;
+  MutexLock admin_lock(admin_mutex_);
+  stats.bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(used_bytes_, 0));
+  stats.capacity_bytes = capacity_bytes_;
+  for (const auto& each : partitions_) {
+    LockedPartition& partition = *each;
+    MutexLock lock(partition.mutex);
+    stats.objects += partition.objects.object_count();
+    stats.inserts += partition.counts.inserts;
+    stats.evictions += partition.counts.evictions;
+    stats.rejections += partition.counts.rejections;
   }
+  for (const auto& counter : hit_counters_) stats.hits += counter->hits.load(std::memory_order_relaxed);
   for (unsigned i = 0; i < shard_count_; ++i) {
     const ObjectShard::LookupCounts lookups = shards_[i].lookup_counts();
     stats.hits += lookups.hits;

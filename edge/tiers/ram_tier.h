@@ -7,26 +7,26 @@
 
 #include "edge/tiers/eviction_policy.h"
 #include "edge/tiers/object_shard.h"
+#include "edge/tiers/ram_partition.h"
 #include "edge/tiers/tier.h"
 #include "lib/base/mutex.h"
 
 namespace meridian {
 
-// The in-memory cache tier, shared by all workers. A lookup briefly locks one of many index shards. Writes
-// (one per fill) are serialised by a separate lock, which keeps the eviction order and the byte total exact
-// across shards. The total includes allocator rounding, the index, queues and ghost entries, and never
-// exceeds the capacity after an insert returns. Lock order: the writer lock, then a shard. Objects are freed
-// outside both.
+// The in-memory cache tier, shared by all workers. A lookup briefly locks one of many index shards. A write
+// locks the key's partition, which is a group of shards with its own eviction queues. All partitions share
+// one capacity and one eviction order (fifo_group.h).
+//
+// The byte total includes allocator rounding, the index, queues and ghost entries, and never exceeds the
+// capacity after an insert returns. Objects are freed outside the locks. Aliases must not be stored.
 class RamTier final : public Tier {
  public:
-  struct Evicted {
-    Ref<const Object> object;
-    bool reused = false;  // true if the object was requested again after it was cached
-  };
+  using Evicted = RamPartition::Evicted;
   struct Options {
     std::uint64_t capacity_bytes = 256ULL << 20U;
     double max_object_share = 0.1;  // an object larger than this share of the capacity is refused
     unsigned shards = 0;            // number of index shards, a power of two; 0 derives it from the capacity
+    unsigned partitions = 0;        // a power of two, at most `shards`; 0 derives it from the capacity
 
     // Called for each evicted object, on the thread whose insert caused the eviction, with no locks held.
     std::function<void(Evicted)> on_evict = {};
@@ -37,8 +37,8 @@ class RamTier final : public Tier {
   // Looks up a key without allocating, under one short lock. `hash` is hash_cache_key(key).
   Ref<const Object> find(std::uint64_t hash, std::string_view key);
   // Stores the object only if `still_valid` returns true; otherwise changes nothing and returns false.
-  // `still_valid` runs under the writer lock, so it must be short and take no lock that callers of this tier
-  // hold.
+  // `still_valid` may run twice. It runs under the lock of the key's partition, so it must be short and take
+  // no lock that callers of this tier hold.
   //
   // An invalidation must first make `still_valid` return false and then remove the key. A concurrent put is
   // thus either rejected or removed, and the invalidated object can never be found.
@@ -77,6 +77,14 @@ class RamTier final : public Tier {
   // again is evicted one pass through the eviction queue sooner.
   bool decay_saturated_hit_counts(ScanCursor& place);
 
+  // Counts the hits that one thread serves without find(). stats() includes them.
+  struct alignas(64) HitCounter {
+    void increment() { hits.store(hits.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed); }
+    std::atomic<std::uint64_t> hits{0};
+  };
+  // Returns a new counter, which lives as long as the tier.
+  HitCounter& add_hit_counter();
+
   std::string_view name() const override { return "ram"; }
   void get(std::string_view key, std::function<void(Ref<const Object>)> done) override;
   // Stores the object. If the object is refused, any older object with the same key is removed.
@@ -85,61 +93,56 @@ class RamTier final : public Tier {
   TierStats stats() const override;
 
  private:
-  class Entries;
+  struct LockedPartition;
   // The shard of a key, and the key's hash within this tier.
   struct KeyLocation {
     std::uint64_t hash;
     unsigned shard;
+    unsigned partition;
   };
   using EvictedList = std::vector<Evicted>;
 
   KeyLocation shard_and_hash_for_key(std::uint64_t hash) const;
-  EntryId make_entry_id(unsigned shard, ObjectShard::NodeId node) const {
-    return node << shard_bits_ | shard;
-  }
-  ObjectShard& shard_for_entry(EntryId id) const { return shards_[id & (shard_count_ - 1)]; }
-  ObjectShard::NodeId node_for_entry(EntryId id) const { return id >> shard_bits_; }
-
   // Advances the cursor to the next shard if the current one is finished. Returns false after the last shard.
   bool advance_cursor(ScanCursor& place) const;
-  std::uint64_t overhead_bytes() const REQUIRES(writer_mutex_);
-  std::uint64_t used_bytes() const REQUIRES(writer_mutex_) { return overhead_bytes() + object_bytes_; }
   bool has_key(const KeyLocation& place, std::string_view key) const {
     return shards_[place.shard].find_node(place.hash, key).has_value();
   }
-  // Stores the object and returns the object that it replaced, which the caller must release outside the
-  // lock.
-  Ref<const Object> put_locked(const Ref<const Object>& object, std::uint64_t bytes, EvictedList& evicted)
-      REQUIRES(writer_mutex_);
-  void insert(const KeyLocation& place, const Ref<const Object>& object, std::uint64_t bytes)
-      REQUIRES(writer_mutex_);
+  // Removes the key. Returns false, and changes nothing, if `expected` is set and the key has another object.
+  bool remove_key(std::string_view key, const Object* expected);
+
+  enum class PutResult : std::uint8_t { kDone, kInvalid, kNeedsSpace };
+  // Performs the locked part of put_if(), and adds the growth of the tier to `uncharged_bytes`. A negative
+  // value on entry means that the object's size is already charged.
+  PutResult try_put(const KeyLocation& place, const Ref<const Object>& object,
+                    const std::function<bool()>& still_valid, std::int64_t& uncharged_bytes);
+  // Adds `bytes`, which may be negative, to the byte total. Returns false if the sum would not fit.
+  bool try_charge(std::int64_t bytes);
+  // Like try_charge(), but evicts until the sum fits or the tier is empty. No partition may be locked.
+  void charge(std::int64_t bytes, unsigned preferred_partition, EvictedList& evicted);
+  // Returns false if the tier is empty.
+  bool evict_one(unsigned preferred_partition, EvictedList& evicted);
   // Rebuilds the index and the eviction queues after a large capacity reduction, keeping the newest objects
   // that fit.
-  void rebuild_index(EvictedList& evicted) REQUIRES(writer_mutex_);
-  Ref<const Object> replace_entry_object(EntryId id, Ref<const Object> object, std::uint64_t bytes)
-      REQUIRES(writer_mutex_);
-  Ref<const Object> extract_entry(EntryId id) REQUIRES(writer_mutex_);
-  Ref<const Object> erase(EntryId id) REQUIRES(writer_mutex_);
-  void evict_to_fit(std::uint64_t bytes, EvictedList& evicted) REQUIRES(writer_mutex_);
-  void notify_evicted(EvictedList evicted) const EXCLUDES(writer_mutex_);
+  void rebuild_index(std::uint64_t capacity_bytes, EvictedList& evicted);
+  void notify_evicted(EvictedList evicted) const;
 
   const Options options_;
   const std::uint64_t seed_;
   const unsigned shard_count_;
-  const unsigned shard_bits_;
+  const unsigned partition_shift_;  // log2 of the number of shards in a partition
   const std::unique_ptr<ObjectShard[]> shards_;
+  std::vector<std::unique_ptr<LockedPartition>> partitions_;
   std::atomic<std::uint64_t> max_object_bytes_{0};
-  // Capacity of the tier; written only while `writer_mutex_` is locked.
   std::atomic<std::uint64_t> capacity_bytes_{0};
+  FifoGroup queues_;
+  // The byte total. It is signed because one thread may remove an object before another has charged it.
+  std::atomic<std::int64_t> used_bytes_{0};
 
-  // Guards the eviction order and the byte totals. Held for one insertion or removal. Acquired before any
-  // shard lock.
-  mutable Mutex writer_mutex_;
-  // Eviction policy; its entry ids come from make_entry_id().
-  std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writer_mutex_);
-  std::uint64_t object_bytes_ GUARDED_BY(writer_mutex_) = 0;
-  std::uint64_t index_bytes_ GUARDED_BY(writer_mutex_) = 0;
-  TierStats counts_ GUARDED_BY(writer_mutex_);
+  // Guards the list of counters, and is held throughout set_capacity() and stats(). Lock order: before a
+  // partition.
+  mutable Mutex admin_mutex_;
+  std::vector<std::unique_ptr<HitCounter>> hit_counters_ GUARDED_BY(admin_mutex_);
 };
 
 }  // namespace meridian

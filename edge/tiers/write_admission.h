@@ -1,9 +1,11 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "edge/tiers/admission_policy.h"
 #include "edge/tiers/write_budget.h"
+#include "lib/base/mutex.h"
 
 namespace meridian {
 
@@ -13,7 +15,7 @@ namespace meridian {
 // As the budget runs low, the policy becomes stricter, so that the rest goes to the objects most likely to be
 // read again. When the budget is used up, nothing is admitted.
 //
-// Not thread-safe: the tier calls it under its writer lock.
+// Thread-safe. Keys are divided among shards, each with its own policy and lock. All shards share the budget.
 //
 // Example:
 //   if (admission.admit({hash, bytes, reused}, clock.mono_ms())) write(...);
@@ -28,8 +30,10 @@ class WriteAdmission {
   };
 
   // A `bytes_per_day` of 0 means unlimited writes.
-  WriteAdmission(std::unique_ptr<AdmissionPolicy> policy, std::uint64_t bytes_per_day, std::int64_t now_ms)
-      : policy_(std::move(policy)), budget_(bytes_per_day, now_ms) {}
+  WriteAdmission(std::unique_ptr<AdmissionPolicy> policy, std::uint64_t bytes_per_day, std::int64_t now_ms);
+  // Creates one shard for each policy. Without policies, only the budget limits admission.
+  WriteAdmission(std::vector<std::unique_ptr<AdmissionPolicy>> policies, std::uint64_t bytes_per_day,
+                 std::int64_t now_ms);
 
   // Returns true if the object is admitted, and then charges `offer.bytes` to the write budget.
   bool admit(const AdmissionPolicy::Candidate& offer, std::int64_t now_ms);
@@ -42,13 +46,19 @@ class WriteAdmission {
   // records during garbage collection before the budget is exhausted.
   double used_budget_fraction(std::int64_t now_ms) { return budget_.used_fraction(now_ms); }
 
-  const AdmissionPolicy& policy() const { return *policy_; }
-  const Counts& counts() const { return counts_; }
+  Counts counts() const;
 
  private:
-  std::unique_ptr<AdmissionPolicy> policy_;
+  struct alignas(64) Shard {
+    explicit Shard(std::unique_ptr<AdmissionPolicy> own_policy) : policy(std::move(own_policy)) {}
+    // Guards the shard. Held for one decision.
+    Mutex mutex;
+    const std::unique_ptr<AdmissionPolicy> policy;
+    Counts counts GUARDED_BY(mutex);
+  };
+
+  std::vector<std::unique_ptr<Shard>> shards_;
   WriteBudget budget_;
-  Counts counts_;
 };
 
 }  // namespace meridian

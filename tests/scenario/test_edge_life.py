@@ -196,12 +196,14 @@ def test_the_miss_ratio_of_other_sizes_of_ram(app, edge, tmp_path):
     served.process.wait_for_error("is in force")
     for i in range(40):
         app.say(f"/{i}", Say(200, FRESH, "x" * 1000))
-    with served.client() as client:
-        for _ in range(20):
+    with served.client() as client, Client(served.admin) as admin:
+        # A worker reports its hits on hot objects with a delay.
+        for _ in range(1000):
             for i in range(40):
                 assert client.ask(f"/{i}").status == 200
-    with Client(served.admin) as client:
-        curve = json.loads(client.ask("/v1/cache/mrc", "GET", {"Authorization": "Bearer a-secret"}).body)
+            curve = json.loads(admin.ask("/v1/cache/mrc", "GET", {"Authorization": "Bearer a-secret"}).body)
+            if curve["requests"] >= 700:
+                break
     assert curve["sampling_rate"] == 1 and curve["sampled_keys"] == 40
     assert curve["requests"] >= 700
     by_size = [point["miss_ratio"] for point in curve["points"]]

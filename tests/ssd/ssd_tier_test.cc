@@ -210,7 +210,7 @@ TEST(SsdTier, TheBudgetDecidesHowMuchIsWritten) {
   SsdOptions options = test::small_options("disk", SsdIo::kThreads);
   options.disk = &disk;
   options.clock = &clock;
-  options.admission = std::make_unique<AdmitAll>();
+  options.admission.push_back(std::make_unique<AdmitAll>());
   options.write_budget_bytes = 24 * 100'000;  // the bucket holds an hour's worth
   test::SsdHarness harness(std::move(options));
   for (std::size_t i = 0; i < 100; ++i) harness.ssd().put(test::object_of(test::url_of(i), 1, 10'000));
@@ -224,7 +224,7 @@ TEST(SsdTier, TheBudgetDecidesHowMuchIsWritten) {
 TEST(SsdTier, APolicyThatRefusesLeavesNothingOlderBehind) {
   test::Folder folder;
   SsdOptions options = test::small_options(folder.path());
-  options.admission = std::make_unique<SecondHitAdmission>(1000);
+  options.admission.push_back(std::make_unique<SecondHitAdmission>(1000));
   test::SsdHarness harness(std::move(options));
   EXPECT_FALSE(harness.ssd().put(test::object_of("key", 1, 100)));
   EXPECT_TRUE(harness.ssd().put(test::object_of("key", 2, 100)));
@@ -302,6 +302,36 @@ TEST(SsdTier, ReadsThatTheKernelRefusesAreMissesAndThenTheDiskIsLeftAlone) {
   EXPECT_EQ(harness.ssd().counters().slow_reads, 0U);
   EXPECT_EQ(harness.reader().reads_in_flight(), 0U);
   EXPECT_EQ(harness.ssd().health_state(), ssd::DiskHealth::State::kOff);
+}
+
+TEST(SsdLogThreads, ConcurrentAppendsAreCompleteInTheBufferAndAfterARestart) {
+  constexpr std::size_t kWriters = 4;
+  constexpr std::size_t kObjects = 120;
+  const test::Folder folder;
+  const auto is_intact = [](test::SsdHarness& harness, std::size_t i) {
+    const Ref<const Object> found = harness.get(test::url_of(i));
+    return found && test::is_whole(*found, test::url_of(i));
+  };
+  {
+    test::SsdHarness harness(test::small_options(folder.path()));
+    std::atomic<std::size_t> finished{0};
+    std::vector<std::jthread> writers;
+    for (std::size_t first = 0; first < kWriters; ++first) {
+      writers.emplace_back([&, first] {
+        for (std::size_t i = first; i < kObjects; i += kWriters)
+          EXPECT_TRUE(harness.ssd().put(test::object_of(test::url_of(i), 1, 20'000)));
+        ++finished;
+      });
+    }
+    for (std::size_t i = 0; i < kObjects; ++i) {
+      // A record is in the index before its copy is complete.
+      while (finished < kWriters && !harness.ssd().may_contain(hash_cache_key(test::url_of(i))))
+        std::this_thread::yield();
+      EXPECT_TRUE(is_intact(harness, i)) << i;
+    }
+  }
+  test::SsdHarness restarted(test::small_options(folder.path()));
+  for (std::size_t i = 0; i < kObjects; ++i) EXPECT_TRUE(is_intact(restarted, i)) << i;
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <random>
+#include <thread>
 
 #include "edge/tiers/admission_policies.h"
 #include "edge/tiers/write_admission.h"
@@ -179,10 +180,10 @@ TEST(Admission, SpendsTheBudgetAndNoMore) {
       admission.admit({hash_of(key), 500 + key % 1000, false},
                       static_cast<std::int64_t>(i * WriteBudget::kDayMs / kOffers));
     }
-    const WriteAdmission::Counts& counts = admission.counts();
+    const WriteAdmission::Counts counts = admission.counts();
     const std::uint64_t most = kPerDay + kPerDay / 24 + 1500;
-    EXPECT_LE(counts.admitted_bytes, most) << admission.policy().name();
-    EXPECT_GE(counts.admitted_bytes, kPerDay * 8 / 10) << admission.policy().name();
+    EXPECT_LE(counts.admitted_bytes, most) << "policy " << static_cast<int>(kind);
+    EXPECT_GE(counts.admitted_bytes, kPerDay * 8 / 10) << "policy " << static_cast<int>(kind);
     EXPECT_EQ(counts.offered, kOffers);
     EXPECT_EQ(counts.admitted + counts.refused_by_policy + counts.refused_by_budget, kOffers);
   }
@@ -193,6 +194,24 @@ TEST(Admission, WhatTheTierMovesIsChargedToo) {
   admission.charge_budget(2000, 0);
   EXPECT_FALSE(admission.admit({1, 1, false}, 0));
   EXPECT_EQ(admission.used_budget_fraction(0), 1);
+}
+
+TEST(WriteAdmissionThreads, ShardsShareOneBudget) {
+  constexpr std::uint64_t kBurstBytes = 1'000'000;
+  auto policies = make_sharded_admission_policies(AdmissionKind::kAll, 1'000'000);
+  ASSERT_EQ(policies.size(), 16U);
+  WriteAdmission admission(std::move(policies), 24 * kBurstBytes, 0);
+  {
+    std::vector<std::jthread> threads;
+    for (std::uint64_t first = 0; first < 4; ++first) {
+      threads.emplace_back([&, first] {
+        for (std::uint64_t i = first; i < 20'000; i += 4)
+          admission.admit({i * 0x9E3779B97F4A7C15ULL, 1000}, 0);
+      });
+    }
+  }
+  EXPECT_EQ(admission.counts().offered, 20'000U);
+  EXPECT_EQ(admission.counts().admitted_bytes, kBurstBytes);
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cmath>
 #include <map>
 #include <random>
 #include <string>
@@ -36,7 +38,7 @@ TEST(RamTier, RefusesWhatIsLargerThanItsShare) {
 }
 
 TEST(RamTier, HoldsAnObjectAsLargeAsItsShareWithManyShards) {
-  RamTier tier({.capacity_bytes = 16 * kMiB, .max_object_share = 0.5, .shards = 64});
+  RamTier tier({.capacity_bytes = 16 * kMiB, .max_object_share = 0.5, .shards = 64, .partitions = 16});
   tier.put(object_of("large", 1, 7 * kMiB));
   for (int i = 0; i < 50; ++i) tier.put(object_of("small " + std::to_string(i), 1, 1000));
   EXPECT_TRUE(find(tier, "large"));
@@ -195,6 +197,50 @@ TEST(RamTier, ACapacityBelowItsOwnNeedsStoresNothingAndLives) {
   EXPECT_EQ(tier.stats().objects, 0U);
 }
 
+TEST(RamTier, PartitionsEvictLargeObjectsInInsertionOrder) {
+  std::string evicted;
+  RamTier tier({.capacity_bytes = 8 * kMiB,
+                .shards = 16,
+                .partitions = 16,
+                .on_evict = [&](const RamTier::Evicted& victim) { evicted += victim.object->key(); }});
+  const SharedBytes body = SharedBytes::copy_of(std::string(750'000, 'x'));
+  for (char key = 'a'; key <= 'z'; ++key) {
+    tier.put(Object::make_large({&key, 1}, {}, "", {&body, 1}));
+    if (key == 'h') tier.remove("e");
+  }
+  EXPECT_TRUE(evicted.starts_with("abcdfghijklmno")) << evicted;
+  EXPECT_GE(tier.stats().objects, 10U);
+}
+
+TEST(RamTier, PartitionsKeepTheHitRatioOfOnePolicy) {
+  constexpr int kRequests = 40'000;
+  const SharedBytes small = SharedBytes::copy_of(std::string(30'000, 'x'));
+  const SharedBytes large = SharedBytes::copy_of(std::string(2 * kMiB, 'x'));
+  const auto hit_ratio = [&](unsigned partitions) {
+    RamTier tier({.capacity_bytes = 64 * kMiB, .shards = 16, .partitions = partitions});
+    std::mt19937 random(1);
+    std::uniform_real_distribution<double> exponent(1, 5);
+    for (int i = 0; i < kRequests; ++i) {
+      const auto rank = static_cast<unsigned>(std::pow(10, exponent(random)));
+      const std::string key = std::to_string(rank);
+      if (!find(tier, key)) tier.put(Object::make_large(key, {}, "", {rank % 100 == 0 ? &large : &small, 1}));
+      if (i % 50 == 0) tier.remove(key);
+    }
+    EXPECT_GT(tier.stats().evictions, 10'000U);
+    return static_cast<double>(tier.stats().hits) / kRequests;
+  };
+  EXPECT_NEAR(hit_ratio(16), hit_ratio(1), 0.01);
+}
+
+TEST(RamTier, InvalidationDuringEvictionRejectsThePutAndReturnsItsSpace) {
+  RamTier tier({.capacity_bytes = kMiB});
+  for (int i = 0; i < 60; ++i) tier.put(object_of(std::to_string(i), 1, 20'000));
+  int checks = 0;
+  EXPECT_FALSE(tier.put_if(object_of("late", 1, 90'000), [&] { return ++checks == 1; }));
+  EXPECT_FALSE(find(tier, "late"));
+  EXPECT_LE(tier.stats().bytes, kMiB - 90'000);
+}
+
 // Random operations beside a model that knows the newest version of each key: the tier may have dropped a
 // key, but what it gives is the model's, and its own sum of bytes is that of what it holds.
 class RamTierModel : public ::testing::TestWithParam<unsigned> {};
@@ -204,7 +250,8 @@ TEST_P(RamTierModel, AgreesWithAModelAndCountsEveryByte) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937 random(seed);
   const auto below = [&](unsigned n) { return static_cast<unsigned>(random() % n); };
-  RamTier tier({.capacity_bytes = 2 * kMiB, .shards = 1U << below(5)});
+  const unsigned shards = 1U << below(5);
+  RamTier tier({.capacity_bytes = 2 * kMiB, .shards = shards, .partitions = std::min(shards, 4U)});
   std::map<std::string, Ref<const Object>> model;
   const std::uint64_t empty_bytes = tier.stats().bytes;
   std::uint64_t version = 0;

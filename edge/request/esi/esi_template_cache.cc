@@ -23,7 +23,7 @@ EsiTemplateCache::EsiTemplateCache(LoopContext& context)
     : context_(context), sweep_timer_(context.loop(), [this] { sweep(); }) {}
 
 std::shared_ptr<const EsiTemplate> EsiTemplateCache::find(const Object& object) {
-  const auto found = index_.find(&object);
+  const auto found = index_.find(&object.original());
   if (found == index_.end()) return nullptr;
   entries_.splice(entries_.begin(), entries_, found->second);
   return found->second->parsed;
@@ -31,7 +31,7 @@ std::shared_ptr<const EsiTemplate> EsiTemplateCache::find(const Object& object) 
 
 void EsiTemplateCache::insert(Ref<const Object> object, std::shared_ptr<const EsiTemplate> parsed,
                               std::size_t copied_bytes) {
-  const Object* const key = object.get();
+  const Object* const key = &object->original();
   const std::size_t bytes = copied_bytes + memory_of(parsed->document);
   if (bytes > kMaxEsiTemplateBytes || index_.contains(key) || !context_.store().has_same_object_in_ram(*key))
     return;
@@ -45,7 +45,7 @@ void EsiTemplateCache::insert(Ref<const Object> object, std::shared_ptr<const Es
 
 void EsiTemplateCache::erase(Entries::iterator entry) {
   bytes_ -= entry->bytes;
-  index_.erase(entry->object.get());
+  index_.erase(&entry->object->original());
   entries_.erase(entry);
 }
 

@@ -125,8 +125,8 @@ void SegmentLog::close_segment() {
   cleaner_wakeup_.notify_one();
 }
 
-SegmentLog::AppendResult SegmentLog::append(const RecordToWrite& source, AppendPriority writer,
-                                            RecordLocation* place) {
+SegmentLog::AppendResult SegmentLog::reserve(const RecordToWrite& source, AppendPriority writer,
+                                             Reservation& reserved) {
   // Check disk health only before starting a new batch. A batch that is already open will be written in any
   // case.
   if (!batch_ && !shared_.health.may_write()) return AppendResult::kOff;
@@ -134,47 +134,69 @@ SegmentLog::AppendResult SegmentLog::append(const RecordToWrite& source, AppendP
   std::uint64_t offset = 0;
   char* to = reserve_record_space(bytes, writer, &offset);
   if (to == nullptr) return AppendResult::kFull;
-  const RecordAddress spot{shared_.geometry.identity, head_.generation, head_.salt, offset};
-  if (!write_record(source, spot, shared_.keyring, to)) {
-    // Encryption failed: zero the reserved space, which stays unused.
-    std::memset(to, 0, bytes);
-    return AppendResult::kOff;
-  }
   const RecordKind kind = source.header.record_kind();
   const std::uint64_t hash = record_index_hash(source.header);
   toc_.emplace_back(hash, offset - shared_.geometry.segment_offset(head_.segment), bytes, kind);
   if (source.header.has_meta()) segments_.update_min_object_purge_seq(head_.segment, source.meta->fill_seq);
-  *place = RecordLocation(offset, bytes, to_record_location_kind(kind));
+  reserved = {to,
+              {shared_.geometry.identity, head_.generation, head_.salt, offset},
+              RecordLocation(offset, bytes, to_record_location_kind(kind))};
   return AppendResult::kDone;
 }
 
+SegmentLog::AppendResult SegmentLog::copy_record(const RecordToWrite& source, const Reservation& reserved) {
+  if (write_record(source, reserved.address, shared_.keyring, reserved.bytes)) return AppendResult::kDone;
+  // Encryption failed, and the plaintext must not reach the disk.
+  std::memset(reserved.bytes, 0, source.header.total_bytes());
+  remove_if_at_offset(record_index_hash(source.header), reserved.place.offset());
+  return AppendResult::kOff;
+}
+
+void SegmentLog::wait_for_copies() {
+  for (CopyLock& copy : copy_locks_) {
+    MutexLock lock(copy.mutex);
+  }
+}
+
 SegmentLog::AppendResult SegmentLog::put(const RecordToWrite& source, const StillValid& still_valid) {
-  RecordLocation place;
-  MutexLock lock(mutex_);
-  if (still_valid && !still_valid()) return AppendResult::kSuperseded;
-  append_tombstones();
-  const AppendResult put = append(source, AppendPriority::kAnyone, &place);
-  if (put != AppendResult::kDone) return put;
   const std::uint64_t hash = record_index_hash(source.header);
-  shared_.index.put(hash, place);
-  if (!still_valid || still_valid()) return put;
-  // The record was invalidated during the append. The invalidating thread may have looked before the record
-  // was in the index and missed it, so remove it here.
-  shared_.index.erase_if_at_offset(hash, place.offset());
-  queue_tombstone(hash);
-  append_tombstones();
-  return AppendResult::kSuperseded;
+  Reservation reserved;
+  bool is_superseded = false;
+  MutexLock copy_lock(copy_mutex(hash));
+  {
+    MutexLock lock(mutex_);
+    if (still_valid && !still_valid()) return AppendResult::kSuperseded;
+    append_tombstones();
+    const AppendResult result = reserve(source, AppendPriority::kAnyone, reserved);
+    if (result != AppendResult::kDone) return result;
+    shared_.index.put(hash, reserved.place);
+    is_superseded = still_valid && !still_valid();
+    if (is_superseded) {
+      // The invalidating thread may have looked before the record was in the index and missed it, so remove
+      // it here.
+      shared_.index.erase_if_at_offset(hash, reserved.place.offset());
+      queue_tombstone(hash);
+      append_tombstones();
+    }
+  }
+  // A superseded record is written too, because recovery must be able to scan past it.
+  const AppendResult result = copy_record(source, reserved);
+  return is_superseded ? AppendResult::kSuperseded : result;
 }
 
 SegmentLog::AppendResult SegmentLog::reinsert(const RecordToWrite& source, std::uint64_t from) {
   const std::uint64_t hash = record_index_hash(source.header);
-  RecordLocation placed;
-  MutexLock lock(mutex_);
-  const std::optional<RecordLocation> now = shared_.index.find(hash);
-  if (!now || now->offset() != from) return AppendResult::kSuperseded;
-  const AppendResult put = append(source, AppendPriority::kReserved, &placed);
-  if (put == AppendResult::kDone) shared_.index.relocate(hash, from, placed);
-  return put;
+  Reservation reserved;
+  MutexLock copy_lock(copy_mutex(hash));
+  {
+    MutexLock lock(mutex_);
+    const std::optional<RecordLocation> now = shared_.index.find(hash);
+    if (!now || now->offset() != from) return AppendResult::kSuperseded;
+    const AppendResult result = reserve(source, AppendPriority::kReserved, reserved);
+    if (result != AppendResult::kDone) return result;
+    shared_.index.relocate(hash, from, reserved.place);
+  }
+  return copy_record(source, reserved);
 }
 
 void SegmentLog::remove(std::uint64_t hash) {
@@ -216,8 +238,9 @@ bool SegmentLog::append_tombstone(std::uint64_t hash) {
   RecordToWrite source;
   source.header.kind = static_cast<std::uint8_t>(RecordKind::kTombstone);
   source.header.key_hash = hash;
-  RecordLocation place;
-  return append(source, AppendPriority::kReserved, &place) == AppendResult::kDone;
+  Reservation reserved;
+  return reserve(source, AppendPriority::kReserved, reserved) == AppendResult::kDone &&
+         write_record(source, reserved.address, shared_.keyring, reserved.bytes);
 }
 
 void SegmentLog::flush(std::function<void(bool)> done) {
@@ -267,6 +290,12 @@ void SegmentLog::notify_when_writable(std::function<void()> call) {
 }
 
 std::optional<SegmentLog::BufferedBytes> SegmentLog::find_buffered_bytes(std::uint64_t offset) {
+  std::optional<BufferedBytes> found = find_batch(offset);
+  if (found) wait_for_copies();
+  return found;
+}
+
+std::optional<SegmentLog::BufferedBytes> SegmentLog::find_batch(std::uint64_t offset) {
   MutexLock lock(mutex_);
   if (batch_) {
     const std::uint64_t begin = shared_.geometry.segment_offset(head_.segment) + used_;

@@ -54,7 +54,9 @@ struct SharedTierState {
 // whole segment is erased on disk beforehand. Removing a key that is not in the index thus needs no
 // tombstone.
 //
-// Any thread may append. The lock is held while one record, or a limited number of tombstones, is copied.
+// Any thread may append. The log's lock is held only to reserve a record's space. The record is then copied,
+// encrypted and checksummed under one of several copy locks, in parallel with other records.
+//
 // Nothing blocks on the disk: if too many batches are pending, an append fails with kFull.
 class SegmentLog {
  public:
@@ -201,8 +203,22 @@ class SegmentLog {
   void close_batch() REQUIRES(mutex_);
   void close_segment() REQUIRES(mutex_);
   void enqueue_job(Job job) REQUIRES(mutex_);
-  AppendResult append(const RecordToWrite& source, AppendPriority writer, RecordLocation* place)
+  // The space of one record in a batch.
+  struct Reservation {
+    char* bytes = nullptr;
+    RecordAddress address = {};
+    RecordLocation place;
+  };
+  // Gives a record its position in the log. The caller must write the record before it has released both
+  // `mutex_` and its copy lock.
+  AppendResult reserve(const RecordToWrite& source, AppendPriority writer, Reservation& reserved)
       REQUIRES(mutex_);
+  // Writes an indexed record to its space. Removes it from the index if encryption fails.
+  AppendResult copy_record(const RecordToWrite& source, const Reservation& reserved) EXCLUDES(mutex_);
+  Mutex& copy_mutex(std::uint64_t hash) { return copy_locks_[hash % copy_locks_.size()].mutex; }
+  // Returns when all records that were reserved before the call are complete.
+  void wait_for_copies() EXCLUDES(mutex_);
+  std::optional<BufferedBytes> find_batch(std::uint64_t offset) EXCLUDES(mutex_);
   // Appends up to kTombstonesAtOnce pending tombstones.
   void append_tombstones() REQUIRES(mutex_);
   bool append_tombstone(std::uint64_t hash) REQUIRES(mutex_);
@@ -239,8 +255,16 @@ class SegmentLog {
   const Limits limits_;
   const std::shared_ptr<BufferPool> pool_;
 
+  struct alignas(64) CopyLock {
+    // Held from before a record's space is reserved until the record is complete. Lock order: before
+    // `mutex_`.
+    Mutex mutex;
+  };
+  std::vector<CopyLock> copy_locks_{16};
+
   // Guards the records that wait to be written, and the order in which they take effect. Held while one
-  // record is copied. Readers take it only for records that are not on the disk yet.
+  // record's space is reserved, or a limited number of tombstones is appended. Readers take it only for
+  // records that are not on the disk yet.
   //
   // Lock order: before the locks in RecordIndex.
   mutable Mutex mutex_;

@@ -149,6 +149,7 @@ bool SegmentLog::rewrite_segment_header(const SegmentHeader& head) {
 }
 
 void SegmentLog::write_batch(const Job& job) {
+  wait_for_copies();
   const bool has_head = job.head.generation != headerless_generation_ || rewrite_segment_header(job.head);
   if (!has_head || write_to_disk(job.offset, job.memory->data(), job.bytes) != 0) {
     if (job.offset == shared_.geometry.segment_offset(job.head.segment))

@@ -3,7 +3,6 @@
 #include <thread>
 #include <utility>
 
-#include "edge/tiers/admission_policies.h"
 #include "edge/tiers/ssd/recovery.h"
 #include "edge/tiers/ssd/ssd_tier.h"
 
@@ -176,8 +175,7 @@ SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const 
       health_(clock_, options_.read_timeout_ms),
       index_(std::move(index)),
       writes_deferred_(options_.defer_writes),
-      admission_(options_.admission ? std::move(options_.admission) : std::make_unique<AdmitAll>(),
-                 options_.write_budget_bytes, clock_.mono_ms()) {
+      admission_(std::move(options_.admission), options_.write_budget_bytes, clock_.mono_ms()) {
   if (!options_.reinsertion) options_.reinsertion = std::make_unique<ssd::HitCountReinsertion>();
   segments_ = std::make_unique<ssd::SegmentTable>(geometry_, recovered);
   shared_ = std::make_unique<ssd::SharedTierState>(*file_, geometry_, keyring_, *index_, *segments_,

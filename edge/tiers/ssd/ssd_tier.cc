@@ -83,29 +83,18 @@ void SsdTier::remove_outdated_copy(std::uint64_t hash) {
 }
 
 bool SsdTier::admit_write(std::uint64_t hash, std::uint64_t bytes, bool reused) {
-  MutexLock lock(admission_mutex_);
   return admission_.admit({hash, bytes, reused}, clock_.mono_ms());
 }
 
-void SsdTier::charge_write_budget(std::uint64_t bytes) {
-  MutexLock lock(admission_mutex_);
-  admission_.charge_budget(bytes, clock_.mono_ms());
-}
+void SsdTier::charge_write_budget(std::uint64_t bytes) { admission_.charge_budget(bytes, clock_.mono_ms()); }
 
-double SsdTier::used_budget_fraction() {
-  MutexLock lock(admission_mutex_);
-  return admission_.used_budget_fraction(clock_.mono_ms());
-}
+double SsdTier::used_budget_fraction() { return admission_.used_budget_fraction(clock_.mono_ms()); }
 
 void SsdTier::set_write_budget(std::uint64_t bytes_per_day) {
-  MutexLock lock(admission_mutex_);
   admission_.set_budget(bytes_per_day, clock_.mono_ms());
 }
 
-WriteAdmission::Counts SsdTier::admission_counts() const {
-  MutexLock lock(admission_mutex_);
-  return admission_.counts();
-}
+WriteAdmission::Counts SsdTier::admission_counts() const { return admission_.counts(); }
 
 bool SsdTier::put(const Ref<const Object>& object, const PutOptions& offer) {
   const StillValid& still_valid = offer.still_valid;

@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "edge/tiers/object.h"
 #include "edge/tiers/ssd/health.h"
@@ -56,9 +57,9 @@ struct SsdOptions {
   std::int64_t read_timeout_ms = 1000;
   std::int64_t stall_timeout_ms = 30'000;  // timeout of reads with BusyReadPolicy::kWait
 
-  // The admission policy (nullptr admits everything) and the write budget in bytes per day (0 means
-  // unlimited).
-  std::unique_ptr<AdmissionPolicy> admission = {};
+  // The admission policy of each shard (an empty list admits everything) and the write budget in bytes per
+  // day (0 means unlimited).
+  std::vector<std::unique_ptr<AdmissionPolicy>> admission = {};
   std::uint64_t write_budget_bytes = 0;
   // Returns true if a stored object was purged and must not be used. Called from any thread.
   std::function<bool(std::string_view key, const ObjectMeta& meta, std::string_view head)> is_purged = {};
@@ -114,10 +115,10 @@ class SsdTier {
   void flush(std::function<void(bool)> done);
   // For writes that bypass the admission policy: used_budget_fraction() returns the used fraction of the
   // write budget, and charge_write_budget() deducts from the budget.
-  double used_budget_fraction() EXCLUDES(admission_mutex_);
-  void charge_write_budget(std::uint64_t bytes) EXCLUDES(admission_mutex_);
+  double used_budget_fraction();
+  void charge_write_budget(std::uint64_t bytes);
   // Sets the write budget; 0 means unlimited.
-  void set_write_budget(std::uint64_t bytes_per_day) EXCLUDES(admission_mutex_);
+  void set_write_budget(std::uint64_t bytes_per_day);
 
   // Starts storing a streamed body, whose length may be unknown. Returns nullptr if the tier refuses it.
   std::unique_ptr<SsdFill> begin_fill(std::string_view key, const ObjectMeta& meta, std::string_view head,
@@ -169,7 +170,7 @@ class SsdTier {
   bool are_writes_failing() const { return health_.are_writes_failing(); }
   TierStats stats() const;
   const ssd::SsdCounters& counters() const { return counters_; }
-  WriteAdmission::Counts admission_counts() const EXCLUDES(admission_mutex_);
+  WriteAdmission::Counts admission_counts() const;
   std::uint64_t index_memory_bytes() const { return index_->footprint_bytes(); }
   std::uint64_t chunk_count() const { return index_->chunk_count(); }
   std::uint64_t capacity_bytes() const { return options_.size_bytes; }
@@ -212,12 +213,10 @@ class SsdTier {
                                                 const StillValid& still_valid);
   ssd::SegmentLog::AppendResult put_chunk_record(const SsdChunkedObject& object, std::uint64_t chunk,
                                                  std::span<const SharedBytes> bytes, std::uint64_t size);
-  bool admit_write(std::uint64_t hash, std::uint64_t bytes, bool reused) EXCLUDES(admission_mutex_);
+  bool admit_write(std::uint64_t hash, std::uint64_t bytes, bool reused);
   bool put_large_object(const Object& object, const StillValid& still_valid);
   // Returns true if the write budget allows rewriting objects that are already stored.
-  bool has_budget_for_rewrite() EXCLUDES(admission_mutex_) {
-    return used_budget_fraction() < kTooScarceToRewrite;
-  }
+  bool has_budget_for_rewrite() { return used_budget_fraction() < kTooScarceToRewrite; }
   static constexpr double kTooScarceToRewrite = 0.9;
   void remove_outdated_copy(std::uint64_t hash);
 
@@ -237,9 +236,7 @@ class SsdTier {
   std::unique_ptr<ssd::SegmentLog> log_;
   std::unique_ptr<ssd::SegmentCleaner> cleaner_;
   std::atomic<bool> writes_deferred_;
-  // Guards the admission policy and its budget. Held for one decision.
-  mutable Mutex admission_mutex_;
-  WriteAdmission admission_ GUARDED_BY(admission_mutex_);
+  WriteAdmission admission_;
   std::unique_ptr<ssd::ReadThreadPool>
       read_pool_;  // fallback read threads; started with the tier, so that a reader never waits for them
 

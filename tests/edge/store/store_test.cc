@@ -319,5 +319,15 @@ TEST_F(StoreTest, ALargeBodyThatComesAgainIsPromotedUnderTheHeadThatWasConfirmed
   EXPECT_EQ(whole, body);
 }
 
+TEST_F(StoreTest, IdleWorkerReleasesAHotObjectThatLeftRam) {
+  const Ref<const Object> object = meridian::test::object_of("key", 1, 100);
+  run_->ram.put(object);
+  for (int i = 0; i < 3; ++i) run_->store->find(object->key_hash(), "key");
+  ASSERT_TRUE(run_->store->find(object->key_hash(), "key")->is_alias());
+  run_->ram.remove("key");
+  ASSERT_FALSE(object->has_one_ref());
+  run_->run_until([&] { return object->has_one_ref(); });
+}
+
 }  // namespace
 }  // namespace meridian::edge
