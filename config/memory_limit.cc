@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "config/values.h"
+#include "lib/base/cgroup.h"
 
 namespace meridian::config {
 namespace {
@@ -26,34 +27,12 @@ std::uint64_t read_cgroup_limit(const std::string& path) {
   return failed == std::errc() ? bytes : UINT64_MAX;
 }
 
-// Returns the lowest limit of a cgroup and its ancestors.
-std::uint64_t lowest_ancestor_limit(const std::string& root, std::string group, const std::string& name) {
-  std::uint64_t lowest = UINT64_MAX;
-  while (true) {
-    while (group.ends_with('/')) group.pop_back();
-    lowest = std::min(lowest, read_cgroup_limit(std::string(root).append(group).append(name)));
-    if (group.empty()) return lowest;
-    group.resize(std::min(group.rfind('/'), group.size() - 1));
-  }
-}
-
-// Returns the lowest memory limit of the process's cgroups. Each line of /proc/PID/cgroup is
-// "id:controllers:path", with empty controllers for cgroup v2; see cgroups(7).
+// Returns the lowest memory limit of the process's cgroups and their ancestors.
 std::uint64_t process_cgroup_limit(std::string_view process) {
   std::uint64_t lowest = UINT64_MAX;
-  std::ifstream file(std::string("/proc/").append(process).append("/cgroup"));
-  for (std::string line; std::getline(file, line);) {
-    const std::size_t first = line.find(':');
-    const std::size_t second = line.find(':', first + 1);
-    if (first == std::string::npos || second == std::string::npos) continue;
-    const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",";
-    const std::string group = line.substr(second + 1);
-    if (controllers == ",,") {
-      lowest = std::min(lowest, lowest_ancestor_limit("/sys/fs/cgroup", group, "/memory.max"));
-    } else if (controllers.find(",memory,") != std::string::npos) {
-      lowest =
-          std::min(lowest, lowest_ancestor_limit("/sys/fs/cgroup/memory", group, "/memory.limit_in_bytes"));
-    }
+  for (const CgroupFolder& folder : cgroup_folders("memory", process)) {
+    const char* const name = folder.is_v2 ? "/memory.max" : "/memory.limit_in_bytes";
+    lowest = std::min(lowest, read_cgroup_limit(folder.path + name));
   }
   return lowest;
 }

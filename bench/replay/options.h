@@ -4,8 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
+
+#include "lib/base/processors.h"
 
 namespace meridian::replay {
 
@@ -29,7 +30,7 @@ struct Options {
   std::uint32_t ttl_s = 0;
   double warm_up_share = 0.2;
   double max_object_share = 0.1;
-  unsigned jobs = std::max(1U, std::thread::hardware_concurrency());
+  unsigned jobs = available_processors();
   bool quick = false;
   bool check = false;
 };

@@ -1,8 +1,9 @@
 #include "edge/encodings/variant_encoder.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
+
+#include "config/worker_count.h"
 
 namespace meridian::edge {
 namespace {
@@ -20,7 +21,7 @@ bool have_same_body(const Object& one, const Object& other) {
 
 std::size_t max_threads(const config::EdgeConfig& config) {
   if (config.compression.threads > 0) return config.compression.threads;
-  return config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency());
+  return worker_count(config);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "edge/worker/worker.h"
+#include "config/worker_count.h"
 
 namespace meridian::edge {
 namespace {

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "config/memory_limit.h"
+#include "lib/base/processors.h"
 
 namespace meridian::doctor {
 namespace {
@@ -144,6 +145,9 @@ ProcessLimits read_process_limits(std::string_view process) {
       limits.locked_bytes = hard_limit(line, kLocked);
   }
   limits.memory_bytes = config::available_memory_bytes(process);
+  pid_t pid = 0;  // stays 0 for "self"
+  std::from_chars(process.data(), process.data() + process.size(), pid);
+  limits.processors = read_available_processors(pid);
   return limits;
 }
 

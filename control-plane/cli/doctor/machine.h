@@ -16,6 +16,7 @@ struct ProcessLimits {
   // Limit on locked memory; unlimited if the process has CAP_IPC_LOCK.
   std::uint64_t locked_bytes = UINT64_MAX;
   std::uint64_t memory_bytes = UINT64_MAX;  // the machine's memory, or the cgroup limit if that is lower
+  unsigned processors = 1;                  // as many as the CPU set and the cgroup quota allow
 };
 // Reads a process's resource limits. `process` is a PID or "self".
 ProcessLimits read_process_limits(std::string_view process);

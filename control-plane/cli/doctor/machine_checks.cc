@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <thread>
 
 #include "config/values.h"
 #include "control-plane/cli/doctor/file_checks.h"
@@ -61,8 +60,7 @@ void check_max_map_count(const DiagnosticContext& subject, DiagnosticFindings& t
 
 void check_locked_memory(const DiagnosticContext& subject, DiagnosticFindings& to) {
   if (!subject.edge || !subject.kernel.io_uring_locks_memory) return;
-  const std::uint64_t workers =
-      subject.edge->workers > 0 ? subject.edge->workers : std::max(1U, std::thread::hardware_concurrency());
+  const std::uint64_t workers = subject.edge->workers > 0 ? subject.edge->workers : subject.limits.processors;
   const std::uint64_t needed = workers * kRingBytes * (subject.edge->cache.ssd ? 2 : 1);
   if (subject.limits.locked_bytes >= needed) return;
   to.add_warning(

@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <bit>
-#include <thread>
 #include <utility>
 
 #include "edge/tiers/ssd/recovery.h"
 #include "edge/tiers/ssd/ssd_tier.h"
+#include "lib/base/processors.h"
 
 // Opens the SSD tier: creates or checks the cache file and its layout, and recovers its content.
 namespace meridian {
@@ -123,7 +123,7 @@ std::unique_ptr<ssd::RecordIndex> make_index(const ssd::FileLayout& geometry) {
 
 unsigned recovery_threads(const SsdOptions& options) {
   if (options.recovery_threads != 0) return options.recovery_threads;
-  return std::clamp(2 * std::thread::hardware_concurrency(), 2U, 16U);
+  return std::clamp(2 * available_processors(), 2U, 16U);
 }
 
 }  // namespace

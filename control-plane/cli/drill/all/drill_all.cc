@@ -1,7 +1,6 @@
 #include "control-plane/cli/drill/all/drill_all.h"
 
 #include <algorithm>
-#include <thread>
 
 #include "config/drill_budget.h"
 #include "control-plane/cli/drill/all/trial_runner.h"
@@ -9,6 +8,7 @@
 #include "control-plane/cli/drill/lab_process.h"
 #include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/drill/progress.h"
+#include "lib/base/processors.h"
 
 namespace meridian::drill {
 namespace {
@@ -72,7 +72,7 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
                         *std::move(trials)};
   // By default, run two labs per core and at most 16: a lab is mostly idle, but needs a few hundred MiB of
   // memory.
-  const std::size_t jobs = plan.jobs.value_or(std::clamp(2 * std::thread::hardware_concurrency(), 2U, 16U));
+  const std::size_t jobs = plan.jobs.value_or(std::clamp(2 * available_processors(), 2U, 16U));
   TrialRunner runner(overview.setup, plan, overview.trials);
   announce_trials(overview.trials, jobs);
   runner.run(jobs);

@@ -13,6 +13,7 @@
 #include "control-plane/cli/drill/child_process.h"
 #include "control-plane/cli/drill/lab_process.h"
 #include "control-plane/cli/drill/progress.h"
+#include "lib/base/processors.h"
 
 namespace meridian::drill {
 namespace {
@@ -42,7 +43,7 @@ std::vector<std::string> drill_command(const DrillOptions& plan, const std::stri
 
 TrialRunner::TrialRunner(const LabDeployment& setup, const DrillOptions& plan,
                          std::vector<FailureTrial>& trials)
-    : setup_(setup), plan_(plan), starts_(std::max(std::thread::hardware_concurrency(), 1U)) {
+    : setup_(setup), plan_(plan), starts_(available_processors()) {
   for (auto trial = trials.rbegin(); trial != trials.rend(); ++trial) {
     if (trial->fault) pending_.push_back(&*trial);
   }
