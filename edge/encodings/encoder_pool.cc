@@ -1,5 +1,6 @@
 #include "edge/encodings/encoder_pool.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "lib/net/blocking_thread.h"
@@ -7,7 +8,9 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::size_t kMaxIdleEncoders = 8;  // per content coding
+// These limits apply to each content coding. A worker may always keep one encoder.
+constexpr std::size_t kMaxIdleEncoders = 8;
+constexpr std::size_t kIdleEncodersOfAllWorkers = 32;
 
 std::optional<SharedBytes> compress_piece(const EncoderPool::CompressJob& work) {
   std::string coded;
@@ -18,7 +21,10 @@ std::optional<SharedBytes> compress_piece(const EncoderPool::CompressJob& work) 
 
 }  // namespace
 
-EncoderPool::EncoderPool(EventLoop& loop) : loop_(loop) {}
+EncoderPool::EncoderPool(EventLoop& loop, std::shared_ptr<StreamCoderBudget> budget, std::size_t workers)
+    : loop_(loop),
+      budget_(std::move(budget)),
+      max_idle_(std::clamp<std::size_t>(kIdleEncodersOfAllWorkers / workers, 1, kMaxIdleEncoders)) {}
 EncoderPool::~EncoderPool() = default;
 
 BlockingThread& EncoderPool::get_or_start_thread() {
@@ -27,8 +33,7 @@ BlockingThread& EncoderPool::get_or_start_thread() {
 }
 
 EncoderPool::Encoder EncoderPool::acquire(coding::Coding coding, std::size_t most) {
-  if (in_use_ >= most) return nullptr;
-  ++in_use_;
+  if (!budget_->encoders.try_acquire(most)) return nullptr;
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
   if (idle.empty()) return coding::StreamEncoder::create(coding);
   Encoder encoder = std::move(idle.back());
@@ -37,9 +42,9 @@ EncoderPool::Encoder EncoderPool::acquire(coding::Coding coding, std::size_t mos
 }
 
 void EncoderPool::release(coding::Coding coding, Encoder encoder) {
-  --in_use_;
+  budget_->encoders.release();
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
-  if (idle.size() < kMaxIdleEncoders) return idle.push_back(std::move(encoder));
+  if (idle.size() < max_idle_) return idle.push_back(std::move(encoder));
   // Free the encoder off the event loop, because returning a megabyte to the kernel is slow too.
   get_or_start_thread().submit_job(
       [encoder = std::move(encoder)]() mutable { return std::exchange(encoder, nullptr) != nullptr; },
@@ -56,10 +61,12 @@ void EncoderPool::compress(CompressJob work, const std::weak_ptr<void>& owner,
 }
 
 EncoderPool::Decoder EncoderPool::create_decoder(coding::Coding coding, std::size_t most) {
-  if (static_cast<std::size_t>(decoder_count_.use_count()) > most) return nullptr;
-  using Counted = std::pair<std::unique_ptr<coding::StreamDecoder>, std::shared_ptr<const bool>>;
-  const auto counted = std::make_shared<Counted>(coding::StreamDecoder::create(coding), decoder_count_);
-  return {counted, counted->first.get()};
+  if (!budget_->decoders.try_acquire(most)) return nullptr;
+  return {coding::StreamDecoder::create(coding).release(),
+          [budget = budget_](coding::StreamDecoder* decoder) {
+            std::default_delete<coding::StreamDecoder>()(decoder);
+            budget->decoders.release();
+          }};
 }
 
 void EncoderPool::decompress(Decoder decoder, std::string coded, std::size_t max_bytes,

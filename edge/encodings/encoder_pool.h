@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "edge/encodings/stream_coder_budget.h"
 #include "lib/base/bytes.h"
 #include "lib/coding/stream_decoder.h"
 #include "lib/coding/stream_encoder.h"
@@ -24,7 +25,8 @@ namespace meridian::edge {
 // event loop only.
 class EncoderPool {
  public:
-  explicit EncoderPool(EventLoop& loop);
+  // The pools of all `workers` share `budget`, so `most` and in_use() below are totals.
+  EncoderPool(EventLoop& loop, std::shared_ptr<StreamCoderBudget> budget, std::size_t workers);
   ~EncoderPool();
   EncoderPool(const EncoderPool&) = delete;
   EncoderPool& operator=(const EncoderPool&) = delete;
@@ -35,7 +37,7 @@ class EncoderPool {
   // Returns the part of `most` encoders that bodies without a foreseeable end may use. Such a body can hold
   // its encoder for hours, so the rest is reserved for pages and files.
   static std::size_t share_of_open_streams(std::size_t most) { return (most + 1) / 2; }
-  std::size_t in_use() const { return in_use_; }
+  std::size_t in_use() const { return budget_->encoders.in_use(); }
   // Returns an encoder to the pool. It may still be busy, which is safe because the thread processes pieces
   // in order.
   void release(coding::Coding coding, Encoder encoder);
@@ -69,9 +71,8 @@ class EncoderPool {
 
   EventLoop& loop_;
   std::array<std::vector<Encoder>, coding::kCodings> idle_;
-  std::size_t in_use_ = 0;
-  // Each decoder holds a reference, so the use count is one more than their number.
-  const std::shared_ptr<const bool> decoder_count_ = std::make_shared<const bool>();
+  const std::shared_ptr<StreamCoderBudget> budget_;
+  const std::size_t max_idle_;
   std::unique_ptr<BlockingThread> thread_;
 };
 

@@ -5,6 +5,8 @@
 #include "config/resolver_options.h"
 #include "edge/fill/cold_tier_lookup.h"
 #include "edge/fill/origin_fetch.h"
+#include "edge/limits/rate_limit_counters.h"
+#include "edge/limits/rate_limit_leases.h"
 
 namespace meridian::edge {
 namespace {
@@ -39,6 +41,11 @@ LoopContext::LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats
       id_generator_(loop.random()) {}
 
 LoopContext::~LoopContext() = default;
+
+void LoopContext::attach(limits::RateLimitCounters& rates) {
+  rate_limit_counters_ = &rates;
+  rate_limit_leases_ = std::make_unique<limits::RateLimitLeases>(rates.table());
+}
 
 ColdTierLookup& LoopContext::acquire_cold_lookup() {
   if (idle_cold_lookups_.empty()) {

@@ -46,7 +46,8 @@ struct RegionSteeringState;
 struct TrafficEvidence;
 namespace limits {
 class RateLimitCounters;
-}
+class RateLimitLeases;
+}  // namespace limits
 
 // The state that all event loops of the process share. All members are thread-safe.
 struct SharedWorkerState {
@@ -73,6 +74,8 @@ struct SharedWorkerState {
   const FleetHealthTracker* fleet_health = nullptr;
   TrafficEvidence* evidence = nullptr;  // nullptr if problems are not detected
   Logger logger = process_logger();
+  std::size_t worker_count = 1;
+  std::shared_ptr<StreamCoderBudget> stream_coders = std::make_shared<StreamCoderBudget>();
 };
 
 // The state shared by the requests, fetches and cold-tier lookups of one event loop. Used on that loop only.
@@ -100,6 +103,8 @@ class LoopContext {
   std::string& scratch_buffer() { return scratch_; }
 
   const Logger& logger() const { return shared_.logger; }
+  // Returns this worker's part of a budget that all workers divide equally.
+  std::uint64_t worker_share(std::uint64_t total) const { return total / shared_.worker_count; }
 
   WorkerSiteRegistry& sites() { return sites_; }
   ClientLocationCache& client_locations() { return client_locations_; }
@@ -129,7 +134,9 @@ class LoopContext {
 
   // Returns the rate limit counters, or nullptr if no rate limit is active.
   limits::RateLimitCounters* rate_limit_counters() const { return rate_limit_counters_; }
-  void attach(limits::RateLimitCounters& rates) { rate_limit_counters_ = &rates; }
+  void attach(limits::RateLimitCounters& rates);
+  // Requires rate_limit_counters().
+  limits::RateLimitLeases& rate_limit_leases() { return *rate_limit_leases_; }
   limits::ShedLevel& shed_level() { return shed_level_; }
 
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
@@ -170,6 +177,7 @@ class LoopContext {
   std::shared_ptr<const RegionSteeringState> regions_;
   Tracer* tracer_ = nullptr;
   limits::RateLimitCounters* rate_limit_counters_ = nullptr;
+  std::unique_ptr<limits::RateLimitLeases> rate_limit_leases_;
   limits::ShedLevel shed_level_;
   // Owns every cold-tier lookup object that this event loop has created.
   std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;
@@ -178,7 +186,7 @@ class LoopContext {
   http::HttpDateCache date_;
   QuickRandom id_generator_;
   std::string scratch_;
-  EncoderPool encoders_{loop_};
+  EncoderPool encoders_{loop_, shared_.stream_coders, shared_.worker_count};
   OriginCodingHints origin_coding_hints_;
   RecentHashFilter refused_variants_;
   SharedCompressorMap shared_variants_;

@@ -62,7 +62,7 @@ void RateLimitCounters::send_counts() {
   const std::int64_t since_ms = loop_->now_ms() - std::exchange(last_sent_ms_, loop_->now_ms());
   if (since_ms >= kPausedMs) peer_tracker_.record_process_pause(since_ms, last_sent_ms_);
   peer_tracker_.update_quota_share(loop_->now_ms());
-  const std::vector<wire::RateLimitUsage> counts = table_.take_unsent_counts();
+  const std::vector<wire::RateLimitUsage> counts = table_.take_unsent_counts(loop_->now_ms());
   for (const auto& [name, sender] : senders_) {
     dropped_.fetch_add(sender->enqueue(counts), std::memory_order_relaxed);
     sender->send_if_due();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "config/worker_count.h"
 #include "edge/fleet/control_report.h"
 #include "lib/base/version.h"
 
@@ -11,7 +12,7 @@ Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::create(const config:
                                                                    stats::ThreadCounters& counters,
                                                                    Logger logger) {
   auto telemetry = std::unique_ptr<RequestTelemetry>(new RequestTelemetry(counters));
-  auto log = AccessLog::open(config.access_log, edge_name(config), config.region);
+  auto log = AccessLog::open(config.access_log, edge_name(config), config.region, worker_count(config));
   if (!log) return Failure(log.error());
   telemetry->log_ = *std::move(log);
   if (!config.tracing) return telemetry;

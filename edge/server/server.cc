@@ -157,6 +157,7 @@ Result<void> Server::create_workers() {
     lookups.record_lookup(lookup);
   };
   shared.fleet_health = &subscriptions_->health();
+  shared.worker_count = counters_->worker_count();
   shared.evidence = &evidence_;
   shared.passwords = &passwords_;
   shared.certificates = &certificates_.certificates();

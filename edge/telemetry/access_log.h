@@ -19,12 +19,14 @@ class AccessLog {
   // Opens the log; an empty path disables it. Fails now, rather than at the first line, if the file cannot be
   // opened. `edge` and `region` identify this edge in each line.
   [[nodiscard]] static Result<std::unique_ptr<AccessLog>> open(const config::AccessLogConfig& config,
-                                                               std::string edge = {},
-                                                               std::string region = {});
+                                                               std::string edge = {}, std::string region = {},
+                                                               std::size_t workers = 1);
   bool is_enabled() const { return writer_ != nullptr; }
   config::LogFormat format() const { return format_; }
   // Returns the sampling interval: one in this many requests is logged.
   std::uint64_t sample_interval() const { return sample_interval_; }
+  // Returns the size at which a worker submits its lines.
+  std::size_t batch_bytes() const { return batch_bytes_; }
   // Returns the record formatter, which is available even if the log is disabled.
   const RequestLogFormatter& record_formatter() const { return records_; }
   // Opens the file again by its name, after it has been moved away (log rotation).
@@ -39,14 +41,16 @@ class AccessLog {
 
  private:
   AccessLog(const config::AccessLogConfig& config, RequestLogFormatter records,
-            std::unique_ptr<LineWriter> writer)
+            std::unique_ptr<LineWriter> writer, std::size_t batch_bytes)
       : format_(config.format),
         sample_interval_(config.sample),
+        batch_bytes_(batch_bytes),
         records_(std::move(records)),
         writer_(std::move(writer)) {}
 
   const config::LogFormat format_;
   const std::uint64_t sample_interval_;
+  const std::size_t batch_bytes_;
   const RequestLogFormatter records_;
   const std::unique_ptr<LineWriter> writer_;  // nullptr if the log is disabled
 };
@@ -65,7 +69,7 @@ class AccessLogBuffer {
       log_.record_formatter().append_combined_log_line(record, lines_);
     lines_.push_back('\n');
     ++count_;
-    return lines_.size() >= kFlushBytes ? flush() : 0;
+    return lines_.size() >= log_.batch_bytes() ? flush() : 0;
   }
   // Submits the buffered lines to the log. Returns the number of lines dropped.
   std::uint64_t flush();
@@ -74,8 +78,6 @@ class AccessLogBuffer {
   const RequestLogFormatter& record_formatter() const { return log_.record_formatter(); }
 
  private:
-  static constexpr std::size_t kFlushBytes = 32 * 1024;
-
   AccessLog& log_;
   std::string lines_;
   std::uint64_t count_ = 0;

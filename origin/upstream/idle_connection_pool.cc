@@ -13,11 +13,11 @@ std::unique_ptr<Http1OriginConnection> IdleConnectionPool::pop_idle_connection()
   return connection;
 }
 
-void IdleConnectionPool::put(std::unique_ptr<Http1OriginConnection> connection) {
+void IdleConnectionPool::put(std::unique_ptr<Http1OriginConnection> connection, std::size_t max_idle) {
   std::int64_t timeout_ms = timeout_ms_;
   if (connection->keep_alive_ms())
     timeout_ms = std::min(timeout_ms, *connection->keep_alive_ms() - kKeepAliveMarginMs);
-  if (timeout_ms <= 0 || idle_.size() >= max_idle_) return;
+  if (timeout_ms <= 0 || idle_.size() >= max_idle) return;
   connection->enter_idle_state(*this, timeout_ms);
   idle_.push_back(std::move(connection));
 }

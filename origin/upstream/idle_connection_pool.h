@@ -12,13 +12,12 @@ namespace meridian::upstream {
 // event loop.
 class IdleConnectionPool final : private IdleConnectionOwner {
  public:
-  IdleConnectionPool(std::size_t max_idle, std::int64_t timeout_ms)
-      : max_idle_(max_idle), timeout_ms_(timeout_ms) {}
+  explicit IdleConnectionPool(std::int64_t timeout_ms) : timeout_ms_(timeout_ms) {}
 
   // Removes and returns the most recently used idle connection, or nullptr if there is none.
   std::unique_ptr<Http1OriginConnection> pop_idle_connection();
   // Pools the connection, or closes it if the pool is full or the peer's keep-alive timeout is too short.
-  void put(std::unique_ptr<Http1OriginConnection> connection);
+  void put(std::unique_ptr<Http1OriginConnection> connection, std::size_t max_idle);
   void clear() { idle_.clear(); }
   std::size_t size() const { return idle_.size(); }
 
@@ -28,7 +27,6 @@ class IdleConnectionPool final : private IdleConnectionOwner {
   // Idle connections are closed this long before the origin's keep-alive timeout. A request sent just as the
   // origin closes the connection would be lost.
   static constexpr std::int64_t kKeepAliveMarginMs = 1000;
-  const std::size_t max_idle_;
   const std::int64_t timeout_ms_;
   std::vector<std::unique_ptr<Http1OriginConnection>> idle_;
 };

@@ -20,9 +20,9 @@ PerWorkerUpstreamState::PerWorkerUpstreamState(EventLoop& loop, Resolver& resolv
       counters_(counters),
       balance_(make_balance_policy(shared_->options().balance)),
       random_(static_cast<std::uint64_t>(loop.clock().mono_ns()) ^ reinterpret_cast<std::uintptr_t>(this)) {
+  shared_->add_worker();
   for (std::size_t i = 0; i < shared_->target_count(); ++i) {
-    pools_.push_back(
-        std::make_unique<IdleConnectionPool>(options().idle_connections, options().idle_timeout_ms));
+    pools_.push_back(std::make_unique<IdleConnectionPool>(options().idle_timeout_ms));
     if (options().http2) h2_pools_.push_back(make_h2_pool(i));
   }
 }
@@ -184,7 +184,8 @@ void PerWorkerUpstreamState::handle_unreachable_targets() {
 
 void PerWorkerUpstreamState::return_to_pool(std::size_t target,
                                             std::unique_ptr<Http1OriginConnection> connection) {
-  if (may_pool_connection(*connection)) pools_[target]->put(std::move(connection));
+  if (may_pool_connection(*connection))
+    pools_[target]->put(std::move(connection), shared_->idle_connections_per_worker());
 }
 
 bool PerWorkerUpstreamState::may_pool_connection(Http1OriginConnection& connection) const {
@@ -192,7 +193,7 @@ bool PerWorkerUpstreamState::may_pool_connection(Http1OriginConnection& connecti
 }
 
 void PerWorkerUpstreamState::stop_pooling_and_probing() {
-  closed_ = true;
+  if (!std::exchange(closed_, true)) shared_->remove_worker();
   probers_.clear();
   for (auto& pool : pools_) pool->clear();
   for (auto& pool : h2_pools_) pool->close();

@@ -17,7 +17,7 @@ void PinnedConnectionPool::bind_to_upstream_group(const std::shared_ptr<PerWorke
   CHECK(!core_ || core_ == core);
   if (core_) return;
   core_ = core;
-  idle_.emplace(kMaxPinnedIdle, core->options().idle_timeout_ms);
+  idle_.emplace(core->options().idle_timeout_ms);
 }
 
 std::optional<std::size_t> PinnedConnectionPool::last_target_index() const {
@@ -43,7 +43,7 @@ void PinnedConnectionPool::on_response_complete(std::size_t target,
   if (is_retired_) {
     for (const auto& [index, pool] : h2_pools_) pool->close();
   } else if (connection && core_->may_pool_connection(*connection)) {
-    idle_->put(std::move(connection));
+    idle_->put(std::move(connection), kMaxPinnedIdle);
   }
 }
 

@@ -167,6 +167,17 @@ class SharedUpstreamGroup {
   const std::shared_ptr<TlsClientContext>& http1_tls_context() const {
     return http1_tls_ ? http1_tls_ : tls_;
   }
+  // Counts the workers that keep connections to this group.
+  void add_worker() { workers_.fetch_add(1, std::memory_order_relaxed); }
+  void remove_worker() { workers_.fetch_sub(1, std::memory_order_relaxed); }
+  // Returns how many idle connections each of those workers may keep to one target. An equal share of
+  // `connections` would be too few, because the workers' peaks do not coincide.
+  unsigned idle_connections_per_worker() const {
+    constexpr unsigned kShares = 4;
+    const unsigned workers = workers_.load(std::memory_order_relaxed);
+    if (workers <= kShares) return options_.idle_connections;
+    return std::min(options_.idle_connections, std::max(1U, kShares * options_.connections / workers));
+  }
   bool has_buckets() const { return has_buckets_; }
   bool has_backups() const { return has_backups_; }
   // Returns true if no backup has been tried yet and some backup is not down, ejected, or behind an open
@@ -212,6 +223,7 @@ class SharedUpstreamGroup {
   std::shared_ptr<TlsClientContext> tls_;
   // HTTP/1.1-only TLS context; nullptr if `tls_` already offers only HTTP/1.1.
   std::shared_ptr<TlsClientContext> http1_tls_;
+  std::atomic<unsigned> workers_{0};
   bool has_buckets_ = false;
   bool has_backups_ = false;
   std::atomic<bool> has_failing_path_{false};  // set once a failure has been attributed to a URL path

@@ -1,3 +1,4 @@
+#include "origin/upstream/shared_upstream_group.h"
 #include "tests/upstream/harness.h"
 
 // One exchange after another on good and on broken connections: framing, keep-alive, interim responses.
@@ -118,6 +119,20 @@ TEST_F(ExchangeTest, NoMoreAreKeptThanAllowed) {
   ASSERT_TRUE(drive([&] { return a->over() && b->over(); }));
   EXPECT_EQ(origin.connections.size(), 2U);
   ASSERT_TRUE(drive([&] { return origin.at(0).ended != origin.at(1).ended; }));
+}
+
+TEST_F(ExchangeTest, ManyWorkersKeepFewerIdleConnectionsEach) {
+  options.connections = 2;
+  use({origin.url()});
+  std::vector<decltype(group)> others(7);
+  for (auto& other : others) other = UpstreamGroup::create(*loop, resolver, shared);
+  origin.always(std::string(kOk));
+  auto a = start();
+  auto b = start();
+  ASSERT_TRUE(drive([&] { return a->over() && b->over(); }));
+  ASSERT_TRUE(drive([&] { return origin.at(0).ended != origin.at(1).ended; }));
+  others.clear();
+  EXPECT_EQ(shared->idle_connections_per_worker(), options.idle_connections);
 }
 
 TEST_F(ExchangeTest, HeadHasNoBodyWhateverItAnnounces) {

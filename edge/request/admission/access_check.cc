@@ -130,7 +130,7 @@ Step AccessCheck::wait_for_key(MissingKey key, AccessDenialReason refusal) {
 
 AccessCheckInput AccessCheck::make_access_check_input() {
   return {request_state_.head(), caller_.scheme(), caller_.authority(), context_.now_s(),
-          request_state_.edge_config().access.remember_bytes};
+          context_.worker_share(request_state_.edge_config().access.remember_bytes)};
 }
 
 CredentialChecker::Refusal AccessCheck::check_network_and_country(

@@ -78,8 +78,9 @@ void ForwardAuthCheck::wait_for_call(bool may_share) {
   if (running != state_.joinable_calls.end()) {
     call_ = running->second->shared_from_this();
   } else {
-    call_ = std::make_shared<ForwardAuthCall>(context_.loop(), context_.counters(), state_, current_service(),
-                                              key_, request_state_.edge_config().access.remember_bytes);
+    call_ = std::make_shared<ForwardAuthCall>(
+        context_.loop(), context_.counters(), state_, current_service(), key_,
+        context_.worker_share(request_state_.edge_config().access.remember_bytes));
     call_->start(*context_.sites().connections_to(current_service()->servers, *request_state_.view),
                  may_share);
   }

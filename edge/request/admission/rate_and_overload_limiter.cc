@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "edge/limits/rate_limit_counters.h"
+#include "edge/limits/rate_limit_leases.h"
 
 namespace meridian::edge {
 namespace {
@@ -134,7 +135,7 @@ bool RateAndOverloadLimiter::check_limits_at_stage(Stage stage) {
   collect_applicable_limits(stage);
   const std::span<AppliedLimit> now = std::span(applied_).subspan(before);
   if (now.empty()) return true;
-  limits::RateLimitTable& table = context_.rate_limit_counters()->table();
+  limits::RateLimitLeases& leases = context_.rate_limit_leases();
   const std::int64_t now_ms = context_.loop().now_ms();
   const auto refuses = [](const AppliedLimit& applied) {
     return !applied.decision.is_allowed && applied.limit->is_enforced();
@@ -142,11 +143,11 @@ bool RateAndOverloadLimiter::check_limits_at_stage(Stage stage) {
   // With several rate limits, check all before counting, so that a request rejected by one limit uses no
   // quota of the others.
   if (now.size() > 1) {
-    for (AppliedLimit& applied : now) applied.decision = table.peek(applied.query, now_ms);
+    for (AppliedLimit& applied : now) applied.decision = leases.peek(applied.query, now_ms);
   }
   if (std::none_of(now.begin(), now.end(), refuses)) {
     for (AppliedLimit& applied : now) {
-      applied.decision = table.try_acquire(applied.query, now_ms);
+      applied.decision = leases.try_acquire(applied.query, now_ms);
       applied.is_counted = applied.decision.is_allowed;
       if (applied.decision.is_crowded) context_.counters().add(stats::kLimits, stats::Limit::kRateKeys);
     }

@@ -64,7 +64,9 @@ std::unique_ptr<GetOperation> MemcachedConnection::get(const MemcachedKey& wire_
 
 void MemcachedConnection::set(const MemcachedKey& key, const Object& object, std::uint32_t keep_s) {
   const std::uint64_t bytes = object_content_bytes(object) + kFixedBytes;
-  if (is_queue_full() || write_bytes_ + bytes > pool_.options().write_queue_bytes)
+  // Workers that pass this check at the same moment can exceed the budget by one object each.
+  if (is_queue_full() ||
+      server_.waiting_bytes.load(std::memory_order_relaxed) + bytes > pool_.options().write_queue_bytes)
     return server_.count_result(WriteResult::kShed);
   const CircuitBreaker::Admission pass = check_circuit_breaker();
   if (pass == CircuitBreaker::Admission::kRefused) return server_.count_result(WriteResult::kRefused);

@@ -63,7 +63,7 @@ TEST(RateTable, ThreeEdgesThatTellEachOtherKeepOneLimit) {
     // Afterwards nothing is left to tell, which takes long under a sanitizer.
     for (std::size_t from = 0; from < 3 && now_ms % 20 == 0 && now_ms < 7000; ++from) {
       for (const wire::RateLimitUsage& count :
-           std::exchange(under_way[from], edges[from].take_unsent_counts())) {
+           std::exchange(under_way[from], edges[from].take_unsent_counts(0))) {
         edges[(from + 1) % 3].add_peer_count(count, 1, now_ms);
         edges[(from + 2) % 3].add_peer_count(count, 1, now_ms);
       }

@@ -95,6 +95,13 @@ TEST_F(MemcachedOutage, AServerThatStaysFrozenCostsOneWaitATrial) {
   EXPECT_EQ(bed_.pool->server(0).connects, 1U + 3U + 10U - 1U);
 }
 
+TEST_F(MemcachedOutage, WritesOfOtherWorkersCountTowardTheWriteQueue) {
+  const auto keys = filled(bed_, 1);
+  bed_.pool->server(0).waiting_bytes += bed_.pool->options().write_queue_bytes;
+  bed_.tier->put(test::object_of(keys[0][0], 2, 50'000));
+  EXPECT_EQ(bed_.writes(WriteResult::kShed), 1U);
+}
+
 TEST_F(MemcachedOutage, WhatWaitsForAFrozenServerIsBounded) {
   const auto keys = filled(bed_, 1);
   frozen_.freeze();

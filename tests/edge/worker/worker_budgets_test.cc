@@ -1,0 +1,36 @@
+#include <gtest/gtest.h>
+
+#include "edge/encodings/encoder_pool.h"
+#include "edge/telemetry/access_log.h"
+
+namespace meridian::edge {
+namespace {
+
+TEST(WorkerBudgets, EncodersAndDecodersAreCountedAcrossWorkers) {
+  constexpr coding::Coding kCoding = coding::Coding::kGzip;
+  const auto loop = *EventLoop::create();
+  const auto budget = std::make_shared<StreamCoderBudget>();
+  EncoderPool first(*loop, budget, 2);
+  EncoderPool second(*loop, budget, 2);
+  EncoderPool::Encoder encoder = first.acquire(kCoding, 1);
+  EncoderPool::Decoder decoder = first.create_decoder(kCoding, 1);
+  ASSERT_TRUE(encoder && decoder);
+  EXPECT_FALSE(second.acquire(kCoding, 1));
+  EXPECT_FALSE(second.create_decoder(kCoding, 1));
+  first.release(kCoding, std::move(encoder));
+  decoder.reset();
+  EXPECT_TRUE(second.acquire(kCoding, 1));
+  EXPECT_TRUE(second.create_decoder(kCoding, 1));
+}
+
+TEST(WorkerBudgets, TheAccessLogHoldsABatchOfEveryWorker) {
+  const config::AccessLogConfig settings;
+  for (const std::size_t workers : {1U, 32U, 128U}) {
+    const std::size_t batch_bytes = AccessLog::open(settings, "", "", workers).value()->batch_bytes();
+    EXPECT_LT(batch_bytes * workers, settings.buffer_bytes);
+    EXPECT_GE(batch_bytes, 4096U);
+  }
+}
+
+}  // namespace
+}  // namespace meridian::edge
