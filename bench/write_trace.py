@@ -20,7 +20,6 @@ from harness import BenchError
 
 PTRACE_SINGLESTEP, PTRACE_GETREGS, PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 9, 12, 17, 0x4206, 0x4207
 WAIT_FOR_THREADS = 0x40000000  # __WALL
-CACHE_LINE_BYTES = 64
 MAX_STEPS = 2_000_000
 # The fields of struct user_regs_struct.
 Registers = collections.namedtuple(
@@ -38,7 +37,7 @@ libc.ptrace.argtypes = [ctypes.c_long, ctypes.c_long, ctypes.c_void_p, ctypes.c_
 @dataclasses.dataclass
 class Trace:
     locks: list[int]  # the address of the lock, for each acquisition
-    writes: list[tuple[int, int]]  # the cache line and the instruction's address, for each write
+    writes: list[tuple[int, int]]  # the written address and the instruction's address, for each write
 
 
 def _ptrace(request: int, thread: int, data: int = 0) -> None:
@@ -117,7 +116,7 @@ def record(thread: int, start: Callable[[], None], is_done: Callable[[], bool]) 
     lock_functions = _libc_addresses(thread, LOCK_FUNCTIONS)
     written = ((_written_address(*instructions[step.rip], step), step.rip) for step in steps)
     return Trace([step.rdi for step in steps if step.rip in lock_functions],
-                 [(address // CACHE_LINE_BYTES, rip) for address, rip in written if address is not None])
+                 [(address, rip) for address, rip in written if address is not None])
 
 
 @functools.cache
