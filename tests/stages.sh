@@ -103,6 +103,7 @@ install_for_tests() {
   local name
   deploy/packages "$@" || return
   for name in browser grpc signers; do deploy/node_packages "tests/$name" "build/$name" || true; done
+  "$python" tests/scenario/http3_support.py || true
   if [[ " $* " == *" apps "* ]]; then tests/apps/get || true; fi
 }
 

@@ -104,6 +104,11 @@ class Session:
         return self.was_reset or self.close_event is not None
 
     @property
+    def has_found_violation(self):
+        """Returns whether the client has closed the connection because the server broke a rule of HTTP/3."""
+        return self._http._is_done
+
+    @property
     def was_retried(self):
         return self.quic._retry_count > 0
 

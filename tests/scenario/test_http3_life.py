@@ -125,8 +125,9 @@ def test_downloads_survive_upgrades_and_new_connections_reach_the_new_process(ed
         assert edge.upgrade(), edge.process.stderr[-10:]
         running.append(Downloads(edge))
         assert running[-1].generations == {str(generation)}
-        for downloads in running:
-            downloads.move(changes_id=generation % 2 == 0)
+        # Each connection keeps to one kind of move, because ngtcp2 1.11 fails a migration that closely follows a NAT rebinding.
+        for number, downloads in enumerate(running):
+            downloads.move(changes_id=number % 2 == 0)
     for downloads in running[:-1]:
         downloads.finish()
         assert all(client.close_code() == ErrorCode.H3_NO_ERROR and client.goaways for client in downloads.clients)

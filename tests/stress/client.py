@@ -12,14 +12,23 @@ import http1
 import http2
 from catalog import SITES
 from clock import deadline, extend, now, pause
+from http3_support import why_unavailable
 from streams import Broken, NotProcessed, disconnect
 
 PROTOCOLS = ["h1", "h1-tls", "h2", "h2-tls"]
+HTTP3 = "h3-tls"
 WINDOWS = [16384, 65535, 1 << 20]
 STREAMS_PER_CONNECTION = 150
 CONCURRENT_STREAMS = 16  # an overloaded edge still allows these
 IDLE_CONNECTIONS = 3
 _numbers = itertools.count(1)
+
+
+def enable_http3():
+    """Adds HTTP/3 to PROTOCOLS. Returns the reason if that is impossible, and otherwise ""."""
+    if not (reason := why_unavailable()):
+        PROTOCOLS.append(HTTP3)
+    return reason
 
 
 @dataclasses.dataclass
@@ -63,6 +72,10 @@ class Request:
     deadline: object = None  # set by Clients.tracked()
     answered: asyncio.Event = dataclasses.field(default_factory=asyncio.Event)  # set at the head, or at a failure before it
 
+    @property
+    def is_multiplexed(self):
+        return not self.protocol.startswith("h1")
+
     def head(self):
         host, slash, path = self.url.partition("/")
         pseudo = {":method": self.method, ":scheme": "https" if "tls" in self.protocol else "http", ":authority": host, ":path": slash + path}
@@ -95,7 +108,7 @@ class Clients:
     async def tracked(self, request):
         """Records the request in the journal, collects the outages that affect it, and reports a hang or a protocol error."""
         shown = {name: value[:50] for name, value in request.fields.items()}
-        window = f" window {request.window}" if "h2" in request.protocol else ""
+        window = f" window {request.window}" if request.is_multiplexed else ""
         self._run.journal.note(request.url, f"{request.id} {request.method} at {request.edge.name} by {request.protocol}{window} {shown} {request.pace}")
         with self._run.outages.watching(request), self._run.reporting(request):
             async with deadline(f"{request.id} for {request.url}") as request.deadline:
@@ -126,7 +139,7 @@ class Clients:
                 await pause(0.05)
 
     async def _send_once(self, request, response, keeps_sending):
-        stream, opened = await (self._open_http2 if "h2" in request.protocol else self._open_http1)(request)
+        stream, opened = await (self._open_multiplexed if request.is_multiplexed else self._open_http1)(request)
         try:
             stream.send_head(request.head(), end=not (request.upload or keeps_sending))
             if request.upload:
@@ -201,7 +214,7 @@ class Clients:
 
         return http1.Stream(reader, writer, release), opened
 
-    async def _open_http2(self, request):
+    async def _open_multiplexed(self, request):
         """Returns the stream, and the time at which its connection was opened."""
         key = request.edge.name, request.protocol, request.window
         async with self._connecting[key]:
@@ -210,11 +223,20 @@ class Clients:
                 connection.retire()
             if not connection or not connection.accepts_streams:
                 opened = now()
-                connection = http2.Connection(*await self.connect(request), request.window)
+                connection = await self._connect_multiplexed(request)
                 self._multiplexed[key] = connection, opened
                 self._run.spawn(connection.run())
                 await connection.has_settings.wait()
             return connection.open_stream(), opened
+
+    async def _connect_multiplexed(self, request):
+        if request.protocol != HTTP3:
+            return http2.Connection(*await self.connect(request), request.window)
+        import http3  # needs aioquic
+
+        edge = request.edge
+        return http3.Connection((edge.address, edge.ports["https"]), request.url.partition("/")[0], request.window,
+                                lambda since: self._run.outages.has_crashed(edge, since))
 
     def close_all_connections(self):
         for idle in self._idle.values():

@@ -5,6 +5,7 @@ wake-up shows as a hang.
 """
 
 from catalog import DOMAIN, H1, H2, SITES, SLICE_BYTES
+from client import HTTP3, PROTOCOLS
 from routes import rules_of_routes
 
 NEVER = "10m"
@@ -80,7 +81,7 @@ def edge_file(fleet, edge, origin_urls, rng):
         cache["memcached"] = {"servers": [f"127.0.0.1:{fleet.memcached.port}"], "after_hits": 0, "get_budget": "200ms", "timeout": "500ms"}
     return {
         "listen": [{"address": edge.endpoint("http"), "h2c": True},
-                   {"address": edge.endpoint("https"), "tls": {"certificate": certificate, "key": key}}],
+                   {"address": edge.endpoint("https"), "tls": {"certificate": certificate, "key": key, "http3": HTTP3 in PROTOCOLS}}],
         "admin": {"address": edge.endpoint("admin")},
         "region": edge.region,
         "name": f"cdn-{edge.region}",  # origins recognize the region by CDN-Loop

@@ -58,6 +58,9 @@ class Outages:
         finally:
             self._requests.remove(request)
 
+    def has_crashed(self, edge, since):
+        return any(outage.edge is edge and outage.effect is Effect.CRASH and outage.ended >= since for outage in self._all)
+
     def closed_idle_connections(self, edge, since):
         stops = (Effect.UPGRADE, Effect.RESTART, Effect.CRASH)
         return any(outage.edge is edge and outage.effect in stops and outage.ended >= since for outage in self._all)

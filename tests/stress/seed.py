@@ -26,6 +26,8 @@ COVERAGE = {
     "ram hits": ("meridian_edge_cache_lookups_total", 'tier="ram",result="hit"'),
     "ssd hits": ("meridian_edge_cache_lookups_total", 'tier="ssd",result="hit"'),
     "memcached hits": ("meridian_edge_memcached_gets_total", 'result="hit"'),
+    "HTTP/3 requests": ("meridian_edge_requests_by_version_total", 'version="3"'),
+    "QUIC migrations": ("meridian_edge_quic_events_total", 'event="migration"'),
     "peer requests": ("meridian_edge_peer_requests_total", ""),
     "slice fetches": ("meridian_edge_slice_fetches_total", ""),
     "compressed": ("meridian_edge_compressed_total", ""),

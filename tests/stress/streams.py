@@ -1,4 +1,4 @@
-"""The interface of one HTTP exchange, for clients and origins and for both versions of HTTP.
+"""The interface of one HTTP exchange, for clients and origins and for all versions of HTTP.
 
 A head is a dict with lower-case names and the pseudo-fields of HTTP/2. A stream has:
     await read_head()          returns the next head, interim ones included

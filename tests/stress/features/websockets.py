@@ -57,7 +57,7 @@ async def _serve(run, stream, request):
 async def websocket(run, rng):
     request = Request(rng.choice(run.fleet.edges), rng.choice(PROTOCOLS), f"{rng.choice([H1, TLS]).host}/sockets/{rng.randrange(1000)}",
                       window=rng.choice(WINDOWS), is_direct=True)
-    if "h2" in request.protocol:
+    if request.is_multiplexed:
         request.method, request.fields = "CONNECT", {":protocol": "websocket"}
     else:
         request.fields = {"connection": "upgrade", "upgrade": "websocket", "sec-websocket-key": base64.b64encode(rng.randbytes(16)).decode()}
