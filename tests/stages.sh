@@ -117,6 +117,8 @@ unit_test_names() {
   for name in $(ninja -C "build/$1" -t query tests/unit_tests | sed -n 's|^ *bin/||p'); do
     # Its fleets are simulations. A quick run leaves them out, and only a soak runs them under sanitizers too.
     if [[ $name == health_test && (-n ${MERIDIAN_QUICK:-} || ($1 == asan-ubsan && $soak == false)) ]]; then continue; fi
+    # The release build runs these, and scenarios run the same programs under sanitizers.
+    if [[ $name =~ ^(cli|control_plane)_test$ && $1 == asan-ubsan && $soak == false ]]; then continue; fi
     echo "$name"
   done
 }
@@ -217,6 +219,8 @@ unit_test() {
   name=$preset-${binary##*/}-$part
   report=$PWD/$logs/$name.json log=$logs/$name.log
   mapfile -t run < <(launcher "$preset")
+  # Only a soak tries all seeds of the simulated fleets.
+  if [[ $binary == */health_test && $soak == false ]]; then run+=(env MERIDIAN_QUICK=1); fi
   GTEST_TOTAL_SHARDS=$parts GTEST_SHARD_INDEX=$part timeout --foreground $((unit_test_limit_s * repeat)) \
     "${run[@]+"${run[@]}"}" "$binary" --gtest_output="json:$report" --gtest_repeat="$repeat" --gtest_brief=1 \
     --gtest_filter="-${left_out[$preset]:-}" >"$log" 2>&1
@@ -274,6 +278,8 @@ sanitized_in_soak+=(acme_dns.py acme_fleet.py edges.py join.py peers_joined.py t
 # These run the code of other scenarios again: with older data, with real clients, with compression, or to measure memory.
 sanitized_in_soak+=(compression_conformance.py logging.py origin_partition.py real_players_and_mirrors.py released_data.py released_fleet.py
   released_nodes.py stalled_memory.py)
+# These try further inputs on code that other scenarios run under sanitizers, or test the command line.
+sanitized_in_soak+=(dns_export.py explain.py geo_fetch.py identity_providers.py named_incidents.py rule_properties.py switching_guides.py)
 
 # scenarios PRESET PATH...: they wait more than they work, so there are more of them at once than processors.
 scenarios() {
