@@ -1,11 +1,13 @@
 #include "edge/telemetry/request_log_formatter.h"
 
+#include <array>
 #include <charconv>
 #include <ctime>
+#include <span>
 
+#include "edge/telemetry/json_line_writer.h"
 #include "edge/telemetry/label_text.h"
 #include "lib/net/address.h"
-#include "lib/wire/json.h"
 
 namespace meridian::edge {
 namespace {
@@ -14,16 +16,6 @@ void append_number(std::string& to, std::int64_t number) {
   char text[24];
   const auto end = std::to_chars(text, text + sizeof(text), number);
   to.append(text, end.ptr);
-}
-
-void append_json_member(std::string& to, std::string_view name, std::string_view value) {
-  to.append(",\"").append(name).append("\":");
-  wire::append_json_string(value, to);
-}
-
-void append_json_member(std::string& to, std::string_view name, std::int64_t value) {
-  to.append(",\"").append(name).append("\":");
-  append_number(to, value);
 }
 
 // Escapes quotes, backslashes and control characters as \xHH, like other web servers, to prevent log
@@ -43,23 +35,36 @@ void append_combined(std::string& to, std::string_view text) {
   }
 }
 
-void append_time(std::string& to, std::int64_t wall_ms, const char* format) {
-  const std::time_t seconds = wall_ms / 1000;
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  char text[40];
-  to.append(text, std::strftime(text, sizeof(text), format, &parts));
-}
+// Formats each second only once, because gmtime_r() takes a process-wide lock.
+class LogTimeCache {
+ public:
+  explicit constexpr LogTimeCache(const char* format) : format_(format) {}
 
-void append_json_time(std::string& to, std::int64_t wall_ms) {
-  to.append("{\"time\":\"");
-  append_time(to, wall_ms, "%Y-%m-%dT%H:%M:%S");
-  to.push_back('.');
-  const std::int64_t ms = wall_ms % 1000;
-  if (ms < 100) to.push_back('0');
-  if (ms < 10) to.push_back('0');
-  append_number(to, ms);
-  to.append("Z\"");
+  std::span<char> text_of(std::int64_t wall_ms) {
+    if (size_ == 0 || second_ != wall_ms / 1000) {
+      second_ = wall_ms / 1000;
+      std::tm parts{};
+      gmtime_r(&second_, &parts);
+      size_ = std::strftime(text_.data(), text_.size(), format_, &parts);
+    }
+    return {text_.data(), size_};
+  }
+
+ private:
+  const char* format_;
+  std::time_t second_ = 0;
+  std::size_t size_ = 0;
+  std::array<char, 40> text_{};
+};
+
+void add_json_time(JsonLineWriter& line, std::int64_t wall_ms) {
+  thread_local LogTimeCache cache("%Y-%m-%dT%H:%M:%S.000Z");
+  const std::span<char> text = cache.text_of(wall_ms);
+  const std::span<char> fraction = text.last(4);
+  fraction[0] = static_cast<char>('0' + wall_ms / 100 % 10);
+  fraction[1] = static_cast<char>('0' + wall_ms / 10 % 10);
+  fraction[2] = static_cast<char>('0' + wall_ms % 10);
+  line.add("time", {text.data(), text.size()});
 }
 
 }  // namespace
@@ -76,14 +81,14 @@ std::string RequestLogFormatter::anonymized_ip(const std::string& ip) const {
       .ip();
 }
 
-void RequestLogFormatter::append_json_client(const std::string& ip, std::string& to) const {
-  if (addresses_ == config::LogAddressMode::kWhole) return append_json_member(to, "client", ip);
-  if (const std::string shown = anonymized_ip(ip); !shown.empty()) append_json_member(to, "client", shown);
+void RequestLogFormatter::append_json_client(const std::string& ip, JsonLineWriter& line) const {
+  if (addresses_ == config::LogAddressMode::kWhole) return line.add("client", ip);
+  if (const std::string shown = anonymized_ip(ip); !shown.empty()) line.add("client", shown);
 }
 
-void RequestLogFormatter::append_json_edge_and_region(std::string& to) const {
-  if (!edge_.empty()) append_json_member(to, "edge", edge_);
-  if (!region_.empty()) append_json_member(to, "region", region_);
+void RequestLogFormatter::append_json_edge_and_region(JsonLineWriter& line) const {
+  if (!edge_.empty()) line.add("edge", edge_);
+  if (!region_.empty()) line.add("region", region_);
 }
 
 void RequestLogFormatter::append_json(const RequestRecord& record, std::string& to) const {
@@ -91,59 +96,57 @@ void RequestLogFormatter::append_json(const RequestRecord& record, std::string& 
   const http::RequestHead& head = exchange.request();
   const RequestOutcome& outcome = record.outcome;
   std::string memory;
-  append_json_time(to, record.wall_ms);
-  append_json_client(record.client, to);
-  if (!record.peer.empty()) append_json_member(to, "peer", record.peer);
-  append_json_member(to, "site", record.site);
-  append_json_member(to, "method", head.method_name);
-  append_json_member(to, "scheme", head.scheme);
-  append_json_member(to, "host", head.authority);
-  append_json_member(to, "path", redactor_.redact(record.target(), memory));
-  append_json_member(to, "protocol", http::version_name(head.version));
-  append_json_member(to, "status", outcome.status);
-  append_json_member(to, "bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
-  append_json_member(to, "duration_ms", record.duration_ms);
-  append_json_member(to, "first_byte_ms", outcome.first_byte_ms(record.exchange));
-  append_json_member(to, "cache", metric_label_text(outcome.cache.result()));
-  append_json_member(to, "tier", metric_label_text(outcome.cache.serving_tier()));
+  JsonLineWriter line(to);
+  add_json_time(line, record.wall_ms);
+  append_json_client(record.client, line);
+  if (!record.peer.empty()) line.add("peer", record.peer);
+  line.add("site", record.site);
+  line.add("method", head.method_name);
+  line.add("scheme", head.scheme);
+  line.add("host", head.authority);
+  line.add("path", redactor_.redact(record.target(), memory));
+  line.add("protocol", http::version_name(head.version));
+  line.add("status", outcome.status);
+  line.add("bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
+  line.add("duration_ms", record.duration_ms);
+  line.add("first_byte_ms", outcome.first_byte_ms(record.exchange));
+  line.add("cache", metric_label_text(outcome.cache.result()));
+  line.add("tier", metric_label_text(outcome.cache.serving_tier()));
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    append_json_member(to, "miss", http::reason_token(outcome.cache.miss_reason()));
-  if (outcome.cache.origin_status() != 0)
-    append_json_member(to, "origin_status", outcome.cache.origin_status());
-  if (outcome.grpc) append_json_member(to, "grpc", metric_label_text(*outcome.grpc));
-  if (!outcome.cache.cache_status_detail().empty())
-    append_json_member(to, "detail", outcome.cache.cache_status_detail());
-  if (!outcome.limit.empty()) append_json_member(to, "limit", outcome.limit);
+    line.add("miss", http::reason_token(outcome.cache.miss_reason()));
+  if (outcome.cache.origin_status() != 0) line.add("origin_status", outcome.cache.origin_status());
+  if (outcome.grpc) line.add("grpc", metric_label_text(*outcome.grpc));
+  if (!outcome.cache.cache_status_detail().empty()) line.add("detail", outcome.cache.cache_status_detail());
+  if (!outcome.limit.empty()) line.add("limit", outcome.limit);
   if (outcome.compression_limit)
-    append_json_member(to, "compression_skipped", metric_label_text(*outcome.compression_limit));
+    line.add("compression_skipped", metric_label_text(*outcome.compression_limit));
   else if (outcome.compression_skipped)
-    append_json_member(to, "compression_skipped", metric_label_text(*outcome.compression_skipped));
-  if (!outcome.error.empty()) append_json_member(to, "error", outcome.error);
-  if (!record.completed) to.append(",\"aborted\":true");
-  if (!record.request_id.empty()) append_json_member(to, "request_id", record.request_id);
-  if (exchange.tls() != nullptr) append_json_member(to, "tls", exchange.tls()->version);
-  append_json_member(to, "referer", redactor_.redact(record.referer(), memory));
-  append_json_member(to, "user_agent", head.fields.value(http::FieldId::kUserAgent));
+    line.add("compression_skipped", metric_label_text(*outcome.compression_skipped));
+  if (!outcome.error.empty()) line.add("error", outcome.error);
+  if (!record.completed) line.add_literal("aborted", "true");
+  if (!record.request_id.empty()) line.add("request_id", record.request_id);
+  if (exchange.tls() != nullptr) line.add("tls", exchange.tls()->version);
+  line.add("referer", redactor_.redact(record.referer(), memory));
+  line.add("user_agent", head.fields.value(http::FieldId::kUserAgent));
   const upstream::PhaseDurations& phases = outcome.phases;
-  if (phases.wait_us > 0) append_json_member(to, "origin_wait_us", phases.wait_us);
-  if (phases.connect_us > 0) append_json_member(to, "origin_connect_us", phases.connect_us);
-  if (phases.tls_us > 0) append_json_member(to, "origin_tls_us", phases.tls_us);
-  if (phases.first_byte_us > 0) append_json_member(to, "origin_first_byte_us", phases.first_byte_us);
-  append_json_edge_and_region(to);
-  if (!record.trace_id.empty()) append_json_member(to, "trace_id", record.trace_id);
-  if (record.weight > 1) append_json_member(to, "weight", record.weight);
-  to.push_back('}');
+  if (phases.wait_us > 0) line.add("origin_wait_us", phases.wait_us);
+  if (phases.connect_us > 0) line.add("origin_connect_us", phases.connect_us);
+  if (phases.tls_us > 0) line.add("origin_tls_us", phases.tls_us);
+  if (phases.first_byte_us > 0) line.add("origin_first_byte_us", phases.first_byte_us);
+  append_json_edge_and_region(line);
+  if (!record.trace_id.empty()) line.add("trace_id", record.trace_id);
+  if (record.weight > 1) line.add("weight", record.weight);
 }
 
 void RequestLogFormatter::append_json(const RejectedRequestRecord& record, std::string& to) const {
-  append_json_time(to, record.wall_ms);
-  append_json_client(record.client, to);
-  append_json_member(to, "status", record.status);
-  append_json_member(to, "cache", metric_label_text(stats::CacheResult::kLocal));
-  append_json_member(to, "detail", record.reason);
-  append_json_member(to, "error", "the request was refused before it was read whole");
-  append_json_edge_and_region(to);
-  to.push_back('}');
+  JsonLineWriter line(to);
+  add_json_time(line, record.wall_ms);
+  append_json_client(record.client, line);
+  line.add("status", record.status);
+  line.add("cache", metric_label_text(stats::CacheResult::kLocal));
+  line.add("detail", record.reason);
+  line.add("error", "the request was refused before it was read whole");
+  append_json_edge_and_region(line);
 }
 
 SocketAddress RequestLogFormatter::anonymized_client(const SocketAddress& client) const {
@@ -161,7 +164,9 @@ void RequestLogFormatter::append_combined_log_prefix(const std::string& ip, std:
     to.append(shown.empty() ? std::string_view("-") : std::string_view(shown));
   }
   to.append(" - - [");
-  append_time(to, wall_ms, "%d/%b/%Y:%H:%M:%S +0000");
+  thread_local LogTimeCache cache("%d/%b/%Y:%H:%M:%S +0000");
+  const std::span<char> time = cache.text_of(wall_ms);
+  to.append(time.data(), time.size());
   to.append("] \"");
 }
 

@@ -10,6 +10,8 @@
 
 namespace meridian::edge {
 
+class JsonLineWriter;
+
 // Formats records of finished requests for all outputs, redacting addresses and query parameters as
 // configured. Immutable and thread-safe.
 class RequestLogFormatter {
@@ -41,8 +43,8 @@ class RequestLogFormatter {
   SocketAddress anonymized_client(const SocketAddress& client) const;
 
  private:
-  void append_json_client(const std::string& ip, std::string& to) const;
-  void append_json_edge_and_region(std::string& to) const;
+  void append_json_client(const std::string& ip, JsonLineWriter& line) const;
+  void append_json_edge_and_region(JsonLineWriter& line) const;
   void append_combined_log_prefix(const std::string& ip, std::int64_t wall_ms, std::string& to) const;
 
   const std::string edge_;

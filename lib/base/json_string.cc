@@ -1,6 +1,7 @@
 #include "lib/base/json_string.h"
 
 #include <algorithm>
+#include <array>
 
 namespace meridian {
 namespace {
@@ -19,7 +20,7 @@ void append_json_escape(unsigned char c, std::string& to) {
   }
 }
 
-bool needs_no_json_escape(char c) { return c >= 0x20 && c < 0x7F && c != '"' && c != '\\'; }
+constexpr bool needs_no_json_escape(char c) { return c >= 0x20 && c < 0x7F && c != '"' && c != '\\'; }
 
 }  // namespace
 
@@ -40,6 +41,16 @@ std::size_t utf8_character_length(std::string_view text, std::size_t at) {
   if (first >= 0xF1 && first <= 0xF3) return follows(1) && follows(2) && follows(3) ? 4 : 0;
   if (first == 0xF4) return follows(1, 0x80, 0x8F) && follows(2) && follows(3) ? 4 : 0;
   return 0;
+}
+
+bool needs_json_escapes(std::string_view text) {
+  static constexpr std::array<bool, 256> kIsPlain = [] {
+    std::array<bool, 256> table{};
+    for (std::size_t i = 0; i < table.size(); ++i) table[i] = needs_no_json_escape(static_cast<char>(i));
+    return table;
+  }();
+  return !std::all_of(text.begin(), text.end(),
+                      [](char c) { return kIsPlain[static_cast<unsigned char>(c)]; });
 }
 
 void append_json_quoted(std::string_view text, std::string& to) {
