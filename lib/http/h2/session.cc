@@ -3,9 +3,11 @@
 #include <dlfcn.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 #include <utility>
 
+#include "lib/base/block_cache.h"
 #include "lib/base/check.h"
 
 namespace meridian::http::h2 {
@@ -251,8 +253,12 @@ Session::Session(Side side, SessionListener& listener, std::size_t field_bytes,
     nghttp2_option_set_no_http_messaging(options, 1);
     ValidatingCallbacks::install(table.get());
   }
-  const auto create = side == Side::kServer ? nghttp2_session_server_new2 : nghttp2_session_client_new2;
-  CHECK(create(&session_, table.get(), this, options) == 0);
+  const auto create = side == Side::kServer ? nghttp2_session_server_new3 : nghttp2_session_client_new3;
+  nghttp2_mem allocator{nullptr, [](std::size_t bytes, void*) { return allocate_cached_block(bytes); },
+                        [](void* block, void*) { free_cached_block(block); },
+                        [](std::size_t count, std::size_t bytes, void*) { return std::calloc(count, bytes); },
+                        [](void* block, std::size_t bytes, void*) { return std::realloc(block, bytes); }};
+  CHECK(create(&session_, table.get(), this, options, &allocator) == 0);
   nghttp2_option_del(options);
 }
 
