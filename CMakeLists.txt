@@ -34,6 +34,7 @@ endif()
 
 include(lib/cmake/dependencies.cmake)
 include(lib/cmake/flags.cmake)
+include(lib/cmake/profile.cmake)
 include(lib/cmake/precompiled.cmake)
 include(lib/cmake/module.cmake)
 

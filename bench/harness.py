@@ -192,6 +192,9 @@ def _prepare(core, group):
         group.enter()
     if core is not None:
         os.sched_setaffinity(0, {core})
+    # Each child has its own session. Where the kernel schedules by session, the stage's priority must be repeated for it.
+    with contextlib.suppress(OSError):
+        pathlib.Path("/proc/self/autogroup").write_text(str(os.getpriority(os.PRIO_PROCESS, 0)), encoding="ascii")
     # A child must not outlive a bench that was killed outright (prctl PR_SET_PDEATHSIG).
     ctypes.CDLL(None).prctl(1, signal.SIGKILL)
 
@@ -199,14 +202,14 @@ def _prepare(core, group):
 class Stage:
     """A temporary folder and its child processes. Both are removed when the context ends, after an error too."""
 
-    def __init__(self, server_core=0, load_core=1):
+    def __init__(self, server_core=0, load_core=1, needs_two_cores=True):
         # Whatever else the machine does leaves fewer traces when it waits. Only root may ask for that.
         with contextlib.suppress(PermissionError):
             os.setpriority(os.PRIO_PROCESS, 0, -10)
         cores = sorted(os.sched_getaffinity(0))
-        if len(cores) < 2:
+        if len(cores) < 2 and needs_two_cores:
             raise BenchError("the benchmark needs two cores: one for the server, one for load and origin")
-        self.server_core, self.load_core = cores[server_core], cores[load_core]
+        self.server_core, self.load_core = cores[server_core], cores[load_core % len(cores)]
         self._children = []
 
     def __enter__(self):

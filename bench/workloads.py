@@ -258,14 +258,25 @@ class Runner:
             return kind.speaks_http3(self.settings)
         return kind.speaks_http2 if workload.load == "http2" else kind.speaks_tls or not workload.tls
 
+    def _servers_for(self, workload: Workload, kinds: list[Any]) -> list[Any]:
+        if workload.setup is not self.setup:
+            self.stop_servers()
+            self.setup = workload.setup
+        return [self.server(kind) for kind in kinds if self._can_serve(kind, workload)]
+
+    def exercise(self, workload: Workload, kind: Any) -> int:
+        """Runs one round without measuring it, and returns the number of responses. A slow server may shed some of the load."""
+        responses = 0
+        for server in self._servers_for(workload, [kind]):
+            self._warm(server, workload)
+            responses += self._load(server, workload, self.sizes["seconds"])["requests"]
+        return responses
+
     def run(self, workload, kinds):
         """Returns the figures of one workload: {server: {"value", "rounds", ...}}."""
         if workload.load == "memory":
             return {kind.name: self._memory(kind, workload) for kind in kinds}
-        if workload.setup is not self.setup:
-            self.stop_servers()
-            self.setup = workload.setup
-        contenders = [self.server(kind) for kind in kinds if self._can_serve(kind, workload)]
+        contenders = self._servers_for(workload, kinds)
         limit = Limit(self.stage, self.settings, workload) if workload.limit else None
         if limit:
             wait_for_port(limit.port, limit.child)

@@ -32,13 +32,13 @@ function(meridian_unit name)
 endfunction()
 
 # The largest units come first, so that no processor works alone at the end.
-meridian_unit(edge_hot ${large_options})
+meridian_unit(edge_hot ${large_options} ${profile_options})
 meridian_unit(control ${cold_options})
-meridian_unit(lib_hot)
+meridian_unit(lib_hot ${profile_options})
 meridian_unit(edge_cold ${cold_options})
 meridian_unit(lib_cold ${cold_options})
 meridian_unit(cli ${cold_options})
-meridian_unit(tiers)
+meridian_unit(tiers ${profile_options})
 # The readers of all command lines (the files *options.cc) and of YAML. They share a unit because CLI11 and yaml-cpp throw exceptions and
 # are slow to compile.
 meridian_unit(readers ${cold_options})
@@ -87,7 +87,7 @@ function(meridian_module name)
   add_library(${name} INTERFACE)
   target_link_libraries(${name} INTERFACE unit_${ARG_UNIT})
   # The linker keeps the first copy of a template, and that must be the most optimized one. Objects come before libraries.
-  if(ARG_UNIT MATCHES "_hot$|^tiers$" AND MERIDIAN_QUICK_COMPILE)
+  if(ARG_UNIT MATCHES "_hot$|^tiers$" AND (MERIDIAN_QUICK_COMPILE OR MERIDIAN_PROFILE))
     target_link_libraries(${name} INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:unit_${ARG_UNIT}>>)
   endif()
   if(readers)

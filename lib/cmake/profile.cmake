@@ -1,0 +1,15 @@
+# Profile-guided optimization of the units that the edge's requests run through. deploy/build-optimized runs both stages in one build
+# folder, where g++ keeps the counts of each unit beside its object file.
+set(MERIDIAN_PROFILE "" CACHE STRING "Stage of profile-guided optimization with g++: 'generate' or 'use'")
+if(MERIDIAN_PROFILE AND NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  message(FATAL_ERROR "MERIDIAN_PROFILE needs g++")
+elseif(MERIDIAN_PROFILE STREQUAL generate)
+  set(profile_options -fprofile-generate -g0)
+  add_link_options(-fprofile-generate)
+elseif(MERIDIAN_PROFILE STREQUAL use)
+  # Functions that the training does not reach, such as those of the SSD tier and of DNS, keep their normal optimization. Threads update
+  # the counters without locks, so the counts need correction.
+  set(profile_options -fprofile-use -fprofile-partial-training -fprofile-correction)
+elseif(MERIDIAN_PROFILE)
+  message(FATAL_ERROR "MERIDIAN_PROFILE must be 'generate' or 'use', not '${MERIDIAN_PROFILE}'")
+endif()
