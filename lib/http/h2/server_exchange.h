@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "lib/base/free_list_allocated.h"
 #include "lib/http/h2/connection_context.h"
 #include "lib/http/multiplexed/priority.h"
 #include "lib/http/multiplexed/stream_exchange.h"
@@ -10,7 +11,9 @@
 namespace meridian::http::h2 {
 
 // Connects the exchange of one HTTP/2 stream to nghttp2.
-class ServerExchange final : public StreamExchange, private BodySource {
+class ServerExchange final : public StreamExchange,
+                             public FreeListAllocated<ServerExchange>,
+                             private BodySource {
  public:
   ServerExchange(ConnectionContext& context, std::int32_t stream_id)
       : StreamExchange(context), connection_(context), stream_id_(stream_id) {}
