@@ -164,6 +164,7 @@ class Runner:
 
     def _warm_over_tls(self, server: Any, workload: Workload) -> None:
         """Stores the variant that the workload asks for, and checks the headers of its hits."""
+        wait_for_port(server.tls_port, server.child)
         context = ssl.create_default_context(cafile=self.settings["certificate"])
         connection = http.client.HTTPSConnection("127.0.0.1", server.tls_port, timeout=10, context=context)
         for _ in range(3):
