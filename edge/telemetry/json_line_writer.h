@@ -31,7 +31,8 @@ class JsonLineWriter {
     text_.append_value("\"");
   }
   void add(std::string_view name, std::int64_t value) {
-    char digits[32];
+    // With a smaller buffer g++ warns about the branch of copy_text() for long texts.
+    char digits[64];
     add_literal(name, {digits, std::to_chars(digits, digits + sizeof digits, value).ptr});
   }
   [[gnu::always_inline]] void add_literal(std::string_view name, std::string_view json) {

@@ -1,6 +1,7 @@
 #include <array>
 #include <cstring>
 
+#include "lib/http/lowercase_field_name.h"
 #include "lib/http/message.h"
 
 // Looks up known header names with a compile-time perfect hash of the name's length and three of its letters.
@@ -123,6 +124,11 @@ FieldId field_id(std::string_view name) {
   const Folded& known = kFolded[index];
   if (known.size != name.size() || !same(name.data(), known)) return FieldId::kOther;
   return static_cast<FieldId>(index);
+}
+
+std::string_view lowercase_field_name(FieldId id) {
+  const Folded& known = kFolded[static_cast<std::size_t>(id)];
+  return {known.lower, known.size};
 }
 
 std::string_view field_name(FieldId id) {

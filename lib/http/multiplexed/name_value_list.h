@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/http/lowercase_field_name.h"
 #include "lib/http/message.h"
 #include "lib/http/multiplexed/stream_framing.h"
 
@@ -45,18 +46,21 @@ class NameValueList {
       block.remove_prefix(std::min(end + 2, block.size()));
       const FieldId id = field_id(name);
       if (id == FieldId::kContentType) content_type = value;
-      if (!kOfConnection.has(id)) add(name, value);
+      if (id == FieldId::kOther)
+        add(name, value);
+      else if (!kOfConnection.has(id))
+        add_with_static_name(lowercase_field_name(id), value);
     }
     return content_type;
   }
   // Adds all fields of a response head. Returns the Content-Type value, or "".
   std::string_view add_response_head(const StreamFraming::Head& head) {
-    add(":status", write_number(static_cast<std::uint64_t>(head.status), status_));
+    add_with_static_name(":status", write_number(static_cast<std::uint64_t>(head.status), status_));
     std::string_view type;
     for (const std::string_view block : head.blocks) {
       if (const std::string_view named = add_header_block(block); !named.empty()) type = named;
     }
-    if (head.length) add("content-length", write_number(*head.length, length_));
+    if (head.length) add_with_static_name("content-length", write_number(*head.length, length_));
     return type;
   }
 
@@ -64,6 +68,15 @@ class NameValueList {
   std::size_t size() const { return fields_.size(); }
 
  private:
+  // The value of NGHTTP2_NV_FLAG_NO_COPY_NAME and of NGHTTP3_NV_FLAG_NO_COPY_NAME.
+  static constexpr std::uint8_t kNoCopyName = 0x02;
+
+  // The libraries neither copy nor lowercase such a name.
+  void add_with_static_name(std::string_view name, std::string_view value) {
+    add(name, value);
+    fields_.back().flags = kNoCopyName;
+  }
+
   using Digits = std::array<char, 20>;
   static std::string_view write_number(std::uint64_t number, Digits& to) {
     return {to.data(), std::to_chars(to.data(), to.data() + to.size(), number).ptr};
