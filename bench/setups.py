@@ -45,6 +45,6 @@ PRODUCTION = Setup(
 
 # Only the servers named here get purges. nginx and HAProxy have no PURGE.
 PURGING = Setup(
-    {"cache_mib": 256},
+    {"cache_mib": SMALL_CACHE_MIB},
     {"edge": {"rules": "purge: { networks: [127.0.0.1] }"},
      "varnish": {"rules": 'sub vcl_recv { if (req.method == "PURGE") { return (purge); } }'}})

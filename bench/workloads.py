@@ -50,8 +50,8 @@ WORKLOADS = [
     Workload("h3-hit-1m", "HTTP/3 hit, 1 MiB", "/b/1048576", load="http3", tls=True, setup=setups.HTTP3),
     Workload("production", "production hit", "/assets/site.css", load="http2", tls=True, setup=setups.PRODUCTION),
     Workload("miss", "stored miss, 16 KiB", load="misses", hit=False, setup=setups.SMALL_CACHE),
-    Workload("latency", "p99.9 us, 70 % of own peak", "/b/1024", load="latency", setup=setups.PURGING),
-    Workload("latency-same-rate", "p99.9 us, same rate", "/b/1024", load="latency", setup=setups.PURGING, same_rate=True),
+    Workload("latency", "p99.9 us, 70 % of own peak", "/b/1024", ("bare_epoll", "--size", "1024"), load="latency", setup=setups.PURGING),
+    Workload("latency-same-rate", "p99.9 us, same rate", "/b/1024", ("bare_epoll", "--size", "1024"), load="latency", setup=setups.PURGING, same_rate=True),
     Workload("memory", "memory over a 1 KiB body", "/m/", load="memory"),
 ]
 
@@ -179,7 +179,7 @@ class Runner:
 
     def _warm(self, server, workload):
         """Loads the objects into the cache, then checks that they are there."""
-        if workload.load == "misses":
+        if workload.load in ("misses", "latency") and server.name != "limit":
             self._fill_cache(server, workload)
         if not workload.hit or server.name == "limit":
             return

@@ -29,16 +29,19 @@ endif()
 function(meridian_unit name)
   add_library(unit_${name} STATIC)
   target_compile_options(unit_${name} PRIVATE ${ARGN})
+  if(name MATCHES "_hot$|^tiers$|^quic$")
+    target_compile_options(unit_${name} PRIVATE ${profile_options})
+  endif()
 endfunction()
 
 # The largest units come first, so that no processor works alone at the end.
-meridian_unit(edge_hot ${large_options} ${profile_options})
+meridian_unit(edge_hot ${large_options})
 meridian_unit(control ${cold_options})
-meridian_unit(lib_hot ${profile_options})
+meridian_unit(lib_hot)
 meridian_unit(edge_cold ${cold_options})
 meridian_unit(lib_cold ${cold_options})
 meridian_unit(cli ${cold_options})
-meridian_unit(tiers ${profile_options})
+meridian_unit(tiers)
 # The readers of all command lines (the files *options.cc) and of YAML. They share a unit because CLI11 and yaml-cpp throw exceptions and
 # are slow to compile.
 meridian_unit(readers ${cold_options})
