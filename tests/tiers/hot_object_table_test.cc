@@ -102,23 +102,33 @@ TEST_F(HotObjectTableTest, HotKeyEntersAFullTable) {
 }
 
 TEST_F(HotObjectTableTest, HitsAndEvictionsEqualThoseWithoutATable) {
-  RamTier direct({.capacity_bytes = 1U << 20U});
-  RamTier aliased({.capacity_bytes = 1U << 20U});
-  HotObjectTable table(aliased);
+  // Both runs store the same instances, because malloc() rounds sizes unpredictably and eviction depends on
+  // size.
   const SharedBytes body = SharedBytes::copy_of(std::string(50'000, 'x'));
-  std::mt19937 random(1);
+  std::vector<Ref<const Object>> objects(60);
+  for (std::size_t i = 0; i < objects.size(); ++i)
+    objects[i] = Object::make_large(std::to_string(i), {}, "", {&body, 1});
   unsigned alias_hits = 0;
-  for (int i = 0; i < 5000; ++i) {
-    const auto keys = random() % 60 + 1;
-    const std::string key = std::to_string(random() % keys);
-    const Ref<const Object> found = table.find(hash_cache_key(key), key);
-    ASSERT_EQ(bool(found), bool(direct.find(hash_cache_key(key), key))) << i;
-    if (found && found->is_alias()) ++alias_hits;
-    if (found) continue;
-    for (RamTier* tier : {&direct, &aliased}) tier->put(Object::make_large(key, {}, "", {&body, 1}));
-  }
+  const auto replay = [&](bool uses_table) {
+    RamTier tier({.capacity_bytes = 1U << 20U});
+    HotObjectTable table(tier);
+    std::mt19937 random(1);
+    std::vector<int> misses;
+    for (int i = 0; i < 5000; ++i) {
+      const auto keys = random() % objects.size() + 1;
+      const Ref<const Object>& object = objects[random() % keys];
+      const Ref<const Object> found = uses_table ? table.find(object->key_hash(), object->key())
+                                                 : tier.find(object->key_hash(), object->key());
+      if (found && found->is_alias()) ++alias_hits;
+      if (found) continue;
+      misses.push_back(i);
+      tier.put(object);
+    }
+    EXPECT_EQ(tier.stats().hits, 5000 - misses.size());
+    return misses;
+  };
+  EXPECT_EQ(replay(true), replay(false));
   EXPECT_GT(alias_hits, 500U);
-  EXPECT_EQ(aliased.stats().hits, direct.stats().hits);
 }
 
 TEST_F(HotObjectTableTest, NoThreadFindsAnObjectAfterItsReplacementOrRemovalReturned) {
