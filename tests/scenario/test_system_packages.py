@@ -67,3 +67,26 @@ def test_another_system_gets_the_requirements_and_installs_nothing(packages, tmp
     ran = packages(system)
     assert ran.returncode == 1 and not (tmp_path / "apt-get.log").exists()
     assert all(word in ran.stderr for word in ("CMake 3.25", "OpenSSL 3.0", "libnghttp2-dev", "memcached", "--no-install"))
+
+
+@pytest.mark.parametrize("system", ["debian-12", "debian-13", "ubuntu-24.04"])
+def test_only_debian_13_gets_the_quic_libraries_by_default(packages, system):
+    assert ("libngtcp2-dev" in packages(system, "--list").stdout.split()) == (system == "debian-13")
+
+
+@pytest.mark.parametrize("is_enabled", [False, True])
+@pytest.mark.parametrize("is_reachable", [False, True])
+def test_debian_12_replaces_its_old_quic_libraries_from_backports(packages, tmp_path, is_enabled, is_reachable):
+    log, mirror = tmp_path / "root.log", "echo http://mirror.test/debian/"
+    stubs = {"dpkg-query": 'case "$*" in *Version*) echo 0.12.1 ;; *) echo installed ;; esac',
+             "dpkg": '[ "$1" != --compare-versions ] || [ "$2" != 0.12.1 ]',
+             "apt-get": f'case "$*" in *backports*) {mirror if is_enabled else ":"} ;; *) {mirror} ;; esac',
+             "sudo": f'echo "$@" >>{log}; case "$*" in tee*) cat >>{log} ;; *apt-get*) exit {0 if is_reachable else 100} ;; esac'}
+    for name, body in stubs.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{body}\n")
+        (tmp_path / name).chmod(0o755)
+    ran = packages("debian-12", "build", "http3")
+    assert ran.returncode == 0 and ("lack HTTP/3" in ran.stderr) != is_reachable, ran.stderr
+    assert "libngtcp2-dev/bookworm-backports" in log.read_text()
+    assert ("deb http://mirror.test/debian/ bookworm-backports main" in log.read_text()) != is_enabled
+    assert ("rm -f /etc/apt/sources.list.d/" in log.read_text()) == (not is_enabled and not is_reachable)
