@@ -7,6 +7,7 @@
 #include "config/check_parts.h"
 #include "edge/control/edge_identity.h"
 #include "edge/control/join_files.h"
+#include "lib/base/build_features.h"
 #include "lib/base/private_file.h"
 #include "lib/base/state_folder.h"
 #include "lib/http/blocking_post.h"
@@ -49,7 +50,7 @@ void add_join_listener(const SocketAddress& address, bool has_tls, config::EdgeC
   if (!address.is_valid()) return;
   config::ListenConfig& listen = config.listen.emplace_back();
   listen.address = address;
-  if (has_tls) listen.tls.emplace();
+  if (has_tls) listen.tls.emplace().http3 = kIsHttp3Built;
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 # HTTPS without certificate files: the edge obtains and renews a certificate for each host. See docs/serve/acme.md.
 listen:
   - address: ":80"
-  - { address: ":443", tls: {} }
+  - { address: ":443", tls: {} }  # http3.yaml adds HTTP/3
 admin: { address: 127.0.0.1:9180 }  # for `meridian certificates http://127.0.0.1:9180`
 
 acme:

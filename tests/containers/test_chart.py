@@ -22,7 +22,8 @@ EVERYTHING = {
     "control": {"replicas": 3, "config": {"etcd": {"endpoints": ["http://etcd:2379"]}, "log_window": 2_000_000}, "pod": POD,
                 "service": {"type": "LoadBalancer", "loadBalancerSourceRanges": ["192.0.2.0/24"]}, "tls": {"ipAddresses": ["192.0.2.1"]}},
     "edge": {"autoscaling": {"enabled": True}, "cache": {"ramMiB": 2048, "ssdGiB": 18}, "labels": {"canary": "yes"}, "pod": POD,
-             "https": {"secrets": ["blog-tls"], "certificates": [{"name": "shop", "dnsNames": ["shop.example.test"], "issuerRef": {"name": "ca"}}]}},
+             "https": {"http3": True, "secrets": ["blog-tls"],
+                       "certificates": [{"name": "shop", "dnsNames": ["shop.example.test"], "issuerRef": {"name": "ca"}}]}},
     "dns": {"enabled": True, "pod": POD},
     "monitoring": {kind: {"enabled": True, "labels": {"release": "prometheus"}} for kind in ("serviceMonitors", "rules", "dashboards")},
 }
@@ -66,6 +67,7 @@ def test_sizes_and_times_follow_the_cache_and_the_drain(tmp_path):
     ({"image": {"repository": ""}}, "image.repository is required"),
     ({"edge": {"replica": 3}}, "replica"),
     ({"edge": {"ports": {"http": 70000}}}, "http"),
+    ({"edge": {"https": {"enabled": False, "http3": True}}}, "needs edge.https.enabled"),
     ({"control": {"replicas": 3}}, "needs control.config.etcd"),
     ({"control": {"enabled": False}}, "control.servers is required"),
     ({"control": {"enabled": False, "servers": ["https://control.test:7400"]}}, "control.tls.existingSecret must name"),
@@ -75,6 +77,16 @@ def test_sizes_and_times_follow_the_cache_and_the_drain(tmp_path):
 def test_wrong_values_are_refused_by_name(tmp_path, values, message):
     ran = run_template(tmp_path, values)
     assert ran.returncode != 0 and message in ran.stderr, ran.stderr
+
+
+@pytest.mark.parametrize("http3", [False, True])
+def test_http3_opens_the_udp_port_from_the_service_to_the_listener(tmp_path, http3):
+    edge = {kind: each for (kind, name), each in render(tmp_path, {"edge": {"https": {"http3": http3}}}).items() if name == f"{RELEASE}-edge"}
+    container, = edge["Deployment"]["spec"]["template"]["spec"]["containers"]
+    assert ({"name": "http3", "port": 443, "targetPort": "http3", "protocol": "UDP"} in edge["Service"]["spec"]["ports"]) == http3
+    assert ({"ports": [{"port": "http3", "protocol": "UDP"}]} in edge["NetworkPolicy"]["spec"]["ingress"]) == http3
+    assert ({"name": "http3", "containerPort": 443, "protocol": "UDP"} in container["ports"]) == http3
+    assert yaml.safe_load(edge["ConfigMap"]["data"]["edge.yaml"])["listen"][1]["tls"] == ({"http3": True} if http3 else {})
 
 
 def test_monitoring_has_all_dashboards_and_rules(tmp_path):

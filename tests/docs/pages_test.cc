@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "config/edge_config.h"
+#include "lib/base/build_features.h"
 #include "tests/base/source_dir.h"
 
 namespace meridian::docs {
@@ -117,6 +118,7 @@ TEST_F(ExamplesTest, AllAreTaken) {
     if (entry.path().filename().string().find("origin") != std::string::npos) continue;  // another program's
     if (entry.path().filename() == "fleet.yaml") continue;  // of all edges: tests/config/fleet_test.cc
     if (entry.path().filename() == "world.yaml") continue;  // of the lab: tests/config/world_test.cc
+    if (entry.path().filename() == "http3.yaml" && !kIsHttp3Built) continue;
     const auto config = load(content_of(entry.path()));
     EXPECT_TRUE(config.has_value()) << entry.path() << "\n" << (config ? "" : config.error().context);
     ++count;

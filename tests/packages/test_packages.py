@@ -219,6 +219,25 @@ def test_a_reload_refuses_what_is_wrong(machine: Machine) -> None:
     assert machine.show(service, "MainPID") == pid
 
 
+def test_the_sandbox_allows_http3(machine: Machine) -> None:
+    service, pem = "meridian-edge", "/var/lib/meridian/http3.pem"
+    made = subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -subj /CN=localhost "
+                          "-addext subjectAltName=DNS:localhost".split(), check=True, capture_output=True, text=True)
+    machine.write(pem, made.stdout)
+    machine.write(config_of(service), CONFIGURATIONS[service].replace('":80"', f'":443", tls: {{ certificate: {pem}, key: {pem}, http3: true }}'))
+    try:
+        if shutil.which("gtlsclient") is None or "built without HTTP/3" in machine.run(service, "--config", config_of(service), "--check").stdout:
+            pytest.skip("there is no HTTP/3; deploy/packages http3 installs its libraries and client")
+        machine.must("systemctl", "restart", service)
+        asked = subprocess.run(["gtlsclient", "--exit-on-all-streams-close", "--no-quic-dump", "--no-http-dump", "127.0.0.1", "443",
+                                f"https://localhost{KEPT}"], capture_output=True, text=True)
+        assert "[:status: 200]" in asked.stderr, asked.stderr[-3000:]
+    finally:
+        machine.must("rm", pem)
+        machine.write(config_of(service), CONFIGURATIONS[service])
+        machine.must("systemctl", "restart", service)
+
+
 def test_an_upgrade_refuses_nobody(machine: Machine, packages: pathlib.Path) -> None:
     newer, old = repacked(packages, "9.0"), machine.show("meridian-edge", "MainPID")
     download = Download()

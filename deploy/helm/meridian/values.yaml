@@ -74,6 +74,8 @@ edge:
   service: { type: LoadBalancer, annotations: {} }
   https:
     enabled: true
+    # Serves HTTP/3 too. The load balancer must support TCP and UDP on one port.
+    http3: false
     # Secrets with tls.crt and tls.key. The edges pick up a new or renewed one without a restart.
     secrets: []
     # Certificates that cert-manager issues: { name: shop, dnsNames: [shop.example.test], issuerRef: { name: letsencrypt, kind: ClusterIssuer } }

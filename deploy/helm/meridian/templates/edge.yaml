@@ -5,10 +5,13 @@
 {{- $secrets := $edge.https.secrets }}
 {{- range $edge.https.certificates }}{{ $secrets = append $secrets (printf "%s-edge-%s-tls" $name .name) }}{{ end }}
 {{- if and $secrets (not $edge.https.enabled) }}{{ fail "edge.https has certificates, but edge.https.enabled is false" }}{{ end }}
+{{- if and $edge.https.http3 (not $edge.https.enabled) }}{{ fail "edge.https.http3 needs edge.https.enabled" }}{{ end }}
 
 {{- $listen := list (dict "address" (printf ":%d" (int $ports.http))) }}
 {{- if $edge.https.enabled }}
-{{- $listen = append $listen (dict "address" (printf ":%d" (int $ports.https)) "tls" (empty $secrets | ternary dict (dict "folder" "/run/certificates"))) }}
+{{- $tls := empty $secrets | ternary dict (dict "folder" "/run/certificates") }}
+{{- if $edge.https.http3 }}{{ $_ := set $tls "http3" true }}{{ end }}
+{{- $listen = append $listen (dict "address" (printf ":%d" (int $ports.https)) "tls" $tls) }}
 {{- end }}
 {{- $cache := dict "ram" (printf "%dMiB" (int $edge.cache.ramMiB)) }}
 {{- $ssdGiB := int $edge.cache.ssdGiB }}
@@ -86,6 +89,9 @@ spec:
             {{- if $edge.https.enabled }}
             - { name: https, containerPort: {{ int $ports.https }} }
             {{- end }}
+            {{- if $edge.https.http3 }}
+            - { name: http3, containerPort: {{ int $ports.https }}, protocol: UDP }
+            {{- end }}
             - { name: peers, containerPort: {{ int $ports.peers }} }
             - { name: admin, containerPort: {{ int $ports.admin }} }
           lifecycle: { preStop: { sleep: { seconds: {{ int $edge.preStopSeconds }} } } }
@@ -152,6 +158,9 @@ spec:
     - { name: http, port: {{ int $ports.http }}, targetPort: http }
     {{- if $edge.https.enabled }}
     - { name: https, port: {{ int $ports.https }}, targetPort: https }
+    {{- end }}
+    {{- if $edge.https.http3 }}
+    - { name: http3, port: {{ int $ports.https }}, targetPort: http3, protocol: UDP }
     {{- end }}
 ---
 {{ include "meridian.headlessService" (list . "edge" "admin" $ports.admin) }}

@@ -16,6 +16,9 @@ spec:
     {{- if eq $component "edge" }}
     # The peer port requires a certificate of the fleet, and edges of other regions may connect to it.
     - ports: [ { port: http }, {{ if $.Values.edge.https.enabled }}{ port: https }, {{ end }}{ port: peers } ]
+    {{- if $.Values.edge.https.http3 }}
+    - ports: [ { port: http3, protocol: UDP } ]
+    {{- end }}
     {{- else }}
     - ports: [ { port: dns-udp, protocol: UDP }, { port: dns-tcp, protocol: TCP } ]
     # Name servers exchange their observations on ports that the kernel chooses.
