@@ -48,7 +48,7 @@ target_link_libraries(meridian-dns PRIVATE meridian_name_server)
 # The command line tool.
 meridian_module(meridian_drill UNIT cli DIR cli/drill LINK meridian_geo meridian_config meridian_http meridian_steering_fleet)
 meridian_module(meridian_drill_all UNIT cli DIR cli/drill/all LINK meridian_config)
-meridian_module(meridian_doctor UNIT cli DIR cli/doctor LINK meridian_config meridian_http)
+meridian_module(meridian_doctor UNIT cli DIR cli/doctor LINK meridian_config meridian_http meridian_probe)
 meridian_module(meridian_dns_export UNIT cli DIR cli/dns LINK meridian_config meridian_steering_fleet)
 meridian_module(meridian_cli UNIT cli DIR cli
   LINK meridian_control meridian_drill meridian_doctor meridian_dns_export meridian_signing meridian_geo meridian_steering_fleet)

@@ -168,6 +168,7 @@ struct CliOptions {
   std::map<std::string, std::string> live;
   // Options of `meridian bird` and `meridian doctor`.
   std::vector<std::string> files, sources;
+  std::vector<std::string> http3_urls;  // for `doctor --http3`
   bool verbose = false;
   // Options of `meridian sign`, which also uses `url`, `for_ms`, `file` and `address`.
   std::string paths;

@@ -35,7 +35,10 @@ Result<void> examine(const CliOptions& options, doctor::DoctorReport& to) {
   for (const std::string& file : options.files) {
     if (auto examined = doctor::diagnose_config_file(file, to); !examined) return examined;
   }
-  if (!options.files.empty()) return {};
+  for (const std::string& url : options.http3_urls) {
+    if (auto examined = doctor::diagnose_http3(url, to); !examined) return examined;
+  }
+  if (!to.examined.empty()) return {};
   if (auto examined = doctor::diagnose_local_machine(to); !examined) return examined;
   const std::string login = options.login_file.empty() ? default_login_path() : options.login_file;
   std::error_code failed;

@@ -14,6 +14,11 @@ void add_doctor_command(CLI::App& app, CliOptions& options) {
                    "check only this configuration file, and the files and servers that it names; repeatable")
       ->type_name("FILE")
       ->allow_extra_args(false);
+  doctor
+      ->add_option("--http3", options.http3_urls,
+                   "check only that HTTP/3 gets through from here to https://HOST[:PORT]; repeatable")
+      ->type_name("URL")
+      ->allow_extra_args(false);
   doctor->add_flag("--verbose", options.verbose, "also list what could not be checked, and why");
   doctor->callback([&] { options.command = CliOptions::Command::kDoctor; });
 }

@@ -21,7 +21,8 @@ ResourceRecord address_record(const dns::DomainName& owner, std::uint32_t ttl_s,
 Zone::Contents build_zone_contents(const config::FleetZoneConfig& zone_config,
                                    const std::shared_ptr<const SteeringMap>& map,
                                    const control::steering::SteeringSnapshot& snapshot,
-                                   const std::shared_ptr<const ClientAreaIndex>& areas) {
+                                   const std::shared_ptr<const ClientAreaIndex>& areas,
+                                   const QuicProbeResults& quic) {
   const config::FleetConfig& fleet = zone_config.fleet;
   const config::SteeringConfig& steering = *fleet.steering;
   Zone::Contents zone;
@@ -35,7 +36,7 @@ Zone::Contents build_zone_contents(const config::FleetZoneConfig& zone_config,
     for (const SocketAddress& address : server.addresses)
       made.addresses.push_back(address_record(made.name, Zone::kServerTtl_s, address));
   }
-  zone.records = zone_config.layout.records;
+  zone.records = records_with_verified_http3(zone_config.layout, snapshot.regions, quic);
   GeoDnsAnswerBuilder sites(steering, map, snapshot, areas);
   for (const auto& [name, index, region] : zone_config.layout.steered) {
     const config::SiteConfig& site = fleet.sites[index];

@@ -91,6 +91,10 @@ Result<void> DnsServerProgram::init_zone() {
       },
       process_logger());
   geo_status_ = std::make_unique<GeoIpStatus>(*places_, config_.geo, process_logger());
+  http3_monitor_ = std::make_unique<Http3Monitor>(
+      *loop_, config_,
+      [this](QuicProbeResults results) { zones_->set_quic_probe_results(std::move(results)); },
+      process_logger());
   if (Result<void> opened = start_health_monitor(); !opened) return opened;
   if (config_.control) return connect_to_control_plane();
   Result<config::FleetZoneConfig> new_config = config::load_fleet_zone_config(config_.fleet_file);
@@ -235,6 +239,7 @@ void DnsServerProgram::set_fleet_config(config::FleetZoneConfig new_config) {
   process_logger().info("loaded the zone with serial " + std::to_string(new_config.serial));
   zone_config_ = std::make_shared<const config::FleetZoneConfig>(std::move(new_config));
   zones_->set_input_and_rebuild(zone_config_);
+  http3_monitor_->set_fleet_config(*zone_config_);
   geo_status_->update(zone_config_.get());
 }
 

@@ -9,6 +9,7 @@
 #include "control-plane/dns/control_heartbeat.h"
 #include "control-plane/dns/fleet_event_stream.h"
 #include "control-plane/dns/geo_ip_status.h"
+#include "control-plane/dns/http3_monitor.h"
 #include "control-plane/dns/published_zone.h"
 #include "control-plane/dns/region_health_monitor.h"
 #include "control-plane/dns/response_rate_limiter.h"
@@ -84,6 +85,7 @@ class DnsServerProgram {
   std::shared_ptr<const config::FleetZoneConfig> zone_config_;
   std::unique_ptr<geo::DatabaseReloader> places_;
   std::unique_ptr<GeoIpStatus> geo_status_;
+  std::unique_ptr<Http3Monitor> http3_monitor_;
   std::unique_ptr<FleetEventStream> stream_;  // nullptr if the fleet configuration comes from a local file
   std::unique_ptr<RegionHealthMonitor> health_monitor_;  // nullptr if this node does not probe regions
   std::vector<SocketAddress> listen_addresses_;

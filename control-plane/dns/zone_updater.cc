@@ -55,7 +55,15 @@ void ZoneUpdater::set_input_and_rebuild(std::vector<wire::RegionHealthVerdict> v
   // the client-to-region map stays the same.
   sources_.has_changed =
       sources_.has_changed || collect_address_faults(verdicts) != collect_address_faults(sources_.verdicts);
+  // A verdict also decides whether a region's QUIC probes count.
+  if (!sources_.quic.empty() && verdicts != sources_.verdicts) sources_.has_changed = true;
   sources_.verdicts = std::move(verdicts);
+  schedule_rebuild();
+}
+
+void ZoneUpdater::set_quic_probe_results(QuicProbeResults results) {
+  sources_.quic = std::move(results);
+  sources_.has_changed = true;
   schedule_rebuild();
 }
 
@@ -152,7 +160,7 @@ ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64
   if (!made.sources.has_changed && control::steering::have_same_routing(map, before)) return made;
   const config::FleetZoneConfig& zone_config = *made.sources.zone_config;
   made.zone = std::make_shared<const Zone>(
-      build_zone_contents(zone_config, made.sources.map, snapshot, made.sources.areas));
+      build_zone_contents(zone_config, made.sources.map, snapshot, made.sources.areas, made.sources.quic));
   return made;
 }
 

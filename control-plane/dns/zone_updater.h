@@ -8,6 +8,7 @@
 
 #include "config/dns_config.h"
 #include "control-plane/dns/client_area_index.h"
+#include "control-plane/dns/http3_records.h"
 #include "control-plane/dns/zone.h"
 #include "lib/geo/locator.h"
 #include "lib/net/blocking_thread.h"
@@ -38,6 +39,7 @@ class ZoneUpdater {
   void set_input_and_rebuild(std::shared_ptr<const geo::GeoLocator> locator);
   // Sets the regions' health verdicts. Regions without a verdict count as healthy.
   void set_input_and_rebuild(std::vector<wire::RegionHealthVerdict> verdicts);
+  void set_quic_probe_results(QuicProbeResults results);
   // Sets the regions from which clients are gradually moved away.
   void set_draining_regions(std::vector<std::string> regions);
   // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
@@ -56,6 +58,7 @@ class ZoneUpdater {
     std::shared_ptr<const ClientAreaIndex> areas;
     std::vector<wire::RegionHealthVerdict> verdicts;
     std::vector<std::string> draining;
+    QuicProbeResults quic;
     std::shared_ptr<const steering::SteeringMap> leaders_map;
     std::shared_ptr<const steering::SteeringMap> map;  // the steering map most recently in use
 

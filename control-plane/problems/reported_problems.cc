@@ -62,7 +62,7 @@ void add_observation(const ReportingEdge& edge, const wire::ObservedProblem& obs
 bool depends_on_network_path(const FleetProblem& problem) {
   using enum wire::ProblemKind;
   return problem.is(kRegionUnreachable) || problem.is(kNameServerDead) || problem.is(kNameServersDead) ||
-         problem.is(kHostNotResolved) || problem.is(kCheckFailed);
+         problem.is(kHostNotResolved) || problem.is(kCheckFailed) || problem.is(kHttp3Unreachable);
 }
 
 // Lowers the severity of a failure that only one of several edges that check the same target reports.

@@ -428,6 +428,15 @@ groups:
           runbook: docs/runbooks/edges.md#meridiancheckfails
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianQuicUnreachable
+        expr: meridian:problem_start_timestamp_seconds{kind="http3-unreachable"}
+        labels: { kind: http3-unreachable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region's UDP port for HTTP/3 is blocked{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Open the HTTPS port for UDP in the firewall and load balancer, or turn `tls.http3` off. Clients use TCP meanwhile."
+          runbook: docs/runbooks/fleet.md#meridianquicunreachable
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianquicunreachable'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianHostNotServed
         expr: meridian:problem_start_timestamp_seconds{kind="host-not-served"}
         labels: { kind: host-not-served, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
@@ -643,7 +652,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       # Kinds of a later release.
       - alert: MeridianProblem
-        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
+        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|http3-unreachable|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
         labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "edge/fleet/control_report.h"
+#include "lib/wire/problem_catalogue.h"
 
 namespace meridian::edge {
 
@@ -72,6 +73,17 @@ void StatusReportBuilder::add_probe_observations(wire::EdgeStatusReport& report)
   report.health_view->regions = probe::extract_observations(*seen);
   report.health_view->reaches_origin = origin_reachability_.sample_and_check_reachable(
       system_clock().mono_ms(), counts.answers, counts.failures);
+  for (const probe::RegionHealthObserver::RegionStatus& status : *seen) {
+    if (!status.blocked_quic_port) continue;
+    report.problems.push_back(
+        {.kind = std::string(wire::describe_problem(wire::ProblemKind::kHttp3Unreachable).name),
+         .site = {},
+         .region = status.observation.region,
+         .subject = status.observation.region,
+         .cause = status.blocked_quic_port->url + " advertises HTTP/3, but does not answer by UDP",
+         .age_ms =
+             static_cast<std::uint64_t>(system_clock().mono_ms() - status.blocked_quic_port->since_ms)});
+  }
 }
 
 // Adds the traffic by geographic area to the report. This data is large, so only the reports of every tenth

@@ -5,6 +5,7 @@
 
 #include "lib/http/authority.h"
 #include "lib/http/url_parts.h"
+#include "lib/probe/quic_discovery.h"
 
 namespace meridian::probe {
 namespace {
@@ -76,6 +77,7 @@ void PeriodicProber::send_probe_request(const Request& request) {
 void PeriodicProber::on_response_head(const http::ResponseHead& head) {
   Response& response = response_.emplace(Response());
   response.probe.status = head.status;
+  response.advertises_http3 = advertises_http3(head);
   if (const http::Field* const field = head.fields.find(wire::EdgeHealthHeader::kField))
     response.condition = wire::parse_edge_condition(field->value);
   const http::Field* const age = head.fields.find("Age");

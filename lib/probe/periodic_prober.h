@@ -23,6 +23,7 @@ struct SharedProbeSettings {
       date_checking_tls;  // TLS context that checks only a certificate's validity period
   std::shared_ptr<Resolver> resolver = {};
   health::HealthCheckRules rules = {};
+  bool probes_quic = false;  // true if addresses that advertise HTTP/3 are probed by UDP too
 };
 
 // Returns the IP address, without brackets, or the host name of a URL.
@@ -50,6 +51,7 @@ class PeriodicProber {
     bool is_allowed = true;  // false if the observer may not connect to the address
     bool is_cached = false;
     bool is_local = false;  // true if the edge generated the response itself, such as a redirect
+    bool advertises_http3 = false;
     wire::EdgeHealthHeader condition;
   };
   // Callbacks that supply the probe requests and receive the results. They must not destroy the prober.

@@ -105,6 +105,7 @@ void RegionHealthObserver::configure(const ObserverConfig& config) {
   }
   context_.resolver = std::make_shared<FilteringResolver>(*resolver_, config.address_rules);
   context_.rules = config.rules;
+  context_.probes_quic = !is_node_;  // Only the reports of edges carry problems.
   const auto directory = std::make_shared<const ProbedSiteIndex>(config.sites, addresses);
   std::set<std::string> watched;
   for (const std::string& region : regions) {
@@ -147,7 +148,7 @@ std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_sta
     if (!observation) continue;
     const bool is_in_doubt = health::do_probes_contradict_state(readings, observation->state);
     seen.push_back({*std::move(observation), watches.addresses->probe_counts(), is_in_doubt,
-                    watches.addresses->has_ever_succeeded()});
+                    watches.addresses->has_ever_succeeded(), watches.addresses->blocked_quic_port()});
   }
   return seen;
 }

@@ -60,6 +60,7 @@ class RegionHealthObserver {
     RegionProber::ProbeCounts counts;
     bool is_in_doubt = false;  // true if recent probes contradict the health state in `observation`
     bool was_reached = true;   // true if a probe of the region has ever succeeded
+    std::optional<RegionProber::BlockedQuicPort> blocked_quic_port = {};
   };
   // Returns the status of every region that has probe results, sorted by name.
   std::vector<RegionStatus> region_statuses() const;

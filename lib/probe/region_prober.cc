@@ -5,6 +5,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/probe/observed_host.h"
+#include "lib/probe/quic_port_monitor.h"
 
 namespace meridian::probe {
 
@@ -18,6 +19,7 @@ struct RegionProber::Target {
   bool is_draining = false;
   bool is_allowed = true;
   std::unique_ptr<PeriodicProber> loop = {};
+  std::unique_ptr<QuicPortMonitor> quic = {};  // set while the current URL advertises HTTP/3
 };
 
 RegionProber::RegionProber(const SharedProbeSettings& context, Callbacks callbacks)
@@ -73,6 +75,10 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   const bool is_good = probe.status != 0 && probe.status < 500;
   if (!is_good) target.current = (target.current + 1) % target.urls.size();
   target.is_allowed = response.is_allowed;
+  if (!context_.probes_quic || !is_good || !response.advertises_http3 || response.condition.is_draining)
+    target.quic.reset();
+  else if (target.quic == nullptr)
+    start_quic_probes(target, url);
   if (!response.is_allowed) return callbacks_.not_allowed(probe.why);
   ++(is_good ? counts_.answered : probe.status == 0 ? counts_.silent : counts_.failed);
   const bool was_in_doubt = target.probes.do_probes_contradict_state();
@@ -83,6 +89,22 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   if (!was_in_doubt && target.probes.do_probes_contradict_state()) expedite_all_probes();
   if (is_good) callbacks_.answered(url, response.condition);
   callbacks_.probed();
+}
+
+void RegionProber::start_quic_probes(Target& target, const std::string& url) {
+  const Result<http::ServerEndpoint> server = http::parse_server_url(url, context_.tls);
+  if (!server || !url.starts_with("https:")) return;
+  target.quic = std::make_unique<QuicPortMonitor>(context_, server->host, server->port, callbacks_.probed);
+}
+
+std::optional<RegionProber::BlockedQuicPort> RegionProber::blocked_quic_port() const {
+  std::optional<BlockedQuicPort> oldest;
+  for (const auto& target : targets_) {
+    if (target->quic == nullptr || target->quic->reachability() != QuicReachability::kUnreachable) continue;
+    if (!oldest || target->quic->since_ms() < oldest->since_ms)
+      oldest = BlockedQuicPort{target->urls[target->current], target->quic->since_ms()};
+  }
+  return oldest;
 }
 
 std::vector<health::AddressProbeResults> RegionProber::address_probe_results() const {

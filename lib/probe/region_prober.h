@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,11 @@ class RegionProber {
     std::uint64_t failed = 0;
     std::uint64_t silent = 0;
   };
+  // An address that answers by TCP and advertises HTTP/3, but does not answer by UDP.
+  struct BlockedQuicPort {
+    std::string url;
+    std::int64_t since_ms = 0;  // monotonic time
+  };
   // `context` must outlive this object.
   RegionProber(const SharedProbeSettings& context, Callbacks callbacks);
   ~RegionProber();
@@ -47,11 +53,15 @@ class RegionProber {
   // Returns true if a probe of the region has ever succeeded.
   bool has_ever_succeeded() const { return has_ever_succeeded_; }
   const ProbeCounts& probe_counts() const { return counts_; }
+  // Returns the port that has been blocked for longest, or nullopt. A blocked port does not affect the
+  // region's health, because clients fall back to TCP.
+  std::optional<BlockedQuicPort> blocked_quic_port() const;
 
  private:
   struct Target;
   std::unique_ptr<Target> make_probe_target(std::vector<std::string> urls);
   void on_response(Target& target, const PeriodicProber::Response& response);
+  void start_quic_probes(Target& target, const std::string& url);
 
   const SharedProbeSettings& context_;
   const Callbacks callbacks_;

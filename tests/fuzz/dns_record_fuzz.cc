@@ -1,5 +1,6 @@
 #include "lib/base/check.h"
 #include "lib/dns/answer.h"
+#include "lib/dns/https_record.h"
 
 // The text of a record: accepted data has the target that its text names, and can be put into an answer.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -19,6 +20,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(target.empty() ||
           dns::DomainName::parse(target, zone)->wire_format() == dns::record_target(record));
     CHECK(dns::AnswerBuilder(owner).add_answer(record).finish().answers == 1);
+    if (type != Type::kHttps) continue;
+    if (const auto reduced = dns::without_http3(record)) {
+      CHECK(!dns::http3_port(*reduced));
+      CHECK(dns::http3_port(record).has_value() == (reduced->data != record.data));
+    }
   }
   return 0;
 }

@@ -132,7 +132,7 @@ inline const std::vector<Room> kRooms = {
     {"control-plane/cli/drill",
      {"lib/base", "lib/wire", "lib/net", "lib/geo", "lib/http", "config", "control-plane/steering",
       "control-plane/steering/fleet"}},
-    {"control-plane/cli/doctor", {"lib/base", "lib/wire", "lib/net", "lib/http", "config"}},
+    {"control-plane/cli/doctor", {"lib/base", "lib/wire", "lib/net", "lib/http", "lib/probe", "config"}},
     {"control-plane/cli/dns",
      {"lib/base", "lib/wire", "lib/net", "lib/geo", "lib/steering", "config", "control-plane/steering",
       "control-plane/steering/fleet"}},

@@ -41,7 +41,7 @@ std::optional<RunningProgram> find_program_using(const std::string& file,
   return youngest == programs.rend() ? std::nullopt : std::optional(*youngest);
 }
 
-http::ServerEndpoint admin_endpoint(const SocketAddress& address) {
+http::ServerEndpoint listener_endpoint(const SocketAddress& address) {
   const bool is_v6 = address.family() == AF_INET6;
   return {address.is_unspecified() ? (is_v6 ? "::1" : "127.0.0.1") : address.ip(), address.port(), nullptr};
 }
@@ -55,7 +55,7 @@ Result<ServerProbeRequest> make_status_probe(const DiagnosticContext& subject) {
   const config::AdminConfig& admin = subject.edge->admin;
   if (!admin.address.is_valid() || admin.address.port() == 0)
     return nowhere("the file has no `admin.address`");
-  http::ServerEndpoint server = admin_endpoint(admin.address);
+  http::ServerEndpoint server = listener_endpoint(admin.address);
   if (admin.has_tls) {
     // The admin listener presents a certificate issued by the cluster CA.
     TlsClientOptions options;
@@ -68,6 +68,16 @@ Result<ServerProbeRequest> make_status_probe(const DiagnosticContext& subject) {
     server.server_name = wire::kAnyEdge;
   }
   return ServerProbeRequest{std::move(server), "/readyz"};
+}
+
+void add_http3_listeners(DiagnosticContext& subject) {
+  if (!subject.edge || !subject.running_program || subject.running_program->has_other_network) return;
+  for (const config::ListenConfig& listen : subject.edge->listen) {
+    if (!listen.tls || !listen.tls->http3 || listen.address.port() == 0) continue;
+    subject.servers.push_back({.role = ServerRole::kHttp3Listener,
+                               .name = listen.address.to_string(),
+                               .probe = {.server = listener_endpoint(listen.address), .is_quic = true}});
+  }
 }
 
 void store_status(const ProbeResponse& answer, DiagnosticContext& subject) {
@@ -93,7 +103,7 @@ Result<DiagnosticContext> load_context_without_file(const RunningProgram& progra
     subject.status_error = "the command line has no --admin address";
     return subject;
   }
-  const auto answers = probe_servers({{admin_endpoint(*admin), "/readyz"}}, {});
+  const auto answers = probe_servers({{listener_endpoint(*admin), "/readyz"}}, {});
   if (!answers) return Failure(answers.error());
   store_status(answers->front(), subject);
   return subject;
@@ -111,6 +121,7 @@ Result<DiagnosticContext> load_diagnostic_context(const std::string& file,
                     : subject.control ? configured_servers(*subject.control)
                     : subject.dns     ? configured_servers(*subject.dns)
                                       : std::vector<ConfiguredServer>();
+  add_http3_listeners(subject);
   std::vector<ServerProbeRequest> probes;
   for (const ConfiguredServer& server : subject.servers) probes.push_back(server.probe);
   const Result<ServerProbeRequest> status = make_status_probe(subject);

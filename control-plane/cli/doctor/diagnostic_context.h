@@ -15,7 +15,7 @@
 namespace meridian::doctor {
 
 // The role of a server named in a configuration.
-enum class ServerRole : std::uint8_t { kOrigin, kControl, kMemcached, kPeer, kEtcd };
+enum class ServerRole : std::uint8_t { kOrigin, kControl, kMemcached, kPeer, kEtcd, kHttp3Listener };
 
 struct ConfiguredServer {
   ServerRole role = ServerRole::kOrigin;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "control-plane/cli/doctor/file_checks.h"
+#include "lib/wire/health_path.h"
 
 namespace meridian::doctor {
 namespace {
@@ -36,6 +37,22 @@ Result<void> examine_without_config(const RunningProgram& program, DoctorReport&
   return {};
 }
 
+void report_http3_probes(const ProbeResponse& tcp, const ProbeResponse& udp, DiagnosticFindings& to) {
+  if (tcp.status == 0) {
+    to.add_error("the server does not answer by TCP: " + tcp.error,
+                 "Clients cannot learn that it serves HTTP/3.",
+                 "Start the edge, make it reachable, or correct the URL.");
+  } else if (!tcp.advertises_http3) {
+    to.add_warning("the server does not advertise HTTP/3 by `Alt-Svc`", "Clients use TCP.",
+                   "Set `tls.http3` for the listener.");
+  } else if (!udp.error.empty()) {
+    to.add_error("the server advertises HTTP/3, but does not answer by UDP: " + udp.error,
+                 "Clients use TCP, some of them after a delay.",
+                 "Open the port for UDP in the firewalls and load balancers between here and the edge, or "
+                 "turn `tls.http3` off.");
+  }
+}
+
 }  // namespace
 
 Result<void> diagnose_config_file(const std::string& file, DoctorReport& to) {
@@ -51,6 +68,26 @@ Result<void> diagnose_local_machine(DoctorReport& to) {
         program.file.empty() ? examine_without_config(program, to) : examine(program.file, programs, to);
     if (!examined) return examined;
   }
+  return {};
+}
+
+Result<void> diagnose_http3(const std::string& url, DoctorReport& to) {
+  if (!url.starts_with("https://"))
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+                "--http3 takes a URL such as https://shop.example.test");
+  // The request has no credentials, and the URL may name an edge by its address.
+  TlsClientOptions options;
+  options.verify = false;
+  const auto tls = TlsClientContext::create(options);
+  if (!tls) return Failure(tls.error());
+  const Result<http::ServerEndpoint> server = http::parse_server_url(url, *tls);
+  if (!server) return Failure(server.error());
+  const auto answers =
+      probe_servers({{*server, std::string(wire::kHealthPath)}, {.server = *server, .is_quic = true}}, {});
+  if (!answers) return Failure(answers.error());
+  to.findings.set_current_check("http3", url);
+  report_http3_probes(answers->front(), answers->back(), to.findings);
+  to.examined.push_back(url);
   return {};
 }
 

@@ -19,6 +19,8 @@ struct DoctorReport {
 [[nodiscard]] Result<void> diagnose_config_file(const std::string& file, DoctorReport& to);
 // Checks the Meridian programs that run in this network namespace, with their configuration files.
 [[nodiscard]] Result<void> diagnose_local_machine(DoctorReport& to);
+// Checks from this machine that the edge at `url` ("https://host[:port]") is reachable by HTTP/3.
+[[nodiscard]] Result<void> diagnose_http3(const std::string& url, DoctorReport& to);
 // Checks a fleet through its control plane. For the parameters, see collect_fleet_status().
 [[nodiscard]] Result<void> diagnose_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
                                           const FleetApiCallbacks& calls, DoctorReport& to);

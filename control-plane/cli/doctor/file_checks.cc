@@ -24,6 +24,8 @@ constexpr ConfigFileCheck kFileChecks[] = {
     {"mappings", check_max_map_count},
     {"locked-memory", check_locked_memory},
     {"memory", check_memory_limit},
+    {"udp-buffers", check_udp_buffers},
+    {"http3", check_http3_listeners},
     {"ssd", check_ssd_cache_disk},
     {"folders", check_data_and_log_disks},
     {"geo", check_geo_databases},

@@ -92,6 +92,9 @@ void find_config(RunningProgram& program) {
   if (is_started_to_join(program.process, arguments)) {
     const bool has_default_listeners = path.empty() && flag_value_in(arguments, "--listen").empty() &&
                                        flag_value_in(arguments, "--listen-tls").empty();
+    program.has_join_tls_listener =
+        program.name == "meridian-edge" &&
+        (has_default_listeners || !flag_value_in(arguments, "--listen-tls").empty());
     if (has_default_listeners && program.admin_address.empty()) program.admin_address = "127.0.0.1:9180";
     if (!path.empty()) program.why_no_file = path + " is not checked, because a join token completes it";
     return;
@@ -189,6 +192,8 @@ KernelInfo read_kernel_info() {
   kernel.max_map_count = number_in(first_line("/proc/sys/vm/max_map_count")).value_or(UINT64_MAX);
   kernel.release = first_line("/proc/sys/kernel/osrelease");
   kernel.io_uring_locks_memory = io_uring_needs_memlock(kernel.release);
+  kernel.max_receive_buffer_bytes = number_in(first_line("/proc/sys/net/core/rmem_max")).value_or(UINT64_MAX);
+  kernel.max_send_buffer_bytes = number_in(first_line("/proc/sys/net/core/wmem_max")).value_or(UINT64_MAX);
   return kernel;
 }
 

@@ -38,6 +38,7 @@ struct RunningProgram {
   std::optional<bool> is_replaced = {};
   // True if the process is known to be in another network namespace, where addresses mean other servers.
   bool has_other_network = false;
+  bool has_join_tls_listener = false;  // true if --join has made a TLS listener, which serves HTTP/3 if built
 };
 // Returns the Meridian programs running on this machine, sorted by PID.
 std::vector<RunningProgram> running_programs();
@@ -49,6 +50,8 @@ struct KernelInfo {
   // True on Linux 5.6 to 5.11, where io_uring rings count against the locked memory limit. Later kernels do
   // not count them, and the edge does not use io_uring on earlier kernels.
   bool io_uring_locks_memory = false;
+  std::uint64_t max_receive_buffer_bytes = UINT64_MAX;  // net.core.rmem_max
+  std::uint64_t max_send_buffer_bytes = UINT64_MAX;     // net.core.wmem_max
 };
 KernelInfo read_kernel_info();
 // Returns true if this kernel release counts io_uring rings as locked memory.

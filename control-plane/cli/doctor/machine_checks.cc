@@ -2,6 +2,7 @@
 
 #include "config/values.h"
 #include "control-plane/cli/doctor/file_checks.h"
+#include "lib/base/build_features.h"
 
 // Compares the machine's resource limits with the configuration's needs.
 namespace meridian::doctor {
@@ -15,6 +16,8 @@ constexpr std::uint64_t kMappedBytes = 256 * config::kMiB;
 constexpr std::uint64_t kOtherMappings = 1000;
 // Locked memory that Linux charges for one io_uring of 256 entries.
 constexpr std::uint64_t kRingBytes = 32 * config::kKiB;
+// The edge requests this size for both buffers of each UDP socket.
+constexpr std::uint64_t kUdpBufferBytes = 4 * config::kMiB;
 
 std::string size_text(std::uint64_t bytes) {
   const std::uint64_t unit = bytes >= config::kMiB ? config::kMiB : config::kKiB;
@@ -24,6 +27,13 @@ std::string size_text(std::uint64_t bytes) {
 // Returns the buffer memory that the cache needs in addition to `cache.ram`.
 std::uint64_t cache_buffer_bytes(const config::CacheConfig& cache) {
   return cache.fill_bytes + (cache.ssd ? cache.ssd->buffer_bytes + cache.ssd->read_buffer_bytes : 0);
+}
+
+bool has_http3_listener(const DiagnosticContext& subject) {
+  if (!subject.edge)
+    return kIsHttp3Built && subject.running_program && subject.running_program->has_join_tls_listener;
+  return std::any_of(subject.edge->listen.begin(), subject.edge->listen.end(),
+                     [](const config::ListenConfig& listen) { return listen.tls && listen.tls->http3; });
 }
 
 }  // namespace
@@ -91,6 +101,23 @@ void check_memory_limit(const DiagnosticContext& subject, DiagnosticFindings& to
                      " of memory",
                  "When the cache is full, the kernel kills the edge.", next);
   }
+}
+
+void check_udp_buffers(const DiagnosticContext& subject, DiagnosticFindings& to) {
+  if (!has_http3_listener(subject)) return;
+  std::string limits, settings;
+  const auto compare = [&](std::string_view name, std::uint64_t bytes) {
+    if (bytes >= kUdpBufferBytes) return;
+    limits.append(limits.empty() ? "" : " and ").append(name).append(" is ").append(size_text(bytes));
+    settings.append(" ").append(name).append("=").append(std::to_string(kUdpBufferBytes));
+  };
+  compare("net.core.rmem_max", subject.kernel.max_receive_buffer_bytes);
+  compare("net.core.wmem_max", subject.kernel.max_send_buffer_bytes);
+  if (limits.empty()) return;
+  to.add_warning("HTTP/3 needs socket buffers of " + size_text(kUdpBufferBytes) + ", but " + limits,
+                 "Under load the kernel drops datagrams, which slows HTTP/3 down.",
+                 "Run `sysctl -w" + settings +
+                     "` on the host, write the same to a file in /etc/sysctl.d, and restart the edge.");
 }
 
 }  // namespace meridian::doctor

@@ -7,6 +7,8 @@
 #include "lib/http/date.h"
 #include "lib/net/connect_any.h"
 #include "lib/net/unix_socket.h"
+#include "lib/probe/quic_discovery.h"
+#include "lib/probe/quic_probe.h"
 
 namespace meridian::doctor {
 namespace {
@@ -22,6 +24,11 @@ class RunningProbe {
       : loop_(loop), resolver_(resolver), probe_(probe), on_done_(std::move(on_done)) {}
 
   void begin() {
+    if (probe_.is_quic) {
+      quic_.emplace(loop_, resolver_, probe_.server.host, probe_.server.port, kProbeTimeoutMs,
+                    [this](const probe::QuicProbe::Outcome& outcome) { end(outcome.error); });
+      return;
+    }
     if (!probe_.socket_path.empty()) {
       connection_ = connect_to_unix_socket(
           loop_, probe_.socket_path, kProbeTimeoutMs,
@@ -58,6 +65,7 @@ class RunningProbe {
     http::HttpClient::StreamHandlers handlers;
     handlers.on_head = [this, sent_ms = loop_.clock().wall_ms()](const http::ResponseHead& head) {
       answer_.status = head.status;
+      answer_.advertises_http3 = probe::advertises_http3(head);
       const std::int64_t now_ms = loop_.clock().wall_ms();
       const auto date_s = http::parse_http_date(head.fields.value(http::FieldId::kDate), now_ms / 1000);
       if (date_s) answer_.clock_offset = {*date_s * 1000 - now_ms, *date_s * 1000 + 1000 - sent_ms};
@@ -84,6 +92,7 @@ class RunningProbe {
   UnresponsiveAddresses unanswered_;
   std::unique_ptr<http::HttpClient> client_;
   std::unique_ptr<AsyncOperation> lookup_, connection_, request_;
+  std::optional<probe::QuicProbe> quic_;
 };
 
 }  // namespace

@@ -15,6 +15,7 @@ struct ServerProbeRequest {
   http::ServerEndpoint server;
   std::string target = {};       // request target of the probe's GET request; "" means only open a connection
   std::string socket_path = {};  // if set, only connect to this Unix socket, and ignore `server`
+  bool is_quic = false;          // if true, only test whether a QUIC server answers at the UDP port
 };
 
 struct ProbeResponse {
@@ -27,6 +28,7 @@ struct ProbeResponse {
     std::int64_t min_ms = 0, max_ms = 0;
   };
   std::optional<ClockOffset> clock_offset = {};
+  bool advertises_http3 = false;
 
   bool is_ok() const { return error.empty() && status == 200; }
 };

@@ -100,6 +100,16 @@ void check_etcd_reachability(const DiagnosticContext& subject, DiagnosticFinding
                   to);
 }
 
+void check_http3_listeners(const DiagnosticContext& subject, DiagnosticFindings& to) {
+  for (const ConfiguredServer& server : subject.servers) {
+    if (server.role != ServerRole::kHttp3Listener || server.response.error.empty()) continue;
+    to.add_warning("the listener " + server.name +
+                       " has `tls.http3`, but does not answer by UDP: " + server.response.error,
+                   "Clients use TCP, some of them after a delay.",
+                   "Open the port for UDP in this machine's firewall. If the key is new, restart the edge.");
+  }
+}
+
 void check_clock_skew(const DiagnosticContext& subject, DiagnosticFindings& to) {
   std::vector<ClockReading> clocks = {{"this machine", {0, 0}}};
   for (const ConfiguredServer& server : subject.servers) {

@@ -6,6 +6,7 @@ import { cached, edgeVariable, errorSteps, expirySteps, loadSteps, noControlPlan
 const edge = series('region=~"$region",edge=~"$edge"');
 const program = series('job=~"meridian-edge.*",region=~"$region",edge=~"$edge"');
 const requests = "meridian_edge_requests_total";
+const versions = "meridian_edge_requests_by_version_total";
 
 export const region: Board = {
   uid: "meridian-region",
@@ -80,6 +81,35 @@ export const region: Board = {
             query("rate limit: {{outcome}}", edge.rate("meridian_edge_rate_limited_total", "outcome")),
             query("loop", edge.rate("meridian_edge_loops_total", "")),
           ] }),
+      ],
+    },
+    {
+      title: "Protocols",
+      panels: [
+        lines(80, "Requests by protocol", {
+          help: "Requests of clients. If HTTP/3 is on but unused, look for a blocked UDP port with `meridian doctor --http3 URL`.",
+          empty: noRequests, unit: "reqps", stacked: true, names: ["HTTP/1.0", "HTTP/1.1", "HTTP/2", "HTTP/3"],
+          queries: [query("HTTP/{{version}}", edge.rate(versions, "version"))] }),
+        lines(81, "Share of HTTP/3", {
+          help: "One edge far below the others lacks `tls.http3`, or its UDP port is blocked.",
+          empty: noRequests, unit: "percentunit", softMax: 1, queries: [query("{{edge}}", edge.share(versions, "edge", 'version="3"'))] }),
+        lines(82, "Connections by transport", {
+          help: "Open client connections. `quic` carries HTTP/3, and the others are TCP.",
+          empty: "Prometheus reaches no such edge", stacked: true, decimals: 0, names: ["plain", "tls", "quic"],
+          queries: [query("{{transport}}", edge.sum("meridian_edge_connections", "transport"))] }),
+        lines(83, "QUIC datagrams", {
+          help: "UDP datagrams of the HTTP/3 listeners, the probes of observers included.",
+          empty: "No listener has HTTP/3", unit: "ops", names: ["received", "sent"],
+          queries: [query("{{direction}}", edge.rate("meridian_edge_quic_datagrams_total", "direction"))] }),
+        events(84, "QUIC events", {
+          help: "Many `retry` and `handshake-timeout` events indicate a flood of handshakes. `gso-fallback` raises the CPU cost of large responses. " +
+            "The answers to probes are left out.",
+          empty: "None in this period", unit: "ops",
+          queries: [query("{{event}}", edge.rate("meridian_edge_quic_events_total", "event", 'event!="version-negotiation"'))] }),
+        events(85, "Datagrams dropped by the kernel", {
+          help: "A UDP receive buffer was full: a worker is overloaded, or `net.core.rmem_max` is low. Run `meridian doctor` on the edge.",
+          empty: "None in this period", unit: "ops", tint: "red",
+          queries: [query("{{edge}}", edge.rate("meridian_edge_quic_socket_drops_total", "edge"))] }),
       ],
     },
     {

@@ -15,6 +15,7 @@ const byReason: Record<string, string[]> = {
   "Details of overload. The shed requests, the limits and the busiest worker have panels.": [
     "meridian_edge_connections_accepted_total", "meridian_edge_connections_refused_total", "meridian_edge_loop_lag_seconds",
     "meridian_edge_overloaded_workers", "meridian_edge_rate_limit_counts_dropped_total", "meridian_edge_rate_limit_share_ratio",
+    "meridian_edge_connections_moved_total",
   ],
   "Details of one optional feature, for its users.": [
     "meridian_edge_access_checks_total", "meridian_edge_announced", "meridian_edge_client_purges_total", "meridian_edge_compressed_total",
@@ -79,7 +80,7 @@ const byReason: Record<string, string[]> = {
   ],
   "Other views of what the panels show.": [
     "meridian_edge_client_received_bytes_total", "meridian_edge_log_lines_total", "meridian_edge_request_duration_seconds",
-    "meridian_edge_requests_by_version_total", "process_threads", "process_virtual_memory_bytes",
+    "process_threads", "process_virtual_memory_bytes",
   ],
 };
 

@@ -33,6 +33,17 @@ TEST(MachineChecks, CountWhatALargeCacheNeeds) {
   EXPECT_THAT(found_by(check_max_map_count, subject), HasSubstr("the running edge needs about 70000"));
 }
 
+TEST(MachineChecks, SmallUdpBuffersMatterOnlyWithHttp3) {
+  DiagnosticContext subject = sound();
+  subject.kernel.max_receive_buffer_bytes = 212'992;
+  subject.kernel.max_send_buffer_bytes = 4 * config::kMiB;
+  config::ListenTlsConfig& tls = subject.edge->listen.emplace_back().tls.emplace();
+  EXPECT_EQ(found_by(check_udp_buffers, subject), "");
+  tls.http3 = true;
+  EXPECT_EQ(found_by(check_udp_buffers, subject),
+            "warning: HTTP/3 needs socket buffers of 4MiB, but net.core.rmem_max is 208KiB\n");
+}
+
 TEST(MachineChecks, KnowWhichKernelsLockWhatIoUringNeeds) {
   for (const auto* const release : {"5.6.0", "5.10.0-8-amd64", "5.11.22"})
     EXPECT_TRUE(io_uring_needs_memlock(release)) << release;
