@@ -6,19 +6,21 @@ import select
 import signal
 import socket
 import socketserver
-import subprocess
 import threading
 
 import pytest
 from certificates import Authority
-from conftest import PATIENCE_S, WORKER, binary, until
+from conftest import PATIENCE_S, WORKER, until
 from control import control, free_ports  # noqa: F401  (fixture)
 from edge_fixtures import app, scripted  # noqa: F401  (fixtures)
+from http3_support import is_built
 from test_dns import Node, texts
 from test_doctor import examine, expect, found, mounted
 from test_edges import cluster  # noqa: F401  (fixture)
 from test_join import fleet  # noqa: F401  (fixture)
 from test_outside_checks import checked  # noqa: F401  (fixture)
+
+pytestmark = pytest.mark.skipif(not is_built(), reason="meridian-edge is built without HTTP/3; deploy/packages http3 installs the libraries")
 
 HEALTH = {"interval": "200ms", "timeout": "20s", "slow": "60s", "fall": 2, "rise": 2}
 
@@ -57,19 +59,15 @@ def free_address(number):
 
 @pytest.fixture
 def edge_file(tmp_path, app):
-    """The configuration of an edge with HTTP/3. The test is skipped if the build refuses it."""
+    """The configuration of an edge with HTTP/3."""
     certificate, key = Authority(tmp_path / "edge-ca").issue("shop", addresses="DNS:shop.test", days=90)
     file = tmp_path / "http3.yaml"
     file.write_text(json.dumps({
         "listen": [{"address": "%s:%d" % free_address(1), "tls": {"certificate": str(certificate), "key": str(key), "http3": True}}],
         "workers": 1, "sites": [{"hosts": ["shop.test"], "origins": [{"url": app.url}]}]}))
-    ran = subprocess.run([binary("meridian-edge"), "--config", file, "--check"], capture_output=True, text=True)
-    if "built without HTTP/3" in ran.stdout + ran.stderr:
-        pytest.skip("the edge is built without HTTP/3; deploy/packages http3 installs the libraries")
     return file
 
 
-@pytest.mark.usefixtures("edge_file")
 def test_a_blocked_udp_port_is_a_problem_and_no_failover(checked):
     def problems():
         return [each for each in checked.at.ask("GET", "/v1/problems")[1]["problems"] if each["kind"] == "http3-unreachable"]
@@ -137,7 +135,6 @@ def test_doctor_finds_small_socket_buffers(edge_file):
     assert "rmem_max is 208KiB and net.core.wmem_max is 1MiB" in finding["what"]
 
 
-@pytest.mark.usefixtures("edge_file")
 def test_the_tls_listener_of_a_joined_edge_answers_quic(fleet):
     address = free_address(3)
     fleet.edge(0, "--join", fleet.init()[0], "--name", "a", "--region", "eu", "--listen-tls", "%s:%d" % address)

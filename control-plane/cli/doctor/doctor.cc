@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "control-plane/cli/doctor/file_checks.h"
-#include "lib/wire/health_path.h"
+#include "lib/probe/observed_host.h"
 
 namespace meridian::doctor {
 namespace {
@@ -80,10 +80,11 @@ Result<void> diagnose_http3(const std::string& url, DoctorReport& to) {
   options.verify = false;
   const auto tls = TlsClientContext::create(options);
   if (!tls) return Failure(tls.error());
-  const Result<http::ServerEndpoint> server = http::parse_server_url(url, *tls);
+  Result<http::ServerEndpoint> server = http::parse_server_url(url, *tls);
   if (!server) return Failure(server.error());
+  server->host_header = probe::kHealthProbeHost;  // The edge answers this host without an origin.
   const auto answers =
-      probe_servers({{*server, std::string(wire::kHealthPath)}, {.server = *server, .is_quic = true}}, {});
+      probe_servers({{*server, "/"}, {.server = *server, .is_quic = true}}, {});
   if (!answers) return Failure(answers.error());
   to.findings.set_current_check("http3", url);
   report_http3_probes(answers->front(), answers->back(), to.findings);
