@@ -95,7 +95,7 @@ export const region: Board = {
           empty: noRequests, unit: "percentunit", softMax: 1, queries: [query("{{edge}}", edge.share(versions, "edge", 'version="3"'))] }),
         lines(82, "Connections by transport", {
           help: "Open client connections. `quic` carries HTTP/3, and the others are TCP.",
-          empty: "Prometheus reaches no such edge", stacked: true, decimals: 0, names: ["plain", "tls", "quic"],
+          empty: "Prometheus reaches no such edge", stacked: true, names: ["plain", "tls", "quic"],
           queries: [query("{{transport}}", edge.sum("meridian_edge_connections", "transport"))] }),
         lines(83, "QUIC datagrams", {
           help: "UDP datagrams of the HTTP/3 listeners, the probes of observers included.",
