@@ -206,6 +206,8 @@ class Http3Stage(Stage):
             if not self._client or self._client.is_closed or self._client.goaways:
                 self.close()
                 self._client = Client3(self.edge.address)
+        # Spaces around a value belong to the syntax of HTTP/1.1, and are invalid in HTTP/3 (RFC 9114 section 10.3).
+        fields = [(name, str(value).strip(" \t")) for name, value in (fields.items() if isinstance(fields, dict) else fields)]
         return self._client.ask(path, fields=fields, **options)
 
     def close(self):

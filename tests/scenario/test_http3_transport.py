@@ -115,18 +115,18 @@ def test_datagrams_grow_to_what_the_path_carries(served, mtu, reached):
     until(uses_the_path)
 
 
-@pytest.mark.parametrize("listener, targets", [("0.0.0.0:0", ["127.0.0.5"]), (":0", ["127.0.0.5", "::1"]), ("[::1]:0", ["::1"])])
-def test_answers_come_from_the_address_that_the_client_chose(lab, quic_edge, listener, targets):
+@pytest.mark.parametrize("listener, target", [("0.0.0.0:0", "127.0.0.5"), ("[::]:0", "fd00::5"), ("[::1]:0", "::1")])
+def test_answers_come_from_the_address_that_the_client_chose(lab, quic_edge, listener, target):
     # In the lab no other machine can reach a wildcard listener.
     with lab("edge").inside("edge"):
+        subprocess.run(["ip", "address", "add", "fd00::5/128", "dev", "lo", "nodad"], check=True)
         edge = quic_edge(address=listener, workers=2, http3={"retry_threshold": 0})
-        for target in targets:
-            address, source = (target, edge.address[1]), "::1" if ":" in target else "127.0.0.9"
-            assert edge.connect(address=address, source=source).ask("/echo", "POST", body=MEDIUM).body == MEDIUM
-            assert edge.app.asked_for("/echo")[-1]["X-Forwarded-For"] == source
-            with udp_socket(address, source) as udp:
-                udp.send(long_header(RESERVED_VERSION, 1200))
-                assert udp.recv(65536)[1:5] == bytes(4)
+        address, source = (target, edge.address[1]), "::1" if ":" in target else "127.0.0.9"
+        assert edge.connect(address=address, source=source).ask("/echo", "POST", body=MEDIUM).body == MEDIUM
+        assert edge.app.asked_for("/echo")[-1]["X-Forwarded-For"] == source
+        with udp_socket(address, source) as udp:
+            udp.send(long_header(RESERVED_VERSION, 1200))
+            assert udp.recv(65536)[1:5] == bytes(4)
 
 
 def test_a_device_with_a_small_mtu_causes_no_fragments(lab, quic_edge):
