@@ -66,8 +66,12 @@ def test_gtlsclient_changes_its_port(gtlsclient, served, options):
 
 
 def test_gtlsclient_loses_packets_in_both_directions(gtlsclient):
-    log = gtlsclient("--tx-loss=0.05", "--rx-loss=0.05", "--initial-rtt=30ms", size=600_000)
-    assert "Simulated incoming packet loss" in log and "Simulated outgoing packet loss" in log
+    def loses_packets():
+        log = gtlsclient("--tx-loss=0.05", "--rx-loss=0.05", "--initial-rtt=30ms", size=600_000)
+        return "Simulated incoming packet loss" in log and "Simulated outgoing packet loss" in log
+
+    # With GRO the client reads so few times that a transfer may lose nothing.
+    until(loses_packets)
 
 
 def test_curl(served, tmp_path):
