@@ -80,7 +80,8 @@ def test_a_blocked_udp_port_is_a_problem_and_no_failover(checked):
     balancer = (balancer_ip, edge[1])
     with forwarded(TcpRelay, balancer, edge):
         checked.add_edge("us", tls=tls)
-        problem, = until(problems)
+        until(problems)
+        problem, = problems()
         assert problem["severity"] == "warning" and "https://%s:%d advertises HTTP/3" % balancer in problem["cause"]
         seen, = checked.sink.reports["us-1"]["sight"]["regions"]
         assert seen["state"] == "up" and not seen.get("faults")
