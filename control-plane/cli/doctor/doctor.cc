@@ -83,8 +83,7 @@ Result<void> diagnose_http3(const std::string& url, DoctorReport& to) {
   Result<http::ServerEndpoint> server = http::parse_server_url(url, *tls);
   if (!server) return Failure(server.error());
   server->host_header = probe::kHealthProbeHost;  // The edge answers this host without an origin.
-  const auto answers =
-      probe_servers({{*server, "/"}, {.server = *server, .is_quic = true}}, {});
+  const auto answers = probe_servers({{*server, "/"}, {.server = *server, .is_quic = true}}, {});
   if (!answers) return Failure(answers.error());
   to.findings.set_current_check("http3", url);
   report_http3_probes(answers->front(), answers->back(), to.findings);
