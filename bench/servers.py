@@ -105,7 +105,10 @@ class Edge(Server):
 
     @classmethod
     def speaks_http3(cls, settings: dict[str, Any]) -> bool:
-        return "libngtcp2" in output_of("ldd", settings["build"] / cls.program)
+        config = settings["key"].with_name("http3.yaml")
+        config.write_text(f"listen: [{{ address: '127.0.0.1:0', tls: {{ certificate: {settings['certificate']}, key: {settings['key']}, http3: true }} }}]\n"
+                          "sites: [{ hosts: ['*'], origins: [{ url: 'http://127.0.0.1:1' }] }]\n", encoding="utf-8")
+        return "built without HTTP/3" not in output_of(settings["build"] / cls.program, "--check", "--config", config)
 
     def words(self):
         log = f'access_log: {{ path: "{self.folder}/access.log" }}' if self.settings["logs"] else ""
