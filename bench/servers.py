@@ -40,6 +40,7 @@ class Server:
         self.tls_port = free_port()
         self.child: Any = None
         self.group = None  # of memory (memory_bound.py)
+        self.measured_objects = 0  # the objects that the memory workload has stored
 
     @classmethod
     def missing(cls, _build):
@@ -201,8 +202,9 @@ class HAProxy(Server):
 
     def memory_bytes(self):
         """Returns the memory of the blocks in use; HAProxy allocates everything else at the start."""
-        used = sum(int(count) for count in re.findall(r"\((\d+) blocks\)", self._show_cache()))
-        return used * self._block_bytes
+        # HAProxy 3.0 lists only a part of its objects.
+        blocks = [int(count) for count in re.findall(r"\((\d+) blocks\)", self._show_cache())]
+        return sum(blocks) / max(1, len(blocks)) * self.measured_objects * self._block_bytes
 
 
 # What Varnish writes to its log for each request, session and fetch.

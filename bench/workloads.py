@@ -183,7 +183,7 @@ class Runner:
             self._fill_cache(server, workload)
         if not workload.hit or server.name == "limit":
             return
-        if workload.load in ("http2", "http3"):
+        if workload.tls:
             self._warm_over_tls(server, workload)
             return
         count = self.sizes["zipf_objects"] if workload.load == "zipf" else 1
@@ -317,6 +317,7 @@ class Runner:
             # Twice: some keep in memory only what was asked for again.
             self._sound(server, workload, self._own(server.port, "each", workload.path, objects))
             self._sound(server, workload, self._own(server.port, "each", workload.path, objects))
+            server.measured_objects = objects
             after = server.memory_bytes()
             sample = min(objects, 20000)
             asked = self.origin.requests()
