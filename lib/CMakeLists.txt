@@ -26,7 +26,7 @@ meridian_module(meridian_net UNIT lib_hot DIR net
   COLD acme_keys certificate_info certificate_inspector certificate_request certificate_summary certificates client_ca_store
     certificate_file_watcher dns_channel dns_client hosts_file listen_socket local_address
     certificate_chain certificate_folder_layout der missing_chain_check tls_file_content tls_files
-    tls_record_splitter resolv_conf revocation_lists service_records srv_resolver x509
+    quic_socket_group tls_record_splitter resolv_conf revocation_lists service_records srv_resolver x509
   LINK meridian_base PkgConfig::LIBEVENT PkgConfig::CARES OpenSSL::SSL)
 meridian_module(meridian_dns UNIT lib_hot DIR dns LINK meridian_base meridian_net)
 meridian_module(meridian_http UNIT lib_hot DIR http
@@ -34,6 +34,13 @@ meridian_module(meridian_http UNIT lib_hot DIR http
   LINK meridian_base meridian_net meridian_stats ZLIB::ZLIB PkgConfig::RE2)
 meridian_module(meridian_multiplexed UNIT edge_hot DIR http/multiplexed LINK meridian_http)
 meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_multiplexed PkgConfig::NGHTTP2)
+if(QUIC_FOUND)
+  meridian_unit(quic)
+  meridian_module(meridian_quic UNIT quic DIR quic LINK meridian_net meridian_stats PkgConfig::QUIC)
+  meridian_module(meridian_http3 UNIT quic DIR http/h3 LINK meridian_multiplexed)
+else()
+  add_library(meridian_http3 INTERFACE)
+endif()
 meridian_module(meridian_coding UNIT lib_hot DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)
 meridian_module(meridian_signing UNIT lib_hot DIR signing
   COLD aws_credentials key_file password_file

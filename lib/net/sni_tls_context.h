@@ -62,6 +62,9 @@ class SniTlsContext : public std::enable_shared_from_this<SniTlsContext> {
   void set_settings(std::shared_ptr<const SniSettings> new_settings);
   std::shared_ptr<const SniSettings> current_settings() const;
   const TlsServerContext::HandshakeCounters& handshake_counters() const { return handshakes_; }
+  // QUIC runs its handshakes without a stream, and uses these two.
+  TlsServerContext::HandshakeCounters& handshake_counters() { return handshakes_; }
+  ssl_ctx_st* native_handle() const { return context_; }
 
   // Wraps a newly accepted socket in a server-side TLS stream. If out of memory, closes the descriptor and
   // returns nullptr. `watcher` must outlive the stream.

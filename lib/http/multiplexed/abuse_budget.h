@@ -17,11 +17,11 @@ class AbuseBudget {
         left_(size_),
         at_ms_(now_ms) {}
 
-  // Spends one token. Returns false if the budget is exhausted.
-  [[nodiscard]] bool try_spend(std::int64_t now_ms) {
+  // Spends tokens. Returns false if the budget is exhausted.
+  [[nodiscard]] bool try_spend(std::int64_t now_ms, double tokens = 1) {
     const double refill = size_ * static_cast<double>(now_ms - at_ms_) / kRefillMs;
     at_ms_ = now_ms;
-    left_ = std::max(left_, std::min(size_, left_ + refill)) - 1;
+    left_ = std::max(left_, std::min(size_, left_ + refill)) - tokens;
     return left_ >= 0;
   }
   void add_credit(double amount) { left_ = std::min(max_credit_, left_ + amount); }

@@ -1,0 +1,115 @@
+#include "lib/http/h3/server_exchange.h"
+
+#include <algorithm>
+
+#include "lib/http/h3/session.h"
+#include "lib/http/multiplexed/name_value_list.h"
+#include "lib/http/multiplexed/priority.h"
+
+namespace meridian::http::h3 {
+
+using FieldSection = NameValueList<nghttp3_nv>;
+
+ServerExchange::ServerExchange(MultiplexContext& context, Session& session, std::int64_t stream_id)
+    : StreamExchange(context),
+      session_(session),
+      stream_id_(stream_id),
+      path_(session.transport().validated_path()),
+      granted_bytes_(static_cast<std::int64_t>(context.stream_limits.initial_stream_window())) {}
+
+const TlsInfo* ServerExchange::tls() const { return &session_.transport().tls_info(); }
+
+void ServerExchange::on_body_received(std::string_view bytes) {
+  granted_bytes_ -= static_cast<std::int64_t>(bytes.size());
+  on_data(bytes);
+  request_body().update_stream_window();
+}
+
+void ServerExchange::update_receive_window(const ReceiveWindow& window) {
+  const std::int64_t more = static_cast<std::int64_t>(window.free_bytes()) - granted_bytes_;
+  if (more <= 0) return;
+  granted_bytes_ += more;
+  session_.transport().extend_stream_window(stream_id_, static_cast<std::size_t>(more));
+}
+
+bool ServerExchange::is_send_window_open() const {
+  return session_.transport().stream_send_window(stream_id_) > 0;
+}
+
+void ServerExchange::submit_interim_head(const Head& head) {
+  FieldSection& fields = FieldSection::scratch();
+  fields.add_response_head(head);
+  nghttp3_conn_submit_info(session_.native_handle(), stream_id_, fields.data(), fields.size());
+}
+
+void ServerExchange::submit_head(const Head& head, bool ends_stream) {
+  FieldSection& fields = FieldSection::scratch();
+  const std::string_view type = fields.add_response_head(head);
+  if (!ends_stream && !has_priority_header()) set_default_priority(type);
+  const nghttp3_data_reader body = Session::body_reader();
+  nghttp3_conn_submit_response(session_.native_handle(), stream_id_, fields.data(), fields.size(),
+                               ends_stream ? nullptr : &body);
+}
+
+// nghttp3 applies the client's header and its PRIORITY_UPDATE frames, but none after the server's choice.
+void ServerExchange::set_default_priority(std::string_view content_type) {
+  nghttp3_pri value{};
+  if (nghttp3_conn_get_stream_priority(session_.native_handle(), &value, stream_id_) != 0) return;
+  const Priority chosen = priority_for_content_type(content_type);
+  if (Priority{value.urgency, value.inc != 0} != Priority() || chosen == Priority()) return;
+  value = {chosen.urgency, chosen.is_incremental};
+  nghttp3_conn_set_server_stream_priority(session_.native_handle(), stream_id_, &value);
+}
+
+void ServerExchange::resume_body() { nghttp3_conn_resume_stream(session_.native_handle(), stream_id_); }
+
+void ServerExchange::submit_reset(StreamError error) {
+  switch (error) {
+    case StreamError::kUploadUnwanted:
+      return session_.stop_request_body(stream_id_);
+    case StreamError::kInternal:
+      return session_.reset_stream(stream_id_, NGHTTP3_H3_INTERNAL_ERROR);
+    case StreamError::kCancelled:
+      return session_.reset_stream(stream_id_, NGHTTP3_H3_REQUEST_CANCELLED);
+    case StreamError::kConnectFailed:
+      return session_.reset_stream(stream_id_, NGHTTP3_H3_CONNECT_ERROR);
+    case StreamError::kExcessiveLoad:
+      return session_.reset_stream(stream_id_, NGHTTP3_H3_EXCESSIVE_LOAD);
+    case StreamError::kRefused:
+      session_.report(BadMessageReason::kH2Streams);
+      return session_.reset_stream(stream_id_, NGHTTP3_H3_REQUEST_REJECTED);
+  }
+}
+
+nghttp3_ssize ServerExchange::lend_body(std::span<nghttp3_vec> parts, std::uint32_t& flags,
+                                        UnacknowledgedBody& lent) {
+  constexpr std::size_t kFrameBytes = 32 << 10;
+  // Bytes near the end of a window may have to wait for a stalled client. They are copied, so that they do
+  // not keep a whole cached object in memory.
+  const quic::Connection& transport = session_.transport();
+  const bool may_stall = std::min(transport.stream_send_window(stream_id_),
+                                  transport.connection_send_window()) < 2 * kFrameBytes;
+  ResponseBuffer::Chunk chunk = response_buffer().peek_chunk(may_stall ? kFrameBytes / 4 : kFrameBytes);
+  if (chunk.bytes == 0 && !chunk.is_last) return NGHTTP3_ERR_WOULDBLOCK;
+  std::size_t count = 0;
+  for (; chunk.bytes > 0 && count < parts.size(); ++count) {
+    SharedBytes piece = response_buffer().take_piece(chunk.bytes);
+    if (may_stall) piece = SharedBytes::copy_of(piece.view());
+    parts[count] = {const_cast<std::uint8_t*>(quic::as_bytes(piece.view())), piece.size};
+    chunk.bytes -= piece.size;
+    lent.append(std::move(piece));
+  }
+  if (chunk.is_last && chunk.bytes == 0) {
+    flags |= NGHTTP3_DATA_FLAG_EOF;
+    if (!response().trailers().empty()) {
+      FieldSection& fields = FieldSection::scratch();
+      fields.add_header_block(response().trailers());
+      if (nghttp3_conn_submit_trailers(session_.native_handle(), stream_id_, fields.data(), fields.size()) ==
+          0)
+        flags |= NGHTTP3_DATA_FLAG_NO_END_STREAM;
+    }
+  }
+  return static_cast<nghttp3_ssize>(count);
+}
+
+}  // namespace meridian::http::h3
