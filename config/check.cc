@@ -13,6 +13,7 @@
 #include "config/outside_check_plan.h"
 #include "config/values.h"
 #include "lib/base/bounded_file.h"
+#include "lib/base/build_features.h"
 #include "lib/base/hash.h"
 #include "lib/http/authority.h"
 #include "lib/http/message.h"
@@ -47,6 +48,12 @@ namespace {
 // Validates the listeners and the admin address. Addresses with port 0 are exempt from the duplicate check,
 // because the kernel picks distinct ports.
 void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
+  const auto has_http3 = [](const ListenConfig& listen) { return listen.tls && listen.tls->http3; };
+  const Http3Config defaults;
+  if ((config.http3.alt_svc_max_age_ms != defaults.alt_svc_max_age_ms ||
+       config.http3.retry_threshold != defaults.retry_threshold) &&
+      std::none_of(config.listen.begin(), config.listen.end(), has_http3))
+    problems.warn("http3", "has no effect, because no listener has `tls.http3`");
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     const ListenConfig& listen = config.listen[i];
@@ -55,6 +62,11 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
       addresses.check_unique(listen.address.to_string(), path + ".address", "address");
     }
     if (listen.tls) check_listener_tls(config, *listen.tls, path + ".tls", problems);
+    if (has_http3(listen) && !kIsHttp3Built) {
+      problems.add_error(path + ".tls.http3",
+                         "this program was built without HTTP/3, which needs ngtcp2 1.11 and nghttp3 1.8 "
+                         "(Debian 13, or the backports of Debian 12); remove the key, or see serve/http3.md");
+    }
     if (listen.tls && listen.is_tls_terminated)
       problems.warn(path + ".tls_terminated", "has no effect on a listener with `tls`");
     if (listen.is_proxy_protocol_optional && listen.proxy_protocol.empty())

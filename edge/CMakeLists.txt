@@ -46,7 +46,7 @@ foreach(subject admission cache client esi forward peer purge response tunnel)
   meridian_module(meridian_edge_request_${subject} UNIT edge_hot DIR request/${subject})
 endforeach()
 meridian_module(meridian_edge_origins UNIT edge_cold DIR origins LINK meridian_edge_sites)
-meridian_module(meridian_edge_listen UNIT edge_cold DIR listen LINK meridian_edge_sites meridian_edge_certificates)
+meridian_module(meridian_edge_listen UNIT edge_cold DIR listen LINK meridian_edge_sites meridian_edge_certificates meridian_http3)
 meridian_module(meridian_edge_problems UNIT edge_cold DIR problems
   LINK meridian_edge_origins meridian_edge_certificates meridian_edge_store)
 meridian_module(meridian_edge_upgrade UNIT edge_cold DIR upgrade LINK meridian_edge_listen meridian_edge_store)

@@ -92,14 +92,20 @@ class SignalHandler {
   void upgrade() {
     if (server_.is_draining()) return log_upgrade_error("upgrade refused: this process is draining");
     // List the sockets in the order in which the new process claims them: the admin listener first.
-    std::vector<const ListenSocket*> sockets;
-    if (admin_ != nullptr) sockets.push_back(&admin_->socket());
-    for (const ListenSocket* socket : server_.listeners().sockets()) sockets.push_back(socket);
+    BinaryUpgrade::Sockets sockets;
+    if (admin_ != nullptr) sockets.tcp.push_back(admin_->socket().fd());
+    for (const ListenSocket* socket : server_.listeners().sockets()) sockets.tcp.push_back(socket->fd());
+    // These references keep a draining port open until the new process has inherited it.
+    const std::vector<QuicPorts::Group> groups = server_.listeners().quic_ports().open_groups();
+    for (const QuicPorts::Group& group : groups)
+      sockets.udp.insert(sockets.udp.end(), group->descriptors().begin(), group->descriptors().end());
     server_.set_upgrade_in_progress(true);
     auto started =
         upgrade_.start(sockets, ram_to_ssd_flush_timeout_ms(server_.config()), [this](bool serves) {
           if (!serves) {
             server_.set_upgrade_in_progress(false);
+            if (const auto steered = server_.listeners().quic_ports().reclaim_new_connections(); !steered)
+              process_logger().error(steered.error().context);
             if (const auto announced = server_.announce_addresses(); !announced)
               process_logger().error(announced.error().context);
             return log_upgrade_error("upgrade failed: the new process " +

@@ -35,11 +35,10 @@ meridian_module(meridian_http UNIT lib_hot DIR http
 meridian_module(meridian_multiplexed UNIT edge_hot DIR http/multiplexed LINK meridian_http)
 meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_multiplexed PkgConfig::NGHTTP2)
 if(QUIC_FOUND)
-  meridian_unit(quic)
   meridian_module(meridian_quic UNIT quic DIR quic LINK meridian_net meridian_stats PkgConfig::QUIC)
   meridian_module(meridian_http3 UNIT quic DIR http/h3 LINK meridian_multiplexed)
 else()
-  add_library(meridian_http3 INTERFACE)
+  meridian_module(meridian_http3 UNIT quic DIR http/h3/unavailable LINK meridian_http)
 endif()
 meridian_module(meridian_coding UNIT lib_hot DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)
 meridian_module(meridian_signing UNIT lib_hot DIR signing

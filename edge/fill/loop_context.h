@@ -26,6 +26,7 @@
 #include "lib/base/logger.h"
 #include "lib/base/page_file.h"
 #include "lib/base/quick_random.h"
+#include "lib/http/alt_svc.h"
 #include "lib/http/date.h"
 #include "lib/net/connect.h"
 #include "lib/net/event_loop.h"
@@ -138,6 +139,7 @@ class LoopContext {
   // Requires rate_limit_counters().
   limits::RateLimitLeases& rate_limit_leases() { return *rate_limit_leases_; }
   limits::ShedLevel& shed_level() { return shed_level_; }
+  http::AltSvcAdvertiser& alt_svc() { return alt_svc_; }
 
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
   EncoderPool& encoders() { return encoders_; }
@@ -179,6 +181,7 @@ class LoopContext {
   limits::RateLimitCounters* rate_limit_counters_ = nullptr;
   std::unique_ptr<limits::RateLimitLeases> rate_limit_leases_;
   limits::ShedLevel shed_level_;
+  http::AltSvcAdvertiser alt_svc_;
   // Owns every cold-tier lookup object that this event loop has created.
   std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;
   std::vector<ColdTierLookup*> idle_cold_lookups_;

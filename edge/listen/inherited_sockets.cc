@@ -1,5 +1,6 @@
 #include "edge/listen/inherited_sockets.h"
 
+#include <algorithm>
 #include <charconv>
 
 namespace meridian::edge {
@@ -21,7 +22,10 @@ InheritedSockets InheritedSockets::parse(std::string_view text) {
     text.remove_prefix(std::min(text.size(), item.size() + 1));
     int fd = -1;
     if (std::from_chars(item.data(), item.data() + item.size(), fd).ec != std::errc()) continue;
-    if (auto socket = ListenSocket::adopt(fd)) inherited.sockets_.push_back(*std::move(socket));
+    if (const auto address = QuicSocketGroup::udp_address_of(fd))
+      inherited.quic_groups_.emplace_back(inherited.take_quic_group(*address))->adopt(fd);
+    else if (auto socket = ListenSocket::adopt(fd))
+      inherited.sockets_.push_back(*std::move(socket));
   }
   return inherited;
 }
@@ -40,6 +44,20 @@ std::vector<ListenSocket> InheritedSockets::take_all_for_address(const SocketAdd
     }
   }
   sockets_ = std::move(rest);
+  return taken;
+}
+
+bool InheritedSockets::has_quic_port(std::uint16_t port) const {
+  return std::any_of(quic_groups_.begin(), quic_groups_.end(),
+                     [port](const auto& group) { return group->address().port() == port; });
+}
+
+std::shared_ptr<QuicSocketGroup> InheritedSockets::take_quic_group(const SocketAddress& address) {
+  const auto found = std::find_if(quic_groups_.begin(), quic_groups_.end(),
+                                  [&](const auto& group) { return group->address() == address; });
+  if (found == quic_groups_.end()) return std::make_shared<QuicSocketGroup>(address);
+  std::shared_ptr<QuicSocketGroup> taken = *found;
+  quic_groups_.erase(found);
   return taken;
 }
 

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "lib/net/listener.h"
+#include "lib/net/quic_socket_group.h"
 
 namespace meridian::edge {
 
@@ -13,7 +15,7 @@ namespace meridian::edge {
 class InheritedSockets {
  public:
   InheritedSockets() = default;
-  // `text` is a comma-separated list of descriptors. Descriptors that are not listening sockets
+  // `text` is a comma-separated list of descriptors. Descriptors that are neither listening nor UDP sockets
   // are ignored.
   static InheritedSockets parse(std::string_view text);
   bool empty() const { return sockets_.empty(); }
@@ -23,9 +25,13 @@ class InheritedSockets {
   // Takes all sockets that listen on this address, even more than there are workers: closing one would reset
   // the connections in its backlog.
   std::vector<ListenSocket> take_all_for_address(const SocketAddress& wanted);
+  bool has_quic_port(std::uint16_t port) const;
+  // Takes the UDP sockets of this address. The group is empty if there are none.
+  std::shared_ptr<QuicSocketGroup> take_quic_group(const SocketAddress& address);
 
  private:
   std::vector<ListenSocket> sockets_;
+  std::vector<std::shared_ptr<QuicSocketGroup>> quic_groups_;
 };
 
 }  // namespace meridian::edge

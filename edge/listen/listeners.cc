@@ -6,18 +6,25 @@
 #include <utility>
 
 #include "edge/listen/listener_tls.h"
+#include "lib/http/h3/server.h"
 
 namespace meridian::edge {
 namespace {
+
+void report_handshakes(const TlsServerContext::HandshakeCounters& handshakes, stats::MetricSink& to) {
+  using stats::SourcedMetric;
+  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes.full), {"full"});
+  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes.resumed), {"resumed"});
+  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes.failed), {"failed"});
+}
 
 void report_tls(const BoundListener& entry, std::int64_t now_ms, stats::MetricSink& to) {
   using stats::SourcedMetric;
   using State = ServerCertificate::State;
   const TlsServerContext::HandshakeCounters* const handshakes = entry.handshake_counters();
   if (handshakes == nullptr) return;
-  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes->full), {"full"});
-  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes->resumed), {"resumed"});
-  to.report_value(SourcedMetric::kHandshakes, static_cast<double>(handshakes->failed), {"failed"});
+  report_handshakes(*handshakes, to);
+  if (entry.http3) report_handshakes(entry.http3->tls->handshake_counters(), to);
   if (const std::int64_t until_ms = entry.earliest_certificate_expiry().validity.not_after_ms;
       until_ms != 0) {
     to.report_value(SourcedMetric::kCertificateLeft, static_cast<double>(until_ms - now_ms) / 1000,
@@ -50,6 +57,25 @@ void log_certificate_warnings(const config::EdgeConfig& config, const BoundListe
   if (!entry.config.tls || is_unchanged || files.all_certificates().size() > kMaxCheckedChains) return;
   for (const std::string& warning : missing_chain_warnings(*entry.config.tls, files, now_ms))
     logger.warning(warning);
+}
+
+Result<std::shared_ptr<const std::vector<ListenSocket>>> open_tcp_sockets(const config::ListenConfig& wanted,
+                                                                          std::size_t count,
+                                                                          InheritedSockets& inherited) {
+  std::vector<ListenSocket> sockets = inherited.take_all_for_address(wanted.address);
+  // A TCP port that the kernel chooses may be in use for UDP.
+  int spare_attempts = wanted.address.port() == 0 && wanted.tls && wanted.tls->http3 ? 16 : 0;
+  // All sockets of one address share its port, also when the kernel chose it for the first.
+  while (sockets.size() < count) {
+    const SocketAddress& address = sockets.empty() ? wanted.address : sockets.front().address();
+    auto socket =
+        ListenSocket::open(address, static_cast<int>(wanted.backlog), ListenSocket::PortSharing::kShared);
+    if (!socket) return Failure(socket.error());
+    if (sockets.empty() && spare_attempts-- > 0 && !QuicSocketGroup::check_port_unused(socket->address()))
+      continue;
+    sockets.push_back(*std::move(socket));
+  }
+  return std::make_shared<const std::vector<ListenSocket>>(std::move(sockets));
 }
 
 }  // namespace
@@ -121,9 +147,27 @@ Result<void> Listeners::set_up_peer_tls(BoundListener& entry, const config::Peer
   return {};
 }
 
+Result<void> Listeners::set_up_http3(BoundListener& entry, const BoundListener* old,
+                                     std::string_view ticket_secret, InheritedSockets& inherited) {
+  if (!entry.config.tls || !entry.config.tls->http3) return {};
+  if (old != nullptr && old->http3) {
+    entry.http3 = old->http3;
+    return {};
+  }
+  auto tls = http::h3::create_tls_context(store_, logger_);
+  if (!tls) return Failure(tls.error());
+  const ListenSocket& tcp = entry.sockets->front();
+  auto sockets = quic_ports_.open(tcp.address(), inherited);
+  if (!sockets) return Failure(sockets.error());
+  entry.http3 = BoundListener::Http3{*std::move(sockets), *std::move(tls),
+                                     derive_quic_secret(tcp.address(), *entry.config.tls, ticket_secret),
+                                     uses_bbr(tcp)};
+  return {};
+}
+
 // Reuses existing sockets, whether this process opened them or inherited them in an upgrade.
 Result<Listeners::PendingListeners> Listeners::open_pending_listeners(
-    const std::shared_ptr<const SiteTable>& sites, InheritedSockets& inherited) const {
+    const std::shared_ptr<const SiteTable>& sites, InheritedSockets& inherited) {
   const config::EdgeConfig& config = sites->config();
   Result<std::string> ticket_secret = read_ticket_secret(config);
   if (!ticket_secret) return Failure(ticket_secret.error());
@@ -147,29 +191,18 @@ Result<Listeners::PendingListeners> Listeners::open_pending_listeners(
     const Result<void> opened =
         is_for_edges ? set_up_peer_tls(entry, *config.peers) : set_up_client_tls(entry, old, sites);
     if (!opened) return Failure(opened.error());
-    if (old != nullptr) continue;
-    std::vector<ListenSocket> sockets = inherited.take_all_for_address(wanted.address);
-    std::optional<Error> why_not;
-    // All sockets of one address share its port, also when the kernel chose it for the first.
-    while (sockets.size() < workers_) {
-      const SocketAddress& address = sockets.empty() ? wanted.address : sockets.front().address();
-      auto socket =
-          ListenSocket::open(address, static_cast<int>(wanted.backlog), ListenSocket::PortSharing::kShared);
-      if (!socket) {
-        why_not = socket.error();
-        break;
-      }
-      sockets.push_back(*std::move(socket));
-    }
-    if (why_not && (!is_for_edges || config.peers->tls)) return Failure(*why_not);
-    if (why_not) {
+    const auto sockets = old != nullptr ? old->sockets : open_tcp_sockets(wanted, workers_, inherited);
+    if (!sockets && (!is_for_edges || config.peers->tls)) return Failure(sockets.error());
+    if (!sockets) {
       // Only log the failure to open the peer listener. The control plane assigned its address, and the edge
       // can serve clients without it.
-      logger_.error("other edges cannot reach this one: " + why_not->context);
+      logger_.error("other edges cannot reach this one: " + sockets.error().context);
       made->pop_back();
       continue;
     }
-    entry.sockets = std::make_shared<const std::vector<ListenSocket>>(std::move(sockets));
+    entry.sockets = *sockets;
+    if (auto served = set_up_http3(entry, old, *ticket_secret, inherited); !served)
+      return Failure(served.error());
   }
   return PendingListeners{std::move(made), *std::move(ticket_secret)};
 }
@@ -182,11 +215,11 @@ Listeners::Set Listeners::activate_pending_listeners(PendingListeners next) {
   for (BoundListener& entry : *next.set) {
     if (entry.sni) {
       entry.sni->set_settings(entry.sni_settings);
+      if (entry.http3) entry.http3->tls->set_settings(entry.sni_settings);
       files.push_back(entry.sni_settings->files);
     }
     const BoundListener* const old = find_listener_to_replace(entry, *next.set);
     if (old == nullptr) continue;
-    entry.sockets = old->sockets;
     // Reuse the old TLS context if it has the same certificate files, so that its TLS sessions can still be
     // resumed. Reloading those files is safe, because open() has just validated them.
     if (entry.edge_tls && old->edge_tls && entry.edge_tls != old->edge_tls &&
@@ -240,6 +273,7 @@ std::vector<SocketAddress> Listeners::addresses() const {
 
 void Listeners::report_metrics(stats::MetricSink& to, std::int64_t now_ms) const {
   for (const BoundListener& entry : *current_) report_tls(entry, now_ms, to);
+  quic_ports_.report_metrics(to);
 }
 
 }  // namespace meridian::edge

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "config/edge_config.h"
 #include "edge/control/peer_credentials.h"
 #include "edge/listen/inherited_sockets.h"
+#include "edge/listen/quic_ports.h"
 #include "edge/sites/site_table.h"
 #include "lib/base/logger.h"
 #include "lib/base/result.h"
@@ -31,6 +33,13 @@ struct BoundListener {
   // TLS context; set only for the listener for other edges.
   std::shared_ptr<TlsServerContext> edge_tls;
   std::string client_ca_file;
+  struct Http3 {
+    QuicPorts::Group sockets;
+    std::shared_ptr<SniTlsContext> tls;  // It has the same `sni_settings` as `sni`.
+    Aes256Gcm::Key secret{};
+    bool uses_bbr = false;
+  };
+  std::optional<Http3> http3;
 
   bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
   // Returns the TLS handshake counters, or nullptr if the listener has no TLS.
@@ -57,9 +66,9 @@ class Listeners {
     std::string ticket_secret;
   };
   // Opens the listeners that `sites` configures, each address with a socket for each worker. An address that
-  // is already in use gets no new sockets: activate_pending_listeners() transfers the existing ones.
+  // is already in use keeps its sockets.
   [[nodiscard]] Result<PendingListeners> open_pending_listeners(const std::shared_ptr<const SiteTable>& sites,
-                                                                InheritedSockets& inherited) const;
+                                                                InheritedSockets& inherited);
   // Makes `next` the current set, and returns the previous one.
   Set activate_pending_listeners(PendingListeners next);
   // Reads the certificate files of the client listeners again, without any other change. A listener whose
@@ -72,6 +81,7 @@ class Listeners {
   Set take_all_listeners() { return std::exchange(current_, std::make_shared<std::vector<BoundListener>>()); }
   const Set& active_listeners() const { return current_; }
   std::vector<const ListenSocket*> sockets() const;
+  const QuicPorts& quic_ports() const { return quic_ports_; }
   std::vector<SocketAddress> addresses() const;
   // Reports metrics on TLS handshakes and on the state of the certificate files.
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
@@ -84,11 +94,14 @@ class Listeners {
   [[nodiscard]] Result<void> set_up_client_tls(BoundListener& entry, const BoundListener* old,
                                                const std::shared_ptr<const SiteTable>& sites) const;
   [[nodiscard]] Result<void> set_up_peer_tls(BoundListener& entry, const config::PeersConfig& peers) const;
+  [[nodiscard]] Result<void> set_up_http3(BoundListener& entry, const BoundListener* old,
+                                          std::string_view ticket_secret, InheritedSockets& inherited);
 
   const std::size_t workers_;
   const std::shared_ptr<PeerCredentials> credentials_;
   const std::shared_ptr<CertificateStore> store_;
   const Logger logger_;
+  QuicPorts quic_ports_{workers_};
   std::string ticket_secret_;
   Set current_ = std::make_shared<std::vector<BoundListener>>();
 };

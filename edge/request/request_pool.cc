@@ -157,8 +157,11 @@ void RequestPool::record_metrics(Request& request, bool completed) {
   counters.add(stats::kServedBy, outcome.cache.serving_tier());
   if (traffic_ != nullptr && traffic_->should_sample_request())
     traffic_->record_request_sample(request.request_sender().client_location());
-  counters.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(exchange.request().version),
-               exchange.tls() != nullptr ? stats::Transport::kTls : stats::Transport::kPlain);
+  const http::Version version = exchange.request().version;
+  counters.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(version),
+               version == http::Version::kHttp3 ? stats::Transport::kQuic
+               : exchange.tls() != nullptr      ? stats::Transport::kTls
+                                                : stats::Transport::kPlain);
   if (const http::MissReason reason = outcome.cache.miss_reason(); reason != http::MissReason::kNone) {
     counters.add(stats::kMisses, stats::to_label_value<stats::MissReason>(reason));
     if (site != nullptr) site->misses[static_cast<std::size_t>(reason)].add(1);

@@ -32,7 +32,9 @@ bool can_answer(int fd) {
 
 }  // namespace
 
-PredecessorProcess::PredecessorProcess() : sockets_(read_and_unset_env(BinaryUpgrade::kSocketsVariable)) {
+PredecessorProcess::PredecessorProcess()
+    : sockets_(read_and_unset_env(BinaryUpgrade::kSocketsVariable) + "," +
+               read_and_unset_env(BinaryUpgrade::kUdpSocketsVariable)) {
   const std::string text = read_and_unset_env(BinaryUpgrade::kReadyVariable);
   if (std::from_chars(text.data(), text.data() + text.size(), fd_).ec != std::errc()) fd_ = -1;
   if (fd_ < 0) return;

@@ -36,12 +36,19 @@ std::string variable(std::string_view name, std::string_view value) {
   return std::string(name).append("=").append(value);
 }
 
+std::string descriptor_list(const std::vector<int>& fds) {
+  std::string list;
+  for (const int fd : fds) list.append(list.empty() ? "" : ",").append(std::to_string(fd));
+  return list;
+}
+
 std::vector<std::string> environment_with(const std::vector<std::string>& added) {
   std::vector<std::string> variables = added;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text(*variable);
     // WATCHDOG_PID is dropped, because the successor's PID is not known yet.
     if (!text.starts_with(BinaryUpgrade::kSocketsVariable) &&
+        !text.starts_with(BinaryUpgrade::kUdpSocketsVariable) &&
         !text.starts_with(BinaryUpgrade::kReadyVariable) && !text.starts_with("WATCHDOG_PID="))
       variables.emplace_back(text);
   }
@@ -89,7 +96,7 @@ void BinaryUpgrade::close_successor_connection() {
   }
 }
 
-Result<void> BinaryUpgrade::start(const std::vector<const ListenSocket*>& sockets, std::int64_t copy_ms,
+Result<void> BinaryUpgrade::start(const Sockets& sockets, std::int64_t copy_ms,
                                   std::function<void(bool)> ended) {
   if (is_in_progress())
     return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, "an upgrade is under way already");
@@ -98,13 +105,10 @@ Result<void> BinaryUpgrade::start(const std::vector<const ListenSocket*>& socket
     return fail(ErrorCode::kIo, ErrorSource::kEdge,
                 std::string("cannot make a pair of sockets: ") + std::strerror(errno));
   }
-  std::string list;
-  for (const ListenSocket* socket : sockets) {
-    if (!list.empty()) list.push_back(',');
-    list.append(std::to_string(socket->fd()));
-  }
   std::vector<std::string> variables =
-      environment_with({variable(kSocketsVariable, list), variable(kReadyVariable, std::to_string(ends[1]))});
+      environment_with({variable(kSocketsVariable, descriptor_list(sockets.tcp)),
+                        variable(kUdpSocketsVariable, descriptor_list(sockets.udp)),
+                        variable(kReadyVariable, std::to_string(ends[1]))});
   std::vector<std::string> arguments = arguments_;
   const std::vector<char*> argv = pointers_to(arguments);
   const std::vector<char*> envp = pointers_to(variables);
@@ -113,7 +117,8 @@ Result<void> BinaryUpgrade::start(const std::vector<const ListenSocket*>& socket
   // in the child.
   const pid_t child = fork_sibling(child_pidfd_);
   if (child == 0) {
-    for (const ListenSocket* socket : sockets) ::fcntl(socket->fd(), F_SETFD, 0);
+    for (const int fd : sockets.tcp) ::fcntl(fd, F_SETFD, 0);
+    for (const int fd : sockets.udp) ::fcntl(fd, F_SETFD, 0);
     ::fcntl(ends[1], F_SETFD, 0);
     sigset_t none;
     sigemptyset(&none);

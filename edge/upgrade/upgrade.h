@@ -11,7 +11,6 @@
 #include "edge/upgrade/ssd_handover.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
-#include "lib/net/listener.h"
 
 namespace meridian::edge {
 
@@ -28,10 +27,15 @@ class BinaryUpgrade final : public FdHandler {
   BinaryUpgrade(EventLoop& loop, std::string program, std::vector<std::string> arguments, SsdHandover* ssd);
   ~BinaryUpgrade();
 
+  // The descriptors that a successor inherits.
+  struct Sockets {
+    std::vector<int> tcp;
+    std::vector<int> udp;
+  };
   // Starts a successor. Calls `ended(true)` when the successor serves, or `ended(false)` if it exits or hangs
   // before that, in which case nothing has changed. RAM is copied to the SSD tier for at most `copy_ms`
   // before the tier is released.
-  [[nodiscard]] Result<void> start(const std::vector<const ListenSocket*>& sockets, std::int64_t copy_ms,
+  [[nodiscard]] Result<void> start(const Sockets& sockets, std::int64_t copy_ms,
                                    std::function<void(bool)> ended);
   bool is_in_progress() const { return ended_ != nullptr; }
   // Kills the new process if it is not serving yet, without calling the `ended` callback.
@@ -41,6 +45,8 @@ class BinaryUpgrade final : public FdHandler {
 
   // Environment variables that pass the listening sockets and one end of the socket pair to the successor.
   static constexpr char kSocketsVariable[] = "MERIDIAN_LISTEN_FDS";
+  // A release without HTTP/3 passes this variable and its sockets on to its own successor.
+  static constexpr char kUdpSocketsVariable[] = "MERIDIAN_QUIC_FDS";
   static constexpr char kReadyVariable[] = "MERIDIAN_READY_FD";
 
  private:

@@ -16,16 +16,6 @@
 #include "lib/net/tcp_stream.h"
 
 namespace meridian::edge {
-namespace {
-
-http::StreamLimits http2_limits(const config::Http2Config& config) {
-  return {.streams = config.streams,
-          .upload_window_bytes = config.upload_window_bytes,
-          .resets = config.resets,
-          .control_frames = config.control_frames};
-}
-
-}  // namespace
 
 Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
                std::atomic<std::uint64_t>& connections, stats::ThreadCounters& counters,
@@ -37,6 +27,7 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
       tunnels_(loop, counters, connections, [this] { finish_drain_if_idle(); }),
       requests_(context_, log, tunnels_),
       check_responder_(requests_),
+      http3_(loop, *this, *this, *this, counters),
       reserved_(loop, *this, context_.shed_level()),
       descriptor_limit_(descriptor_limit()),
       workers_(worker_count(config)),
@@ -52,6 +43,7 @@ void Worker::destroy_connections() {
   proxied_.clear();
   reserved_.clear();
   connections_.clear();
+  http3_.clear();
   check_responder_.clear();
   context_.fetches().clear();
   // Flush the access log, which now includes the aborted requests.
@@ -81,6 +73,16 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
   if (balancer_ != nullptr) balancer_->resume(balancer_index_);
 }
 
+Result<void> Worker::serve_http3(const std::vector<BoundListener>& listeners, std::size_t index) {
+  const config::EdgeConfig& config = context_.current_site_view()->table->config();
+  std::vector<http::AltSvcAdvertiser::Listener> offers;
+  offers.reserve(listeners.size());
+  for (const BoundListener& each : listeners)
+    offers.push_back({each.sockets->front().address(), each.http3.has_value()});
+  context_.alt_svc().configure(offers, config.http3.alt_svc_max_age_ms, loop_.now_ms());
+  return http3_.configure(listeners, index, workers_, config, context_.current_site_view()->limits);
+}
+
 void Worker::stop_listening() {
   listeners_.clear();
   if (balancer_ != nullptr) balancer_->pause(balancer_index_);
@@ -106,9 +108,7 @@ bool Worker::serve_socket(const AcceptedSocket& socket, ConnectionBalancer::Regi
 
 void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
                                std::shared_ptr<const Protocols> protocols) {
-  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
-  if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
-    record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+  if (!admits_connection()) {
     ::close(fd);
     return;
   }
@@ -171,19 +171,10 @@ void Worker::prefetch_for_draining_peers(const std::set<DrainTarget>& places, co
 
 void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied,
                     bool is_reserved, ConnectionBalancer::Registration registration) {
-  const stats::Transport transport = is_tls ? stats::Transport::kTls : stats::Transport::kPlain;
-  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
-  if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
-    record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
-    stream->reset_on_close();
-    return;
-  }
+  if (!admits_connection()) return stream->reset_on_close();
   // Only a few connections may use reserved file descriptors. If that limit is reached, close the oldest such
   // connection, so that idle clients cannot occupy them all.
   if (is_reserved && reserved_.size() >= max_reserved_connections()) detach_connection(reserved_.oldest());
-  open_connections_.fetch_add(1, std::memory_order_relaxed);
-  counters_.add(stats::kAccepted, transport);
-  counters_.adjust_gauge(stats::kConnections, +1, transport);
   // Sample the client's RTT, which the kernel measured during the TCP handshake.
   if (traffic_ != nullptr && !is_proxied && traffic_->should_sample_connection())
     traffic_->record_rtt_sample(context_.client_locations().find(stream->peer_address()),
@@ -194,12 +185,41 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   auto server = offers_http2
                     ? http::h2::negotiate_http_version(
                           loop_, std::move(stream), limits,
-                          http2_limits(context_.current_site_view()->table->config().http2), host,
+                          to_stream_limits(context_.current_site_view()->table->config().http2), host,
                           [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
                     : http::ServerConnection::create(loop_, std::move(stream), limits, host);
-  http::ServerConnection* key = server.get();
-  connections_.emplace(key, Connection{std::move(server), is_tls, is_reserved ? reserved_.add(*key) : 0,
-                                       std::move(registration)});
+  const std::uint64_t reserved_id = is_reserved ? reserved_.add(*server) : 0;
+  add_connection({std::move(server), is_tls ? stats::Transport::kTls : stats::Transport::kPlain, reserved_id,
+                  std::move(registration)});
+}
+
+bool Worker::admits_connection() {
+  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
+  if (limit == 0 || open_connections_.load(std::memory_order_relaxed) < limit) return true;
+  record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+  return false;
+}
+
+void Worker::add_connection(Connection connection) {
+  open_connections_.fetch_add(1, std::memory_order_relaxed);
+  counters_.add(stats::kAccepted, connection.transport);
+  counters_.adjust_gauge(stats::kConnections, +1, connection.transport);
+  http::ServerConnection* const key = connection.server.get();
+  connections_.emplace(key, std::move(connection));
+}
+
+void Worker::add_quic_connection(std::unique_ptr<http::ServerConnection> connection,
+                                 const http::h3::Server& server, const SocketAddress& client,
+                                 std::uint32_t rtt_us) {
+  if (traffic_ != nullptr && traffic_->should_sample_connection())
+    traffic_->record_rtt_sample(context_.client_locations().find(client), rtt_us);
+  add_connection({std::move(connection), stats::Transport::kQuic, 0, {}, &server});
+}
+
+void Worker::drain_connections_of(const http::h3::Server& server) {
+  for (const auto& [connection, owned] : connections_) {
+    if (owned.http3_server == &server) connection->drain();
+  }
 }
 
 // Swaps in the HTTP/1.1 or HTTP/2 connection once the client's protocol version is known.
@@ -216,8 +236,7 @@ void Worker::replace_connection(http::ServerConnection& old, std::unique_ptr<htt
 std::unique_ptr<http::ServerConnection> Worker::detach_connection(http::ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
-  counters_.adjust_gauge(stats::kConnections, -1,
-                         found->second.is_tls ? stats::Transport::kTls : stats::Transport::kPlain);
+  counters_.adjust_gauge(stats::kConnections, -1, found->second.transport);
   open_connections_.fetch_sub(1, std::memory_order_relaxed);
   counters_.add_n(stats::kBytesIn, connection.collect_received_byte_count());
   std::unique_ptr<http::ServerConnection> server = std::move(found->second.server);
@@ -271,7 +290,8 @@ void Worker::close_expendable_connections() {
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
   for (const auto& [connection, owned] : connections_) {
     const std::optional<std::int64_t> since_ms = connection->idle_since_ms();
-    if (since_ms && *since_ms <= before_ms) idle.emplace_back(*since_ms, connection);
+    if (since_ms && *since_ms <= before_ms && owned.http3_server == nullptr)
+      idle.emplace_back(*since_ms, connection);
   }
   if (idle.empty()) next_idle_scan_ms_ = now_ms + kPauseMs;
   const std::size_t count = std::min(kAtOnce, (idle.size() + 7) / 8);
@@ -384,6 +404,7 @@ void Worker::count_limit_violation(std::string_view refusal) {
 void Worker::drain(std::int64_t grace_ms, std::function<void()> empty) {
   stop_listening();
   prefetches_.clear();
+  http3_.begin_drain(!is_stopping_);
   drained_ = std::move(empty);
   const std::int64_t left_ms = context_.current_site_view()->table->config().drain_timeout_ms;
   for (const auto& [connection, owned] : connections_) connection->announce_shutdown(left_ms);
@@ -409,7 +430,7 @@ void Worker::abort_drain() {
 }
 
 void Worker::finish_drain_if_idle() {
-  if (!drained_ || !connections_.empty() || !proxied_.empty() || !tunnels_.empty() ||
+  if (!drained_ || !connections_.empty() || !proxied_.empty() || !http3_.is_idle() || !tunnels_.empty() ||
       !context_.fetches().empty())
     return;
   requests_.flush_log();

@@ -21,6 +21,7 @@
 #include "edge/telemetry/tracer.h"
 #include "edge/worker/connection_balancer.h"
 #include "edge/worker/health_probe_status.h"
+#include "edge/worker/http3_servers.h"
 #include "edge/worker/outside_check_responder.h"
 #include "edge/worker/rejection_logger.h"
 #include "edge/worker/reserved_connections.h"
@@ -36,6 +37,7 @@ namespace meridian::edge {
 // before the loop runs.
 class Worker final : public http::ServerConnectionOwner,
                      private FdExhaustionPolicy,
+                     private Http3Servers::Owner,
                      private ConnectionRejectionListener {
  public:
   // `connections` counts the open connections of all workers, including tunnels.
@@ -57,6 +59,8 @@ class Worker final : public http::ServerConnectionOwner,
   }
   using Protocols = ListenerProtocols;
   void listen(const ListenSocket& socket, Protocols protocols);
+  // Serves and advertises HTTP/3 on the listeners that have it, as worker number `index`.
+  [[nodiscard]] Result<void> serve_http3(const std::vector<BoundListener>& listeners, std::size_t index);
   // Sets the logger of rejected connections. Call before the worker runs.
   void attach_dependency(RejectionLogger& rejections) { rejections_ = &rejections; }
   // Sets the counters of traffic by client location. Call before the worker runs.
@@ -119,7 +123,12 @@ class Worker final : public http::ServerConnectionOwner,
   void close_expendable_connections() override;
   void on_client_rejected() override;
   void drain_connections();
-  void finish_drain_if_idle();
+  // Implementation of Http3Servers::Owner.
+  bool admits_connection() override;
+  void add_quic_connection(std::unique_ptr<http::ServerConnection> connection, const http::h3::Server& server,
+                           const SocketAddress& client, std::uint32_t rtt_us) override;
+  void drain_connections_of(const http::h3::Server& server) override;
+  void finish_drain_if_idle() override;
   // Implementation of http::ServerConnectionOwner.
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override;
@@ -129,10 +138,12 @@ class Worker final : public http::ServerConnectionOwner,
 
   struct Connection {
     std::unique_ptr<http::ServerConnection> server;
-    bool is_tls = false;
+    stats::Transport transport = stats::Transport::kPlain;
     std::uint64_t reserved_id = 0;  // ID in `reserved_`; 0 for a normal connection
     ConnectionBalancer::Registration registration;
+    const http::h3::Server* http3_server = nullptr;
   };
+  void add_connection(Connection connection);
 
   EventLoop& loop_;
   stats::ThreadCounters& counters_;
@@ -145,6 +156,7 @@ class Worker final : public http::ServerConnectionOwner,
   std::unique_ptr<limits::RateLimitUsageReceiver> inbox_;
   std::unique_ptr<limits::WorkerLagMonitor> overload_;
   std::vector<std::unique_ptr<Listener>> listeners_;
+  Http3Servers http3_;
   ReservedConnections reserved_;
   std::unordered_map<http::ServerConnection*, Connection> connections_;
   // Connections that are waiting for their PROXY protocol header. They count toward the connection limit.

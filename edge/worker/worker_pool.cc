@@ -85,6 +85,8 @@ void WorkerPool::listen(std::size_t index, const std::vector<BoundListener>& lis
                                 entry.config.is_tls_terminated, entry.config.is_proxy_protocol_optional});
     }
   }
+  if (const auto served = threads_[index].worker->serve_http3(listeners, index); !served)
+    logger_.error("a worker cannot serve HTTP/3 until the next reload: " + served.error().context);
 }
 
 void WorkerPool::post_to_all_workers(const std::function<void(Worker&)>& work) {

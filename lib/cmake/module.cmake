@@ -42,6 +42,7 @@ meridian_unit(edge_cold ${cold_options})
 meridian_unit(lib_cold ${cold_options})
 meridian_unit(cli ${cold_options})
 meridian_unit(tiers)
+meridian_unit(quic)
 # The readers of all command lines (the files *options.cc) and of YAML. They share a unit because CLI11 and yaml-cpp throw exceptions and
 # are slow to compile.
 meridian_unit(readers ${cold_options})

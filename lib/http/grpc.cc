@@ -31,7 +31,7 @@ bool is_web_rpc_content_type(std::string_view type) {
 }
 
 bool is_grpc_call(const RequestHead& request) {
-  return request.method == Method::kPost && request.version == Version::kHttp2 &&
+  return request.method == Method::kPost && is_multiplexed(request.version) &&
          is_grpc_content_type(request.fields.value(FieldId::kContentType));
 }
 

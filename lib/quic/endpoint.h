@@ -71,7 +71,7 @@ class Endpoint final : private FdHandler {
   struct IdHash {
     using is_transparent = void;
     std::size_t operator()(std::string_view id) const;
-    std::uint64_t seed = random_u64();
+    std::uint64_t seed;
   };
 
   void on_fd_ready(bool readable, bool writable) override;
@@ -88,7 +88,7 @@ class Endpoint final : private FdHandler {
   TransportSettings settings_;
   FdWatch watch_;
   DatagramSender sender_;
-  std::unordered_map<std::string, Connection*, IdHash, std::equal_to<>> by_id_;
+  std::unordered_map<std::string, Connection*, IdHash, std::equal_to<>> by_id_{0, IdHash{random_u64()}};
   std::deque<Connection*> blocked_;
   std::unordered_map<Connection*, std::unique_ptr<Connection>> handshakes_;
   std::int64_t reset_second_ = 0;

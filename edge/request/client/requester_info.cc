@@ -193,7 +193,7 @@ ClientRequest RequesterInfo::make_client_request() {
   request.scheme = scheme();
   request.authority = authority();
   request.direct_client = directly_connected_ip();
-  if (request_state_.head().version == http::Version::kHttp2)
+  if (http::is_multiplexed(request_state_.head().version))
     request.client_connection =
         hash_bytes(request.direct_client, request_state_.exchange->peer_address().port());
   if (!request_state_.identity_lines.empty()) request.identity_lines = request_state_.identity_lines;

@@ -33,7 +33,7 @@ bool EarlyHintsSender::is_browser_navigation() const {
 // HTTP/2 navigations, and other clients may mistake a 103 for the final response.
 bool EarlyHintsSender::is_eligible_client(config::EarlyHintsAudience clients) const {
   if (clients != config::EarlyHintsAudience::kBrowsers) return clients == config::EarlyHintsAudience::kAll;
-  return request_state_.head().version == http::Version::kHttp2 && is_browser_navigation();
+  return http::is_multiplexed(request_state_.head().version) && is_browser_navigation();
 }
 
 // Returns true for a client's GET without a body or upgrade. Excludes peer requests, because the requesting

@@ -283,7 +283,7 @@ std::optional<Step> RequestForwarder::check_response_head_usable() {
   // Fail an HTTP/2 WebSocket request that the origin answered with 2xx instead of 101. The client would take
   // any 2xx as an open WebSocket (RFC 8441 section 5).
   if (request_state_.bypass == http::MissReason::kUpgrade && head.status / 100 == 2 &&
-      request_state_.head().version == http::Version::kHttp2) {
+      http::is_multiplexed(request_state_.head().version)) {
     return rejection_.reject(502, {ErrorCode::kInvalid, ErrorSource::kOrigin, false,
                                    "the origin did not switch to the WebSocket protocol"});
   }
@@ -355,7 +355,7 @@ void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::uniq
                                    SharedBytes early) {
   fetch_ = nullptr;
   leave_fill();
-  if (request_state_.head().version == http::Version::kHttp2 &&
+  if (http::is_multiplexed(request_state_.head().version) &&
       uses_reserved_descriptor(*origin, request_state_.edge_config().reserve_share)) {
     context_.counters().add(stats::kLimits, stats::Limit::kReserve);
     return runner_.resume(

@@ -393,6 +393,11 @@ void ResponseSender::begin_response_head(int status) {
   outcome_.head_sent_us = context_.loop().now_us();
   lines_.clear();
   if (!limits_.rate_limit_header_lines().empty()) lines_ = limits_.rate_limit_header_lines();
+  if (context_.alt_svc().is_active() && request_state_.esi_fragment == nullptr) {
+    context_.alt_svc().append_header(request_state_.exchange->local_address(),
+                                     request_state_.exchange->request().authority, context_.loop().now_ms(),
+                                     lines_);
+  }
 }
 
 Step ResponseSender::send_generated_body(std::string_view body) {

@@ -10,8 +10,8 @@
 #include "lib/net/sni_tls_context.h"
 #include "lib/stats/metrics.h"
 
-// The HTTP/3 server, behind the interfaces of lib/http/server.h. The functions are defined only if
-// kIsHttp3Built.
+// The HTTP/3 server, behind the interfaces of lib/http/server.h. Without kIsHttp3Built, the functions that
+// create objects fail.
 namespace meridian::http::h3 {
 
 // Creates the TLS context of an HTTP/3 listener. It cannot serve TCP.

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "edge/listen/listeners.h"
+#include "lib/http/h3/server.h"
+
+namespace meridian::edge {
+
+http::StreamLimits to_stream_limits(const config::Http2Config& config);
+
+// One worker's HTTP/3 servers, one for each listener. Unlike a TCP listener, a server must remain until its
+// last connection has ended, because they share a socket.
+class Http3Servers final : private http::h3::Server::Acceptor {
+ public:
+  class Owner {
+   public:
+    // Returns false, and records the refusal, if the edge has too many connections.
+    virtual bool admits_connection() = 0;
+    virtual void add_quic_connection(std::unique_ptr<http::ServerConnection> connection,
+                                     const http::h3::Server& server, const SocketAddress& client,
+                                     std::uint32_t rtt_us) = 0;
+    virtual void drain_connections_of(const http::h3::Server& server) = 0;
+    virtual void finish_drain_if_idle() = 0;
+
+   protected:
+    ~Owner() = default;
+  };
+
+  Http3Servers(EventLoop& loop, Owner& owner, http::ServerConnectionOwner& host,
+               ConnectionRejectionListener& rejections, stats::ThreadCounters& counters);
+
+  // Serves the listeners that have HTTP/3, as number `worker` of `workers`, and drains all other servers.
+  [[nodiscard]] Result<void> configure(const std::vector<BoundListener>& listeners, std::size_t worker,
+                                       std::size_t workers, const config::EdgeConfig& config,
+                                       const http::ServerLimits& limits);
+  // Without a successor, new clients are refused. With one, the only new clients are those whose first packet
+  // had arrived before it took over, and they are served.
+  void begin_drain(bool has_successor);
+  bool is_idle() const;
+  void clear() { entries_.clear(); }
+
+ private:
+  enum class State : std::uint8_t { kServing, kSuperseded, kRetired };
+  struct Entry {
+    const QuicSocketGroup* sockets = nullptr;
+    std::unique_ptr<http::h3::Server> server;
+    State state = State::kServing;
+  };
+
+  Result<Entry*> find_or_create(const BoundListener::Http3& listener, std::size_t worker);
+  State state_of(const http::h3::Server& server) const;
+  void remove_retired_servers();
+  // Implementation of Acceptor.
+  bool admits_connection(const http::h3::Server& server) override;
+  void on_connection(const http::h3::Server& server, std::unique_ptr<http::ServerConnection> connection,
+                     const SocketAddress& client, std::uint32_t rtt_us) override;
+  void on_server_empty() override { cleanup_.schedule(); }
+
+  EventLoop& loop_;
+  Owner& owner_;
+  http::ServerConnectionOwner& host_;
+  ConnectionRejectionListener& rejections_;
+  stats::ThreadCounters& counters_;
+  DeferredCall cleanup_;
+  std::vector<Entry> entries_;
+};
+
+}  // namespace meridian::edge
