@@ -1,5 +1,6 @@
 #pragma once
 
+#include "lib/http/alt_svc.h"
 #include "lib/http/server.h"
 #include "lib/probe/observed_host.h"
 #include "lib/wire/edge_condition.h"
@@ -12,7 +13,8 @@ inline bool is_health_probe(const http::RequestHead& request) {
          (request.method == http::Method::kGet || request.method == http::Method::kHead);
 }
 
-// Responds to a health probe from memory.
-void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeHealthHeader& condition);
+// Responds to a health probe from memory. Alt-Svc tells the observer to probe the UDP port too.
+void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeHealthHeader& condition,
+                             const http::AltSvcAdvertiser& alt_svc);
 
 }  // namespace meridian::edge

@@ -343,9 +343,10 @@ void Worker::on_request(http::Exchange& exchange) {
   if (context_.current_site_view()->peers && try_handle_rate_limit_sync(exchange)) return;
   if (is_health_url(exchange.request())) return answer_health_check(exchange);
   if (!is_health_probe(exchange.request())) return requests_.begin_request(exchange);
-  respond_to_health_probe(exchange, probe_status_ != nullptr
-                                        ? probe_status_->current_edge_health(loop_.now_ms())
-                                        : wire::EdgeHealthHeader());
+  respond_to_health_probe(exchange,
+                          probe_status_ != nullptr ? probe_status_->current_edge_health(loop_.now_ms())
+                                                   : wire::EdgeHealthHeader(),
+                          context_.alt_svc());
   counters_.add(stats::kObserverAnswers);
 }
 
