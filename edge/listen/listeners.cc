@@ -156,12 +156,11 @@ Result<void> Listeners::set_up_http3(BoundListener& entry, const BoundListener* 
   }
   auto tls = http::h3::create_tls_context(store_, logger_);
   if (!tls) return Failure(tls.error());
-  const ListenSocket& tcp = entry.sockets->front();
-  auto sockets = quic_ports_.open(tcp.address(), inherited);
+  const SocketAddress& address = entry.sockets->front().address();
+  auto sockets = quic_ports_.open(address, inherited);
   if (!sockets) return Failure(sockets.error());
   entry.http3 = BoundListener::Http3{*std::move(sockets), *std::move(tls),
-                                     derive_quic_secret(tcp.address(), *entry.config.tls, ticket_secret),
-                                     uses_bbr(tcp)};
+                                     derive_quic_secret(address, *entry.config.tls, ticket_secret)};
   return {};
 }
 

@@ -37,7 +37,6 @@ struct BoundListener {
     QuicPorts::Group sockets;
     std::shared_ptr<SniTlsContext> tls;  // It has the same `sni_settings` as `sni`.
     Aes256Gcm::Key secret{};
-    bool uses_bbr = false;
   };
   std::optional<Http3> http3;
 

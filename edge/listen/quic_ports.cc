@@ -1,8 +1,5 @@
 #include "edge/listen/quic_ports.h"
 
-#include <netinet/tcp.h>
-
-#include <array>
 #include <string>
 
 #include "lib/base/bounded_file.h"
@@ -60,13 +57,6 @@ Aes256Gcm::Key derive_quic_secret(const SocketAddress& address, const config::Li
                                   std::string(ticket_secret), read(tls.key)})
     key = derive_key(key, part);
   return key;
-}
-
-bool uses_bbr(const ListenSocket& socket) {
-  std::array<char, 16> name{};
-  socklen_t size = name.size();
-  return ::getsockopt(socket.fd(), IPPROTO_TCP, TCP_CONGESTION, name.data(), &size) == 0 &&
-         std::string_view(name.data(), size).starts_with("bbr");
 }
 
 }  // namespace meridian::edge

@@ -36,7 +36,4 @@ class QuicPorts {
 Aes256Gcm::Key derive_quic_secret(const SocketAddress& address, const config::ListenTlsConfig& tls,
                                   std::string_view ticket_secret);
 
-// Returns true if the TCP socket uses BBR. QUIC follows the operator's choice for TCP.
-bool uses_bbr(const ListenSocket& socket);
-
 }  // namespace meridian::edge

@@ -42,8 +42,7 @@ Result<void> Http3Servers::configure(const std::vector<BoundListener>& listeners
                                  .retry_threshold = unproved,
                                  .max_handshakes = unproved + share_of(listener.config.backlog),
                                  // With anycast, a client that moves reaches another edge.
-                                 .allows_migration = !config.announce,
-                                 .uses_bbr = listener.http3->uses_bbr});
+                                 .allows_migration = !config.announce});
   }
   for (const Entry& entry : entries_) {
     if (entry.state == State::kRetired) owner_.drain_connections_of(*entry.server);
@@ -66,9 +65,8 @@ Result<Http3Servers::Entry*> Http3Servers::find_or_create(const BoundListener::H
 void Http3Servers::begin_drain(bool has_successor) {
   for (Entry& entry : entries_) {
     if (has_successor) entry.server->mark_superseded();
-    if (entry.state == State::kServing) entry.state = has_successor ? State::kSuperseded : State::kRetired;
+    if (entry.state == State::kServing) entry.state = has_successor ? State::kSuperseded : State::kStopping;
   }
-  cleanup_.schedule();
 }
 
 bool Http3Servers::is_idle() const {
@@ -90,7 +88,7 @@ void Http3Servers::remove_retired_servers() {
 }
 
 bool Http3Servers::admits_connection(const http::h3::Server& server) {
-  return state_of(server) != State::kRetired && owner_.admits_connection();
+  return state_of(server) < State::kStopping && owner_.admits_connection();
 }
 
 void Http3Servers::on_connection(const http::h3::Server& server,

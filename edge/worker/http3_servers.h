@@ -42,7 +42,8 @@ class Http3Servers final : private http::h3::Server::Acceptor {
   void clear() { entries_.clear(); }
 
  private:
-  enum class State : std::uint8_t { kServing, kSuperseded, kRetired };
+  // The last two refuse new clients. Only a retired server closes its port before the process ends.
+  enum class State : std::uint8_t { kServing, kSuperseded, kStopping, kRetired };
   struct Entry {
     const QuicSocketGroup* sockets = nullptr;
     std::unique_ptr<http::h3::Server> server;

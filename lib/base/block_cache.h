@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdlib>
 
 // A per-thread cache of small blocks in front of malloc(), for C libraries that accept an allocator. glibc
 // caches only seven blocks of each size, but a multiplexed connection allocates for dozens of requests at
@@ -10,5 +11,13 @@ namespace meridian {
 
 void* allocate_cached_block(std::size_t bytes);
 void free_cached_block(void* block);
+
+// The cache as an nghttp2_mem, nghttp3_mem or ngtcp2_mem.
+template <class Allocator>
+inline constexpr Allocator kCachedBlockAllocator = {
+    nullptr, [](std::size_t bytes, void*) { return allocate_cached_block(bytes); },
+    [](void* block, void*) { free_cached_block(block); },
+    [](std::size_t count, std::size_t bytes, void*) { return std::calloc(count, bytes); },
+    [](void* block, std::size_t bytes, void*) { return std::realloc(block, bytes); }};
 
 }  // namespace meridian

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "lib/base/block_cache.h"
 #include "lib/base/check.h"
 #include "lib/quic/endpoint.h"
 
@@ -60,7 +61,8 @@ ngtcp2_conn* Connection::create_native(const TransportSettings& settings, const 
   options.initial_ts = endpoint_.timers().now_ns();
   // With the default of 333 ms, a lost first flight would cost a second. Clients of an edge are nearer.
   options.initial_rtt = to_duration(100);
-  options.cc_algo = settings.uses_bbr ? NGTCP2_CC_ALGO_BBR : NGTCP2_CC_ALGO_CUBIC;
+  // CUBIC takes random loss for congestion, and loads pages several times more slowly on lossy paths.
+  options.cc_algo = NGTCP2_CC_ALGO_BBR;
   options.handshake_timeout = to_duration(settings.handshake_timeout_ms);
   options.max_tx_udp_payload_size = kMaxDatagramBytes;
   options.pmtud_probes = kMtuProbeBytes;
@@ -95,7 +97,7 @@ ngtcp2_conn* Connection::create_native(const TransportSettings& settings, const 
   const ngtcp2_path path = to_native_path(validated_path_);
   ngtcp2_conn* made = nullptr;
   CHECK(ngtcp2_conn_server_new(&made, &initial.scid, &id, &path, initial.version, &callbacks, &options,
-                               &parameters, nullptr, this) == 0);
+                               &parameters, &kCachedBlockAllocator<ngtcp2_mem>, this) == 0);
   return made;
 }
 

@@ -27,7 +27,6 @@ struct TransportSettings {
   std::size_t stream_window_bytes = 0;
   std::size_t connection_window_bytes = 0;
   bool allows_migration = true;
-  bool uses_bbr = false;
 };
 
 // One QUIC connection, on its endpoint's loop. It has no closing period: later packets get a stateless reset.

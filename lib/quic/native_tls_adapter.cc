@@ -80,9 +80,9 @@ class NativeTlsAdapter final : public TlsAdapter {
 
 }  // namespace
 
-bool TlsAdapter::prepare_context(SSL_CTX*) { return true; }
+bool prepare_tls_context(SSL_CTX*) { return true; }
 
-std::unique_ptr<TlsAdapter> TlsAdapter::attach(SSL* ssl, Events& events) {
+std::unique_ptr<TlsAdapter> attach_tls_adapter(SSL* ssl, TlsAdapter::Events& events) {
   return std::make_unique<NativeTlsAdapter>(ssl, events);
 }
 

@@ -115,12 +115,12 @@ class RecordTlsAdapter final : public TlsAdapter {
 
 }  // namespace
 
-bool TlsAdapter::prepare_context(SSL_CTX* context) {
+bool prepare_tls_context(SSL_CTX* context) {
   SSL_CTX_clear_options(context, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
   return RecordTlsAdapter::install_callbacks(context);
 }
 
-std::unique_ptr<TlsAdapter> TlsAdapter::attach(SSL* ssl, Events& events) {
+std::unique_ptr<TlsAdapter> attach_tls_adapter(SSL* ssl, TlsAdapter::Events& events) {
   return std::make_unique<RecordTlsAdapter>(ssl, events);
 }
 

@@ -30,16 +30,17 @@ class TlsAdapter {
     ~Events() = default;
   };
 
-  // Prepares a context that serves only QUIC. Returns false if OpenSSL fails.
-  [[nodiscard]] static bool prepare_context(SSL_CTX* context);
-  // The adapter must outlive `ssl`.
-  static std::unique_ptr<TlsAdapter> attach(SSL* ssl, Events& events);
   virtual ~TlsAdapter() = default;
 
   // Queues bytes of the current encryption level for the next SSL_do_handshake().
   virtual void provide_input(std::string_view bytes) = 0;
   virtual void set_transport_parameters(std::string bytes) = 0;
 };
+
+// Prepares a context that serves only QUIC. Returns false if OpenSSL fails.
+[[nodiscard]] bool prepare_tls_context(SSL_CTX* context);
+// The adapter must outlive `ssl`.
+std::unique_ptr<TlsAdapter> attach_tls_adapter(SSL* ssl, TlsAdapter::Events& events);
 
 // Returns the suite that the handshake has chosen, or nullptr.
 inline const CipherSuite* negotiated_suite(const SSL* ssl) {

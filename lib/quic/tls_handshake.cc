@@ -21,7 +21,7 @@ TlsHandshake::TlsHandshake(EventLoop& loop, ngtcp2_conn* connection, std::shared
       ssl_(SSL_new(context_->native_handle())) {
   CHECK(ssl_ != nullptr);
   SSL_set_accept_state(ssl_.get());
-  adapter_ = TlsAdapter::attach(ssl_.get(), *this);
+  adapter_ = attach_tls_adapter(ssl_.get(), *this);
   sni_.attach(ssl_.get(), std::move(on_certificate));
 }
 

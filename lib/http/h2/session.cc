@@ -254,10 +254,7 @@ Session::Session(Side side, SessionListener& listener, std::size_t field_bytes,
     ValidatingCallbacks::install(table.get());
   }
   const auto create = side == Side::kServer ? nghttp2_session_server_new3 : nghttp2_session_client_new3;
-  nghttp2_mem allocator{nullptr, [](std::size_t bytes, void*) { return allocate_cached_block(bytes); },
-                        [](void* block, void*) { free_cached_block(block); },
-                        [](std::size_t count, std::size_t bytes, void*) { return std::calloc(count, bytes); },
-                        [](void* block, std::size_t bytes, void*) { return std::realloc(block, bytes); }};
+  nghttp2_mem allocator = kCachedBlockAllocator<nghttp2_mem>;
   CHECK(create(&session_, table.get(), this, options, &allocator) == 0);
   nghttp2_option_del(options);
 }

@@ -32,8 +32,7 @@ class QuicServer final : public Server, private quic::Endpoint::Owner {
                          .streams = stream_limits_.streams,
                          .stream_window_bytes = stream_limits_.initial_stream_window(),
                          .connection_window_bytes = stream_limits_.initial_connection_window(),
-                         .allows_migration = settings.allows_migration,
-                         .uses_bbr = settings.uses_bbr});
+                         .allows_migration = settings.allows_migration});
   }
   void mark_superseded() override { endpoint_.mark_superseded(); }
   bool is_empty() const override { return endpoint_.is_empty(); }
@@ -62,7 +61,7 @@ Result<std::shared_ptr<SniTlsContext>> create_tls_context(std::shared_ptr<Certif
                                                           Logger logger) {
   auto context =
       SniTlsContext::create({.min_version = "1.3", .alpn = {"h3"}}, std::move(store), std::move(logger));
-  if (context && !quic::TlsAdapter::prepare_context((*context)->native_handle()))
+  if (context && !quic::prepare_tls_context((*context)->native_handle()))
     return make_tls_error("cannot prepare TLS for QUIC", ErrorSource::kEdge);
   return context;
 }

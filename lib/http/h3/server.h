@@ -54,7 +54,6 @@ class Server {
     std::size_t retry_threshold = 0;
     std::size_t max_handshakes = 0;
     bool allows_migration = true;
-    bool uses_bbr = false;
   };
 
   // Call configure() before the loop runs again.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/block_cache.h"
 #include "lib/base/check.h"
 
 namespace meridian::http::h3 {
@@ -39,7 +40,8 @@ Session::Session(MultiplexContext& context, quic::Connection& transport, OpenExc
   settings.qpack_encoder_max_dtable_capacity = 0;
   settings.enable_connect_protocol = 1;
   static const nghttp3_callbacks callbacks = make_callbacks();
-  CHECK(nghttp3_conn_server_new(&native_, &callbacks, &settings, nullptr, this) == 0);
+  CHECK(nghttp3_conn_server_new(&native_, &callbacks, &settings, &kCachedBlockAllocator<nghttp3_mem>, this) ==
+        0);
   nghttp3_conn_set_max_client_streams_bidi(native_, granted_streams_);
   nghttp3_conn_set_max_concurrent_streams(native_, granted_streams_);
   const auto control = transport.open_unidirectional_stream();
