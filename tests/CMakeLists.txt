@@ -70,6 +70,9 @@ meridian_tests(control_plane_test DIRS control-plane health SOURCES control-plan
 meridian_tests(lib_test DIRS acme coding config dns docs geo http http/h2 live origin probe wire
   LINK meridian_acme meridian_probe meridian_http2 meridian_docs_pages meridian_origin_server)
 meridian_tests(net_test DIRS base net stats upstream LINK meridian_upstream)
+if(QUIC_FOUND)
+  meridian_tests(quic_test DIRS quic LINK meridian_http3)
+endif()
 meridian_tests(cli_test DIRS steering control-plane/dns control-plane/cli control-plane/cli/doctor control-plane/cli/drill lab
   SOURCES lab/packets.cc LINK meridian_name_server meridian_cli meridian_lab)
 meridian_tests(ssd_test OPTIMIZED DIRS ssd replay LINK meridian_replay)
