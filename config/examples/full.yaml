@@ -30,6 +30,9 @@ listen:
     #   min_version: "1.2"
     #   # Offers HTTP/2 beside HTTP/1.1 in the TLS handshake (ALPN). See serve/protocols.md.
     #   http2: true
+    #   # Serves HTTP/3 on the UDP port with the listener's number, and advertises it by `Alt-Svc`.
+    #   # See serve/http3.md.
+    #   http3: false
     # A listener without TLS also accepts clients that begin with HTTP/2 (prior knowledge), as gRPC
     # clients and load balancers do. See serve/protocols.md.
     h2c: false
@@ -53,7 +56,8 @@ listen:
     # Whether every request on this listener counts as https, because a load balancer ends TLS and
     # does not say so. Only that load balancer may be able to connect. See serve/https.md.
     tls_terminated: false
-    # Connections that may wait in the kernel to be accepted.
+    # Connections that may wait in the kernel to be accepted. With `tls.http3`, as many QUIC
+    # handshakes may run beyond `http3.retry_threshold`.
     backlog: 4096
 # File with at least 32 random bytes. Edges that have the same file resume each other's TLS
 # sessions. Default: the secret of the control plane, or else random keys of this process. See
@@ -130,7 +134,8 @@ admin:
   # (`control.join_token`). All edges share the name `edge.meridian.invalid` in it, so that one
   # scrape configuration of Prometheus fits them all.
   tls: false
-# Threads that serve clients. Each has its own event loop. 0: one thread per CPU core.
+# Threads that serve clients. Each has its own event loop. 0: one thread for each processor that the
+# CPU set and the cgroup quota of the process allow.
 workers: 0
 # The cache that all sites share.
 cache:
@@ -179,8 +184,8 @@ cache:
   #   # Unanswered requests that one worker may have at one server. Beyond that a read counts as a
   #   # miss and a write is dropped.
   #   queue: 1024
-  #   # Bytes of objects that may wait to be written, for each worker and server. Further objects
-  #   # are not written.
+  #   # Bytes of objects that may wait to be written to one server, from all workers. Further
+  #   # objects are not written.
   #   write_queue: 4MiB
   #   # Failures in a row after which a server is not used for `breaker_open`. An answer later than
   #   # `get_budget` counts as a failure.
@@ -260,16 +265,16 @@ compression:
   # In place of `wait` for the request that fetches a body of unknown length, because the origin may
   # send the beginning of a page early.
   flush_wait: 20ms
-  # Responses that each worker may compress while they stream, at the same time. Each takes up to
-  # 2MiB. Further ones go to clients uncompressed. As many again may be decompressed.
+  # Responses that all workers together may compress while they stream. Each takes up to 2MiB.
+  # Further ones go to clients uncompressed. As many again may be decompressed.
   streams: 128
   # Hits at one worker after which a compressed form is made again with the best level. 0: never.
   hot_after: 100
 # Limits of the work for sites with `require`. See serve/access.md.
 access:
-  # Memory of each worker for signatures, tokens and passwords that it has verified. When the memory
-  # is full, the worker forgets the least recently used ones. Answers of `require.forward` get as
-  # much again.
+  # Memory for verified signatures, tokens and passwords. Each worker gets an equal share, and
+  # forgets the least recently used ones when that is full. Answers of `require.forward` get as much
+  # again.
   remember: 16MiB
   # Threads that hash passwords.
   hash_threads: 1
@@ -352,7 +357,8 @@ access:
 #   # Requests that may run at one edge at the same time, from all workers together. Beyond that the
 #   # next edge is asked.
 #   connections: 1024
-#   # Idle connections that each worker keeps open to each edge.
+#   # Idle connections that each worker keeps open to each edge. With more than four workers, each
+#   # keeps at most four times its share of `connections`.
 #   idle_connections: 64
 #   # Requests of other edges that this edge serves at the same time. Further requests are refused,
 #   # and the other edges ask elsewhere.
@@ -665,7 +671,8 @@ sites:
       # than this, the edge may break off its request when other requests wait for a free
       # connection. 0: never.
       slow_client: 4KiB
-      # Idle connections that each worker keeps open to each origin.
+      # Idle connections that each worker keeps open to each origin. With more than four workers,
+      # each keeps at most four times its share of `connections`.
       idle_connections: 64
       # How long an idle connection is kept open.
       idle_timeout: 1m
@@ -1487,7 +1494,7 @@ limits:
   esi_fragments: 256
   # Size of one ESI page with all its fragments.
   esi_page: 16MiB
-# Further limits of client connections that speak HTTP/2. See serve/protocols.md.
+# Further limits of client connections that speak HTTP/2 or HTTP/3. See serve/protocols.md.
 http2:
   # Requests that may run at the same time on one connection. Clients know the number and wait with
   # further requests.
@@ -1504,6 +1511,13 @@ http2:
   # connection may send. The budget refills in 30 seconds, and with every request and the bytes of
   # every response. A connection that exceeds it is closed with GOAWAY.
   control_frames: 10000
+# Settings of the listeners that have `tls.http3`. See serve/http3.md.
+http3:
+  # How long a client may remember that the edge serves HTTP/3 (`ma` in `Alt-Svc`).
+  alt_svc_max_age: 1h
+  # Unfinished QUIC handshakes of a listener from which new clients must first prove their address
+  # (Retry), which costs them a round trip. With 0 every client must.
+  retry_threshold: 1000
 # Clients, or other keys, that the rate limits of all sites remember together. Each takes 100 to 600
 # bytes. See serve/rate-limits.md. Changes at a restart.
 rate_limit_keys: 200000
