@@ -22,8 +22,8 @@ places: [ { networks: [127.0.0.0/8], country: DE } ]
 """
 # What a span of code in a runbook begins with when it is to be typed.
 TYPED = re.compile(r"(?:sudo )?(?:meridian(?:-\w+)?|curl|systemctl|journalctl|df|top|vmstat|date|getent) ")
-# This fleet has no CA. test_acme.py runs these commands.
-TESTED_WITH_ACME = {"meridian certificates renew HOST"}
+# This fleet has no CA and no TLS listener. test_acme.py and test_http3_fleet.py run these commands.
+TESTED_ELSEWHERE = {"meridian certificates renew HOST", "meridian doctor --http3 URL"}
 
 
 class Fleet:
@@ -86,7 +86,7 @@ def test_commands_of_runbooks(fleet, page, etcd):  # noqa: F811
     for alert, text in sections(page):
         before.get(alert, lambda: None)()
         for command in filter(TYPED.match, spans(text)):
-            if command in TESTED_WITH_ACME:
+            if command in TESTED_ELSEWHERE:
                 continue
             typed += 1
             try:
