@@ -12,13 +12,13 @@ namespace meridian::edge {
 // connections. Runs on the main loop.
 class MemoryTrimmer {
  public:
-  MemoryTrimmer(EventLoop& main_loop, const WorkerPool& workers, const ColdTiers& cold);
+  MemoryTrimmer(EventLoop& main_loop, WorkerPool& workers, const ColdTiers& cold);
 
  private:
   void trim_if_needed();
 
   EventLoop& main_loop_;
-  const WorkerPool& workers_;
+  WorkerPool& workers_;
   const ColdTiers& cold_;
   std::uint64_t peak_connections_ = 0;  // highest connection count since the last trim
   std::uint64_t last_connections_ = 0;

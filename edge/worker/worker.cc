@@ -201,7 +201,9 @@ bool Worker::admits_connection() {
 }
 
 void Worker::add_connection(Connection connection) {
-  open_connections_.fetch_add(1, std::memory_order_relaxed);
+  const std::uint64_t open = open_connections_.fetch_add(1, std::memory_order_relaxed) + 1;
+  if (open > peak_connections_.load(std::memory_order_relaxed))
+    peak_connections_.store(open, std::memory_order_relaxed);
   counters_.add(stats::kAccepted, connection.transport);
   counters_.adjust_gauge(stats::kConnections, +1, connection.transport);
   http::ServerConnection* const key = connection.server.get();

@@ -97,6 +97,12 @@ class Worker final : public http::ServerConnectionOwner,
   // Destroys all connections, requests and fetches. The loop must be stopped.
   void destroy_connections();
 
+  // Returns the highest number of connections of all workers that this one has seen since the last call.
+  // Any thread may call it.
+  std::uint64_t take_peak_connection_count() {
+    return peak_connections_.exchange(0, std::memory_order_relaxed);
+  }
+
   TieredStore& store() { return context_.store(); }
   // Each fetch records the sequence number of the latest purge when it starts. Returns the lowest such number
   // among this worker's in-flight fetches.
@@ -148,6 +154,7 @@ class Worker final : public http::ServerConnectionOwner,
   EventLoop& loop_;
   stats::ThreadCounters& counters_;
   std::atomic<std::uint64_t>& open_connections_;
+  std::atomic<std::uint64_t> peak_connections_{0};
   std::unique_ptr<Tracer> tracer_;  // nullptr if tracing is disabled
   LoopContext context_;
   OpenTunnels tunnels_;

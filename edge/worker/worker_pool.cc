@@ -165,6 +165,12 @@ void WorkerPool::abort_drain() {
   post_to_all_workers([](Worker& worker) { worker.abort_drain(); });
 }
 
+std::uint64_t WorkerPool::take_peak_connection_count() {
+  std::uint64_t peak = open_connection_count();
+  for (Thread& thread : threads_) peak = std::max(peak, thread.worker->take_peak_connection_count());
+  return peak;
+}
+
 std::vector<EventLoop*> WorkerPool::loops() const {
   std::vector<EventLoop*> loops;
   loops.reserve(threads_.size());

@@ -86,6 +86,8 @@ class WorkerPool {
   std::uint64_t open_connection_count() const {
     return open_connection_count_.load(std::memory_order_relaxed);
   }
+  // Returns the highest number of open connections since the last call.
+  std::uint64_t take_peak_connection_count();
   void report_metrics(stats::MetricSink& to) const;
 
  private:
