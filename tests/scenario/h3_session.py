@@ -135,8 +135,11 @@ class Session:
     def send_data(self, number, data, ends):
         self.quic.send_stream_data(number, encode_frame(FrameType.DATA, bytes(data)) if data else b"", ends)
 
+    def send_control_bytes(self, data):
+        self.quic.send_stream_data(self._http._local_control_stream_id, data)
+
     def send_control_frame(self, kind, payload):
-        self.quic.send_stream_data(self._http._local_control_stream_id, encode_frame(kind, payload))
+        self.send_control_bytes(encode_frame(kind, payload))
 
     def update_priority(self, number, priority):
         self.send_control_frame(PRIORITY_UPDATE, encode_uint_var(number) + priority.encode())

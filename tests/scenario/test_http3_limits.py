@@ -92,6 +92,14 @@ def test_too_many_control_frames_end_the_connection(served, frame):
     assert other.ask("/small").status == 200
 
 
+def test_a_priority_update_may_arrive_byte_by_byte(served):
+    client = served.connect()
+    for byte in b"\x80\x0f\x07\x00\x04\x00u=1":
+        with client.batch() as session:
+            session.send_control_bytes(bytes([byte]))
+        assert client.ask("/small").status == 200
+
+
 def test_acknowledgements_and_window_updates_of_a_download_are_no_flood(served):
     client = served.connect(window=8000)
     stream = client.request("/large")

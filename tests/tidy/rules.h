@@ -165,7 +165,7 @@ inline const std::vector<ThirdParty> kThirdParty = {
     {"ares.h", {"lib/net/dns_channel."}},
     {"nghttp2/", {"lib/http/h2/", "origin/upstream/", "tests/http/", "tests/upstream/", "bench/"}},
     {"ngtcp2/", {"lib/quic/", "tests/quic/", "tests/fuzz/", "bench/"}},
-    {"nghttp3/", {"lib/http/h3/", "bench/"}},
+    {"nghttp3/", {"lib/http/h3/", "tests/fuzz/", "bench/"}},
     {"maxminddb.h", {"lib/geo/mmdb."}},
     {"re2/", {"lib/http/regex.cc"}},
     {"crypt.h", {"edge/access/passwords.cc"}},

@@ -49,7 +49,7 @@ void Connection::schedule_exchange(StreamExchange& exchange) {
 }
 
 void Connection::schedule_deadline_check(std::int64_t deadline_ms) {
-  if (wake_ms_ != 0 && wake_ms_ <= deadline_ms) return;
+  if (is_catching_up_ || (wake_ms_ != 0 && wake_ms_ <= deadline_ms)) return;
   wake_ms_ = deadline_ms;
   timer_.arm(deadline_ms - context_.loop.now_ms());
 }
@@ -109,8 +109,7 @@ void Connection::track_progress() {
   const std::int64_t now_ms = context_.loop.now_ms();
   const std::uint64_t acknowledged = session_.collect_acknowledged_byte_count();
   if (acknowledged > 0) idle_since_ms_ = now_ms;
-  if (session_.unacknowledged_bytes() > 0 ||
-      (transport_->connection_send_window() == 0 && exchanges_.has_unsent_data())) {
+  if (session_.unacknowledged_bytes() > 0 || (session_.is_output_blocked() && exchanges_.has_unsent_data())) {
     progress_.start_waiting(now_ms);
     progress_.record_transfer(acknowledged, now_ms);
     return schedule_deadline_check(progress_.next_timeout_check_ms(context_.limits.write_timeout_ms));
@@ -123,9 +122,13 @@ void Connection::track_progress() {
 }
 
 void Connection::on_timer() {
-  wake_ms_ = 0;
+  constexpr std::int64_t kLateMs = 50, kCatchUpMs = 250;
+  const bool is_late = context_.loop.now_ms() > std::exchange(wake_ms_, 0) + kLateMs;
   transport_->schedule();
   if (!transport_->is_open()) return;
+  // Unlike TCP, QUIC sends nothing while the process is paused. That must not count as a stalled client.
+  is_catching_up_ = is_late && !is_catching_up_;
+  if (is_catching_up_) return timer_.arm(kCatchUpMs);
   for (const auto& exchange : exchanges_) {
     if (exchange->check_deadlines()) continue;
     session_.report(BadMessageReason::kHeaderTimeout);

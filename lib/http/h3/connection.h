@@ -55,6 +55,7 @@ class Connection final : public ServerConnection, private MultiplexContext::Owne
   std::int64_t wake_ms_ = 0;  // time at which `timer_` fires
   std::int64_t idle_since_ms_;
   std::uint64_t requests_ = 0;
+  bool is_catching_up_ = false;  // true while a late deadline check is postponed
   bool is_draining_ = false;
   bool is_closed_ = false;  // true once the owner has been told
 };

@@ -10,7 +10,6 @@ namespace {
 
 // This bounds the memory of one connection whatever the client acknowledges, as tcp_wmem does for TCP.
 constexpr std::uint64_t kMaxUnacknowledgedBytes = 16 << 20;
-constexpr char kQpackEncoderStreamType = 2;
 
 bool is_request_stream(std::int64_t id) { return id % 4 == 0; }
 
@@ -141,8 +140,11 @@ void Session::on_datagram() {
 void Session::on_stream_data(std::int64_t id, std::string_view bytes, bool is_last) {
   granted_bytes_ -= static_cast<std::int64_t>(bytes.size());
   context_.received_bytes += bytes.size();
+  std::optional<std::string> filtered;
   if (!is_request_stream(id)) {
-    if (!bytes.empty()) unidirectional_types_.try_emplace(id, bytes.front());
+    filtered = unidirectional_streams_[id].filter(bytes);
+    if (!check(filtered ? 0 : NGHTTP3_ERR_H3_FRAME_ERROR)) return;
+    bytes = *filtered;
   } else if (find_stream(id) == nullptr) {
     found_ = &streams_[id];
     found_->exchange = &open_exchange_(id);
@@ -172,7 +174,7 @@ void Session::charge_framing_bytes(std::int64_t id, std::size_t bytes) {
     // The limits on headers cover the first bytes of a request.
     if (stream->framing_bytes <= HeaderLimitChecker::hard_limit_bytes(context_.limits))
       return budgets_.on_header_bytes(bytes);
-  } else if (unidirectional_types_[id] == kQpackEncoderStreamType) {
+  } else if (unidirectional_streams_[id].is_qpack_encoder_stream()) {
     return budgets_.on_table_update_bytes(bytes);
   }
   budgets_.on_control_bytes(bytes);
@@ -180,11 +182,25 @@ void Session::charge_framing_bytes(std::int64_t id, std::size_t bytes) {
 
 void Session::on_stream_acknowledged(std::int64_t id, std::uint64_t bytes) {
   if (RequestStream* const stream = find_stream(id)) {
-    stream->unacknowledged_bytes -= bytes;
-    unacknowledged_bytes_ -= bytes;
+    release_unacknowledged_bytes(*stream, bytes);
     acknowledged_bytes_ += bytes;
   }
   check(nghttp3_conn_add_ack_offset(native_, id, bytes));
+}
+
+void Session::release_unacknowledged_bytes(RequestStream& stream, std::uint64_t bytes) {
+  stream.unacknowledged_bytes -= bytes;
+  unacknowledged_bytes_ -= bytes;
+  if (stream.is_output_reset) abandoned_bytes_ -= bytes;
+}
+
+bool Session::has_streams() const {
+  return std::any_of(streams_.begin(), streams_.end(),
+                     [](const auto& each) { return !each.second.is_input_stopped; });
+}
+
+bool Session::is_output_blocked() const {
+  return transport_.connection_send_window() == 0 || unacknowledged_bytes_ >= kMaxUnacknowledgedBytes;
 }
 
 void Session::on_stream_reset(std::int64_t id) {
@@ -196,15 +212,18 @@ void Session::on_stream_reset(std::int64_t id) {
 }
 
 void Session::on_stream_closed(std::int64_t id, std::uint64_t error_code) {
+  // nghttp3 must learn of a stream without data, or a later PRIORITY_UPDATE would create it for good.
+  if (is_request_stream(id) && find_stream(id) == nullptr)
+    check(nghttp3_conn_read_stream(native_, id, nullptr, 0, 0));
   if (const int result = nghttp3_conn_close_stream(native_, id, error_code);
       result != NGHTTP3_ERR_STREAM_NOT_FOUND)
     check(result);
   if (!is_request_stream(id)) return;
   ++closed_streams_;
-  const RequestStream* const stream = find_stream(id);
+  RequestStream* const stream = find_stream(id);
   if (stream == nullptr) return budgets_.on_early_reset();
   close_exchange(id);
-  unacknowledged_bytes_ -= stream->unacknowledged_bytes;
+  release_unacknowledged_bytes(*stream, stream->unacknowledged_bytes);
   streams_.erase(id);
   found_ = nullptr;
 }
@@ -257,11 +276,15 @@ void Session::reset_stream(std::int64_t id, std::uint64_t error_code) {
 void Session::submit_resets() {
   for (const auto& [id, code] : pending_resets_) {
     check(nghttp3_conn_shutdown_stream_read(native_, id));
+    RequestStream* const stream = find_stream(id);
+    if (stream != nullptr) stream->is_input_stopped = true;
     if (code == NGHTTP3_H3_NO_ERROR) {
       transport_.stop_reading(id, code);
     } else {
       nghttp3_conn_shutdown_stream_write(native_, id);
       transport_.reset_stream(id, code);
+      if (stream != nullptr && !std::exchange(stream->is_output_reset, true))
+        abandoned_bytes_ += stream->unacknowledged_bytes;
     }
   }
   pending_resets_.clear();

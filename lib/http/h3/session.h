@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "lib/http/h3/control_stream_filter.h"
 #include "lib/http/h3/flood_budgets.h"
 #include "lib/http/h3/server_exchange.h"
 #include "lib/quic/connection.h"
@@ -42,8 +43,11 @@ class Session final : public quic::StreamHandler {
   // Submits the pending resets, and lets the client open streams and send bytes in place of finished ones.
   void prepare_output(bool is_overloaded);
 
-  bool has_streams() const { return !streams_.empty(); }
-  std::uint64_t unacknowledged_bytes() const override { return unacknowledged_bytes_; }
+  // These two leave out streams that the server has reset, whose end the client may never confirm.
+  bool has_streams() const;
+  std::uint64_t unacknowledged_bytes() const override { return unacknowledged_bytes_ - abandoned_bytes_; }
+  // Returns true if no stream can send, because the client has not read or acknowledged enough.
+  bool is_output_blocked() const;
   std::uint64_t collect_acknowledged_byte_count() { return std::exchange(acknowledged_bytes_, 0); }
 
  private:
@@ -53,6 +57,8 @@ class Session final : public quic::StreamHandler {
     std::uint64_t unacknowledged_bytes = 0;
     std::uint64_t framing_bytes = 0;  // received bytes that are no body
     bool is_fully_written = false;
+    bool is_input_stopped = false;
+    bool is_output_reset = false;
   };
 
   static nghttp3_callbacks make_callbacks();
@@ -60,6 +66,7 @@ class Session final : public quic::StreamHandler {
   ServerExchange* find_exchange(std::int64_t id);
   void on_body_received(std::int64_t id, std::string_view bytes);
   void charge_framing_bytes(std::int64_t id, std::size_t bytes);
+  void release_unacknowledged_bytes(RequestStream& stream, std::uint64_t bytes);
   void submit_resets();
   void grant_bytes();
   void grant_streams(std::size_t concurrent);
@@ -89,10 +96,11 @@ class Session final : public quic::StreamHandler {
   // Consecutive events mostly concern one stream, so find_stream() keeps its last result.
   std::int64_t found_id_ = -1;
   RequestStream* found_ = nullptr;
-  std::unordered_map<std::int64_t, char> unidirectional_types_;
+  std::unordered_map<std::int64_t, ControlStreamFilter> unidirectional_streams_;
   // Resets wait here with their codes, because the libraries do not allow them inside every callback.
   std::vector<std::pair<std::int64_t, std::uint64_t>> pending_resets_;
   std::uint64_t unacknowledged_bytes_ = 0;
+  std::uint64_t abandoned_bytes_ = 0;  // the unacknowledged bytes of streams with `is_output_reset`
   std::uint64_t acknowledged_bytes_ = 0;
   // The client may send this many further bytes, and open this many streams in all.
   std::int64_t granted_bytes_;
