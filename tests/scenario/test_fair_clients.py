@@ -234,7 +234,8 @@ def test_a_client_that_reads_nothing_costs_little_memory(app, edge):
     while (had := received()) is not None and polite(served, app, 20) == 20 and received() > had + 1000:
         pass
     assert polite(served, app, 20) == 20
-    assert (resident_bytes(served) - before) / len(clients) < 140_000
+    # A client costs 134 to 142 KB, depending on the layout of the heap. One more buffer of 32 KiB would exceed the bound.
+    assert (resident_bytes(served) - before) / len(clients) < 160_000
     for client in clients:
         leave(client)
     until(lambda: (resident_bytes(served) - before) / len(clients) < 50_000)
