@@ -205,7 +205,9 @@ void Connection::flush() {
   if (is_open() && ngtcp2_conn_get_expiry(native()) <= now_ns)
     handle_result(ngtcp2_conn_handle_expiry(native(), now_ns));
   if (is_open() && !waits_for_socket_) {
-    const PacketWriter::Burst burst = writer_.write_burst(streams_, now_ns);
+    // Stream data would use up the amplification limit of a new path. A lost PATH_CHALLENGE could then not be
+    // repeated, and ngtcp2 would return to the old path, on which nobody listens.
+    const PacketWriter::Burst burst = writer_.write_burst(is_path_validated() ? streams_ : nullptr, now_ns);
     handle_result(burst.error);
     waits_for_socket_ = burst.is_socket_blocked;
     if (waits_for_socket_)
@@ -218,6 +220,11 @@ void Connection::flush() {
   if (state_ != State::kClosing) return;
   writer_.write_close(close_reason_, now_ns);
   state_ = State::kEnded;
+}
+
+bool Connection::is_path_validated() const {
+  const ngtcp2_path validated = to_native_path(validated_path_);
+  return ngtcp2_path_eq(&validated, ngtcp2_conn_get_path(native())) != 0;
 }
 
 void Connection::on_socket_writable() {

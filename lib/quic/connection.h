@@ -101,6 +101,7 @@ class Connection {
                              const std::optional<ngtcp2_cid>& id_before_retry);
   ngtcp2_conn* native() const { return native_.get(); }
   std::uint64_t advance_time();
+  bool is_path_validated() const;
   void add_id(const ngtcp2_cid& id);
   void run();
   void handle_result(int error);

@@ -25,7 +25,7 @@ class PacketWriter {
 
   PacketWriter(ngtcp2_conn* connection, DatagramSender& sender) : connection_(connection), sender_(sender) {}
 
-  // `streams` is nullptr during the handshake.
+  // `streams` is nullptr during the handshake and the validation of a new path.
   Burst write_burst(StreamHandler* streams, std::uint64_t now_ns);
   void write_close(const ngtcp2_ccerr& reason, std::uint64_t now_ns);
   // A connection that has sent everything needs no wakeup at the end of its pacing interval. But ngtcp2
@@ -33,7 +33,10 @@ class PacketWriter {
   // and must precede every other call that gives ngtcp2 the time.
   void end_skipped_pacing_interval(std::uint64_t now_ns);
   void on_stream_acknowledged() { unacknowledged_since_ns_ = 0; }
-  void on_path_changed() { max_datagram_bytes_ = kMaxDatagramBytes; }
+  void on_path_changed() {
+    max_datagram_bytes_ = kMaxDatagramBytes;
+    unacknowledged_since_ns_ = 0;
+  }
 
  private:
   ngtcp2_ssize write_datagram(StreamHandler* streams, ngtcp2_path& path, std::uint8_t* to,

@@ -67,15 +67,15 @@ class Stream(Got):
 class Client3:
     """One connection, which several threads may use. A thread of its own acknowledges packets, as the kernel does for TCP.
     `drops(datagram)` chooses incoming datagrams to lose, and `sizes` has the sizes of the others. `options` go to Session.
-    The constructor raises ConnectionError if the handshake fails."""
+    After `keep_alive_s` of silence the client sends a PING, as browsers do. The constructor raises ConnectionError if the handshake fails."""
 
-    def __init__(self, address, host="www.example.test", source=None, drops=lambda datagram: False, **options):
+    def __init__(self, address, host="www.example.test", source=None, drops=lambda datagram: False, keep_alive_s=None, **options):
         self.address, self.host, self.drops, self.sizes = address, host, drops, []
         self.session = Session(address, host, **options)
         self.goaways = self.session.goaways
         self._sockets = [udp_socket(address, source)]  # the last one is in use
         self._changed, self._wake = threading.Condition(), os.eventfd(0)
-        self._open_batches, self._failure = 0, None
+        self._open_batches, self._failure, self._keep_alive_s = 0, None, keep_alive_s
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
         try:
@@ -213,5 +213,10 @@ class Client3:
                 wait_s, poll = self.session.seconds_to_timer(), select.poll()
                 for source in (self._sockets[-1], self._wake):
                     poll.register(source, select.POLLIN)
-            if self._wake in dict(poll.poll(1000 * wait_s)):
+            wait_s = min(wait_s, self._keep_alive_s or wait_s)
+            ready = dict(poll.poll(1000 * wait_s))
+            if self._wake in ready:
                 os.eventfd_read(self._wake)
+            elif not ready and wait_s == self._keep_alive_s:
+                with self.batch() as session:
+                    session.send_keep_alive()

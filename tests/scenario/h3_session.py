@@ -13,6 +13,7 @@ from aioquic.h3.events import HeadersReceived
 from aioquic.quic import events
 from aioquic.quic.configuration import QuicConfiguration
 from aioquic.quic.connection import QuicConnection
+from aioquic.tls import Epoch
 from cryptography.hazmat.primitives.serialization import Encoding
 from hpack.hpack import encode_integer
 
@@ -155,6 +156,12 @@ class Session:
                 self.quic.reset_stream(number, ErrorCode.H3_REQUEST_CANCELLED)
             if not stream.receiver.is_finished:
                 self.quic.stop_stream(number, ErrorCode.H3_REQUEST_CANCELLED)
+
+    def send_keep_alive(self):
+        """Sends a PING with an ACK, because aioquic does not repeat a lost ACK by itself."""
+        self.quic.send_ping(0)
+        if self.is_ready:
+            self.quic._spaces[Epoch.ONE_RTT].ack_at = time.monotonic()
 
     def close(self):
         self.quic.close(ErrorCode.H3_NO_ERROR)

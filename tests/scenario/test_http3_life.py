@@ -1,5 +1,7 @@
 """HTTP/3 connections across reloads, upgrades, shutdowns and changes of the client's address."""
 
+import itertools
+import random
 import signal
 import socket
 
@@ -8,7 +10,7 @@ import pytest
 from conftest import SOAK, until
 from control import free_ports
 from h3_client import ErrorCode, Session, udp_socket
-from quic_edge import FRESH, HOST, MEDIUM, authority, quic_edge
+from quic_edge import FRESH, HOST, LARGE, MEDIUM, authority, quic_edge
 from scripted_origin import Gate, Say
 
 
@@ -203,6 +205,31 @@ def test_downloads_survive_changes_of_port_and_address(edge, changes_id):
     downloads.finish()
     until(lambda: edge.events("migration") >= len(downloads.clients))
     until(lambda: downloads.clients[0].ask("/echo").whole and edge.app.asked_for("/echo")[-1]["X-Forwarded-For"] == "127.0.0.7")
+
+
+def test_a_lost_path_challenge_is_repeated_before_the_download_continues(edge):
+    client = edge.connect(window=5000, keep_alive_s=0.1)
+    stream = client.request("/medium")
+    client.until(lambda: stream.body)
+    with client.batch():
+        # The first two datagrams on a new path are challenges.
+        arrivals = itertools.count()
+        client.drops = lambda datagram: next(arrivals) < 2
+        client.move()
+        client.open_window(stream)
+    client.until(lambda: len(stream.body) > 5000)
+    assert edge.events("migration") == 1
+    assert client.response(stream).body == MEDIUM
+
+
+def test_a_lossy_download_survives_changes_of_address_with_packets_in_flight(edge):
+    rng = random.Random(1)
+    client = edge.connect(keep_alive_s=1, drops=lambda datagram: rng.random() < 0.03)
+    stream = client.request("/large")
+    for step in range(1, 6):
+        client.until(lambda: len(stream.body) > step * len(LARGE) // 6)
+        client.move(f"127.0.0.{10 + step}")
+    assert client.response(stream).body == LARGE
 
 
 def test_an_unvalidated_address_is_not_taken_for_the_clients(edge):

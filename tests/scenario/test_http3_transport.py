@@ -145,7 +145,8 @@ def test_transfers_survive_delay_loss_an_outage_an_upgrade_and_a_new_port(lab, q
         edge = quic_edge(address=f"{world.address('edge')}:0", workers=2, drain_timeout="10m")
     with world.inside("home"):
         running = []
-        for client in [edge.connect(window=60_000) for _ in range(3)]:
+        # If both rounds of a path validation are lost, only the client's next packet can restart it (RFC 9000 section 9.3.2).
+        for client in [edge.connect(window=60_000, keep_alive_s=2) for _ in range(3)]:
             running += [(client, client.request("/medium")), (client, client.request("/echo", "POST", body=MEDIUM))]
         for client, stream in running:
             client.until(lambda: stream.body)
