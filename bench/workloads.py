@@ -7,6 +7,7 @@ import itertools
 import ssl
 import statistics
 import subprocess
+import time
 from typing import Any
 
 import multiplexed_load
@@ -19,6 +20,8 @@ MISS_BYTES = 16384
 UNLIMITED = 2**40
 # The workloads of latency: the share of the peak rate that is offered, and the requests a second beside the hits.
 LOAD_SHARE, MISSES_PER_S, PURGES_PER_S = 0.7, 200, 50
+# Misses and purges run this much longer at both ends, because a program that starts or exits holds the load core for milliseconds.
+MARGIN_S = 0.1
 
 
 @dataclasses.dataclass(frozen=True)
@@ -230,19 +233,20 @@ class Runner:
         """Offers hits at this rate, or in a closed loop for 0. The purges remove objects that the misses have stored."""
         seconds = self.sizes["seconds"]
         argv = [self.settings["build"] / "bench_load", "--port", server.port, "--prefix", next(self.new_prefixes), "--count", UNLIMITED,
-                "--connections", 4, "--seconds", seconds]
+                "--connections", 4, "--seconds", seconds + 2 * MARGIN_S]
         rates = {"GET": MISSES_PER_S} | ({"PURGE": PURGES_PER_S} if server.name in workload.setup.words else {})
         others = [self.stage.start([*argv, "--method", method, "--rate", each], method, self.stage.load_core) for method, each in rates.items()]
         before = self.origin.requests()
+        time.sleep(MARGIN_S)
         told = self._own(server.port, "one", workload.path, 1, seconds, rate=rate)
         self._sound(server, workload, told)
         for other in others:
             other.wait()
             self._sound(server, workload, parse_last_json(other.output(), "bench_load"))
             self.stage.stop(other)
-        if self.origin.requests() - before > MISSES_PER_S * seconds + told["requests"] * self.sizes["stray_share"]:
+        if self.origin.requests() - before > MISSES_PER_S * (seconds + 2 * MARGIN_S) + told["requests"] * self.sizes["stray_share"]:
             raise BenchError(f"{server.name}, {workload.name}: requests for the cached object reached the origin")
-        return {"requests_per_s": told["requests"] / told["seconds"], **{name: told[name] for name in ("p50_us", "p99_us", "p999_us")}}
+        return {"requests_per_s": told["requests"] / told["seconds"], **{name: told[name] for name in ("p50_us", "p99_us", "p999_us", "window_p999_us")}}
 
     def _latency_round(self, contenders: list[Any], workload: Workload) -> list[dict[str, float]]:
         peaks = [self._hits_beside_misses(server, workload, 0)["requests_per_s"] for server in contenders]

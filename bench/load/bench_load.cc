@@ -11,12 +11,14 @@
 #include <sys/epoll.h>
 #include <sys/prctl.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -101,6 +103,20 @@ void run_open_loop(Load& load, std::size_t connections, std::uint64_t rate, Cloc
   wait_for_idle(connections);
 }
 
+// Returns the median of the p99.9 of windows of about 100 ms. Rare pauses do not affect it, whether they are
+// the machine's or the server's. The latencies must be in the order of the responses.
+std::uint32_t median_window_p999(std::span<const std::uint32_t> latencies, double seconds) {
+  const auto windows = static_cast<std::size_t>(std::max(1.0, seconds * 10));
+  const std::size_t size = latencies.size() / windows;
+  std::vector<std::uint32_t> tails;
+  for (std::size_t i = 0; i < windows; ++i) {
+    const auto part = latencies.subspan(i * size, size);
+    std::vector<std::uint32_t> window(part.begin(), part.end());
+    tails.push_back(quantile(window, 0.999));
+  }
+  return quantile(tails, 0.5);
+}
+
 Schedule schedule_of(int argc, char** argv, const std::string& mode) {
   const std::string prefix = option(argc, argv, "--prefix", "/b/1024");
   const std::uint64_t count = option_number(argc, argv, "--count", 1);
@@ -135,12 +151,13 @@ int main(int argc, char** argv) {
   else
     run(load, connections, until);
   const double took = std::chrono::duration<double>(Clock::now() - start).count();
+  const std::uint32_t window_p999 = median_window_p999(load.tally.latencies_us, took);
   std::printf(
       "{\"requests\": %llu, \"errors\": %llu, \"body_bytes\": %llu, \"resumed\": %llu, \"seconds\": %.3f, "
-      "\"p50_us\": %u, \"p99_us\": %u, \"p999_us\": %u}\n",
+      "\"p50_us\": %u, \"p99_us\": %u, \"p999_us\": %u, \"window_p999_us\": %u}\n",
       static_cast<unsigned long long>(load.tally.requests),
       static_cast<unsigned long long>(load.tally.errors),
       static_cast<unsigned long long>(load.tally.body_bytes),
       static_cast<unsigned long long>(load.tally.resumed), took, quantile(load.tally.latencies_us, 0.5),
-      quantile(load.tally.latencies_us, 0.99), quantile(load.tally.latencies_us, 0.999));
+      quantile(load.tally.latencies_us, 0.99), quantile(load.tally.latencies_us, 0.999), window_p999);
 }
