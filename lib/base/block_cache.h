@@ -10,6 +10,8 @@
 namespace meridian {
 
 void* allocate_cached_block(std::size_t bytes);
+// Works like realloc(), but need not shrink a block.
+void* grow_cached_block(void* block, std::size_t bytes);
 void free_cached_block(void* block);
 
 // The cache as an nghttp2_mem, nghttp3_mem or ngtcp2_mem.
@@ -18,6 +20,6 @@ inline constexpr Allocator kCachedBlockAllocator = {
     nullptr, [](std::size_t bytes, void*) { return allocate_cached_block(bytes); },
     [](void* block, void*) { free_cached_block(block); },
     [](std::size_t count, std::size_t bytes, void*) { return std::calloc(count, bytes); },
-    [](void* block, std::size_t bytes, void*) { return std::realloc(block, bytes); }};
+    [](void* block, std::size_t bytes, void*) { return grow_cached_block(block, bytes); }};
 
 }  // namespace meridian

@@ -8,7 +8,7 @@ namespace meridian {
 
 // Base class that gives T a per-thread free list. Meant for per-request objects over 1 KB, a size that
 // malloc() does not cache. Disabled under sanitizers, so that use-after-free is detected.
-template <class T>
+template <class T, std::size_t kDepth = 32>
 class FreeListAllocated {
  public:
   static void* operator new(std::size_t size) {
@@ -26,7 +26,7 @@ class FreeListAllocated {
 #ifdef MERIDIAN_SANITIZED
   static constexpr std::size_t kMaxFreeBlocks = 0;
 #else
-  static constexpr std::size_t kMaxFreeBlocks = 32;
+  static constexpr std::size_t kMaxFreeBlocks = kDepth;
 #endif
   struct FreeList {
     ~FreeList() {

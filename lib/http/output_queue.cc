@@ -37,6 +37,10 @@ void OutputQueue::record_copied_bytes(std::size_t bytes) {
 void OutputQueue::append(SharedBytes slice) {
   if (slice.size == 0) return;
   if (slice.size <= kCopyBytes && text_.size() < kTextCopyMax) return append(slice.view());
+  append_reference(std::move(slice));
+}
+
+void OutputQueue::append_reference(SharedBytes slice) {
   size_ += slice.size;
   FileLocation file;
   if (slice.owner) file = slice.owner->file_location(slice.data);

@@ -22,6 +22,8 @@ class OutputQueue {
   void append_head(std::string_view line, std::span<const std::string_view> blocks, std::string_view end);
   // Appends the bytes by reference, or copies them if they are small.
   void append(SharedBytes slice);
+  // Appends the bytes by reference. They must not be empty.
+  void append_reference(SharedBytes slice);
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }

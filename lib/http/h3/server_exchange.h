@@ -14,8 +14,9 @@ namespace meridian::http::h3 {
 
 class Session;
 
-// Connects the exchange of one HTTP/3 stream to its session.
-class ServerExchange final : public StreamExchange, public FreeListAllocated<ServerExchange> {
+// Connects the exchange of one HTTP/3 stream to its session. The free list is deep, because an endpoint reads
+// the requests of all connections before any of them runs.
+class ServerExchange final : public StreamExchange, public FreeListAllocated<ServerExchange, 256> {
  public:
   ServerExchange(MultiplexContext& context, Session& session, std::int64_t stream_id);
 

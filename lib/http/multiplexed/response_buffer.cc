@@ -11,6 +11,8 @@ namespace {
 constexpr std::int64_t kStreamStallMs = 1000;
 constexpr std::size_t kSpareQueues = 256;
 constexpr std::size_t kSpareQueueBytes = 16384;
+// This leaves room for the key and the head of a cached object.
+constexpr std::size_t kMaxOwnerOverheadBytes = 2048;
 
 // Per-thread pool of empty queues, whose memory later responses reuse.
 thread_local std::vector<OutputQueue> spare_queues;
@@ -50,6 +52,10 @@ void ResponseBuffer::queue_body(SharedBytes bytes) {
   }
   if (queue_.empty()) start_stall_tracking();
   added_bytes_ += bytes.size;
+  // A whole body needs no copy, unless a reference would keep a much larger buffer in memory.
+  if (bytes.size > 0 && length_ == bytes.size && bytes.owner &&
+      bytes.owner->footprint_bytes() <= bytes.size + kMaxOwnerOverheadBytes)
+    return queue_.append_reference(std::move(bytes));
   queue_.append(std::move(bytes));
 }
 
