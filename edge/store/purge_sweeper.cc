@@ -10,8 +10,10 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::int64_t kTickMs = 20;
-constexpr std::uint64_t kTicksPerS = 1000 / kTickMs;
+// Batches are short and frequent, because the main thread usually takes its core from a worker.
+constexpr std::int64_t kSweepTickMs = 1;
+// A late batch makes up for at most this time.
+constexpr std::int64_t kMaxSweepBacklogMs = 20;
 // Polling interval while no sweep is needed.
 constexpr std::int64_t kIdleMs = 500;
 // Interval for repeating a sweep when no new purge has arrived. A purge stays in the index while an older
@@ -39,7 +41,7 @@ void PurgeSweeper::on_sweep_timer() {
   const bool has_old = purges_.record_count() > 0 && loop_.now_ms() - walked_ms_ >= kSweepAgainMs;
   if (!is_scanning_ && !query_pending_ && (has_new || has_old)) begin_scan();
   if (is_scanning_) scan_batch();
-  timer_.arm(is_scanning_ ? kTickMs : kIdleMs);
+  timer_.arm(is_scanning_ ? kSweepTickMs : kIdleMs);
 }
 
 // Starts a scan, which also determines the oldest cached object or running fetch. Purges newer than that must
@@ -53,16 +55,20 @@ void PurgeSweeper::begin_scan() {
     min_fill_seq_ = std::min(min_fill_seq_, running);
     query_pending_ = false;
     is_scanning_ = true;
+    last_batch_ms_ = loop_.now_ms();
+    object_budget_ = 0;
     timer_.arm(0);
   });
 }
 
 void PurgeSweeper::scan_batch() {
-  const std::uint64_t most = std::max<std::uint64_t>(options_.objects_per_s / kTicksPerS, 1);
-  for (std::uint64_t looked = 0; looked < most && is_scanning_;) {
+  const std::int64_t elapsed_ms = loop_.now_ms() - std::exchange(last_batch_ms_, loop_.now_ms());
+  object_budget_ +=
+      static_cast<std::int64_t>(options_.objects_per_s) * std::min(elapsed_ms, kMaxSweepBacklogMs) / 1000;
+  while (object_budget_ > 0 && is_scanning_) {
     batch_.clear();
     is_scanning_ = ram_.scan_next_batch(scan_cursor_, batch_);
-    looked += batch_.size() + 1;
+    object_budget_ -= std::ssize(batch_) + 1;
     for (const Ref<const Object>& object : batch_) remove_if_purged(*object);
   }
   batch_.clear();

@@ -19,8 +19,8 @@ namespace meridian::edge {
 class PurgeSweeper {
  public:
   struct Options {
-    std::uint64_t objects_per_s = 0;
-    bool has_ssd = false;  // an SSD tier is configured, even if not open yet
+    std::uint64_t objects_per_s = 0;  // at least 1,000
+    bool has_ssd = false;             // an SSD tier is configured, even if not open yet
   };
   // Callback that finds the oldest running fetch. It calls `done`, on the same event loop, with the sequence
   // number of the last purge applied before that fetch began.
@@ -52,6 +52,8 @@ class PurgeSweeper {
   bool query_pending_ = false;
   std::uint64_t walked_seq_ = 0;  // newest purge sequence number when the last RAM scan began
   std::int64_t walked_ms_ = 0;    // when the last scan ended
+  std::int64_t last_batch_ms_ = 0;
+  std::int64_t object_budget_ = 0;  // negative if the last batch has checked more objects than were due
 
   // Lowest ObjectMeta::fill_seq found in this scan. Purges with a higher sequence number must stay in the
   // index.
