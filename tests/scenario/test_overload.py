@@ -1,5 +1,6 @@
 """An overloaded edge. Most cases make it so by a reload that leaves it less memory than it has, which no slow machine changes."""
 
+import os
 import resource
 import shutil
 import signal
@@ -103,7 +104,8 @@ def test_without_descriptors_misses_are_refused_and_hits_are_not(door, app):
         silent = []
 
         def is_short():
-            if served.metric("process_open_fds") < 86:
+            # The edge measures the lowest free descriptor, so the test fills every gap below the operators' 16.
+            if set(range(96 - 16)) - set(map(int, os.listdir(f"/proc/{served.process.pid}/fd"))):
                 silent.append(socket.create_connection(served.address))
             return "overload-descriptors" in plain.ask("/miss")["Cache-Status"]
 
