@@ -1,7 +1,10 @@
 """QUIC below HTTP/3: addresses, Retry, the amplification limit, versions, path MTU, and a lossy path in the lab."""
 
 import contextlib
+import ctypes
+import os
 import random
+import socket
 import subprocess
 
 import pytest
@@ -136,6 +139,39 @@ def test_a_device_with_a_small_mtu_causes_no_fragments(lab, quic_edge):
         client = edge.connect()
         assert client.ask("/large").body == LARGE
         assert max(client.sizes) <= 1280 - 28 and edge.events("gso-fallback") == 0
+
+
+def shrink_udp_send_buffers(pid):
+    pidfd_getfd, process = 438, os.pidfd_open(pid)
+    copies = [ctypes.CDLL(None).syscall(pidfd_getfd, process, int(number), 0) for number in os.listdir(f"/proc/{pid}/fd")]
+    os.close(process)
+    if max(copies) < 0:
+        pytest.skip("this machine does not allow pidfd_getfd")
+    for fd in (each for each in copies if each >= 0):
+        if not os.readlink(f"/proc/self/fd/{fd}").startswith("socket:"):
+            os.close(fd)
+            continue
+        with socket.socket(fileno=fd) as found:
+            if found.proto == socket.IPPROTO_UDP:
+                found.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 8192)
+
+
+def test_all_connections_continue_after_the_socket_was_full(lab, quic_edge):
+    with lab("edge").inside("edge"):
+        edge = quic_edge()
+        # A datagram counts against its socket while it waits in the device's queue.
+        if subprocess.run("tc qdisc add dev lo root tbf rate 10mbit burst 70k limit 10m".split()).returncode != 0:
+            pytest.skip("this kernel has no token bucket filter")
+        shrink_udp_send_buffers(edge.process.pid)
+        clients = [edge.connect() for _ in range(8)]
+        with contextlib.ExitStack() as batches:
+            for client in clients:
+                batches.enter_context(client.batch())
+            streams = [client.request("/medium") for client in clients]
+        assert all(client.response(stream).body == MEDIUM for client, stream in zip(clients, streams))
+        with open(f"/proc/{edge.process.pid}/net/snmp") as table:
+            counters = dict(zip(*(line.split() for line in table if line.startswith("Udp:"))))
+        assert int(counters["SndbufErrors"]) > 0 and edge.events("send-error") == 0
 
 
 @pytest.mark.long
