@@ -17,6 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BARS = ROOT / "bench" / "bars.json"
@@ -185,6 +186,21 @@ class Child(subprocess.Popen):
 
     def memory_bytes(self):
         return sum(pss_bytes(pid) for pid in descendants(self.pid))
+
+
+@contextlib.contextmanager
+def paused(children: list[Child]) -> Iterator[None]:
+    """Stops these processes and their descendants for the time of the context."""
+    def send(number: int) -> None:
+        for pid in [pid for child in children for pid in descendants(child.pid)]:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+
+    try:
+        send(signal.SIGSTOP)
+        yield
+    finally:
+        send(signal.SIGCONT)
 
 
 def _prepare(core, group):

@@ -12,7 +12,7 @@ from typing import Any
 
 import multiplexed_load
 import setups
-from harness import BenchError, parse_last_json, wait_for_port
+from harness import BenchError, parse_last_json, paused, wait_for_port
 from servers import HOST
 
 CONNECTIONS = 32
@@ -249,9 +249,13 @@ class Runner:
         return {"requests_per_s": told["requests"] / told["seconds"], **{name: told[name] for name in ("p50_us", "p99_us", "p999_us", "window_p999_us")}}
 
     def _latency_round(self, contenders: list[Any], workload: Workload) -> list[dict[str, float]]:
-        peaks = [self._hits_beside_misses(server, workload, 0)["requests_per_s"] for server in contenders]
-        return [self._hits_beside_misses(server, workload, round(LOAD_SHARE * (min(peaks) if workload.same_rate else peak)))
-                for server, peak in zip(contenders, peaks)]
+        def measure(server: Any, rate: int) -> dict[str, float]:
+            # An idle server can take the core too: nginx evicts in the background, long after its own round.
+            with paused([other.child for other in contenders if other is not server]):
+                return self._hits_beside_misses(server, workload, rate)
+
+        peaks = [measure(server, 0)["requests_per_s"] for server in contenders]
+        return [measure(server, round(LOAD_SHARE * (min(peaks) if workload.same_rate else peak))) for server, peak in zip(contenders, peaks)]
 
     def _round(self, contenders: list[Any], workload: Workload) -> list[dict[str, float]]:
         if workload.load == "latency":
