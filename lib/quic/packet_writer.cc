@@ -14,18 +14,20 @@ PacketWriter::Burst PacketWriter::write_burst(StreamHandler* streams, std::uint6
   ngtcp2_path_storage storage;
   ngtcp2_path_storage_zero(&storage);
   Burst burst;
+  OutputCursor output(streams);
   bool has_more = true;
   for (std::size_t bytes = 0; has_more && bytes + path_bytes <= max_bytes;) {
     std::uint8_t* const to = sender_.reserve();
     burst.is_socket_blocked = to == nullptr;
     if (burst.is_socket_blocked) break;
-    const ngtcp2_ssize result = write_datagram(streams, storage.path, to, now_ns);
+    const ngtcp2_ssize result = write_datagram(streams, output, storage.path, to, now_ns);
     if (result < 0) return {.error = static_cast<int>(result)};
     const auto size = static_cast<std::size_t>(result);
     has_more = size > 0;
     if (has_more) sender_.commit(from_native_path(storage.path), size, size > path_bytes);
     bytes += size;
   }
+  output.release();
   sender_.flush();
   const std::uint64_t unpaced_ns = ngtcp2_conn_get_expiry(connection_);
   ngtcp2_conn_update_pkt_tx_time(connection_, now_ns);
@@ -36,25 +38,30 @@ PacketWriter::Burst PacketWriter::write_burst(StreamHandler* streams, std::uint6
 }
 
 // Returns the datagram's size, 0 if nothing may be sent, or an error.
-ngtcp2_ssize PacketWriter::write_datagram(StreamHandler* streams, ngtcp2_path& path, std::uint8_t* to,
-                                          std::uint64_t now_ns) {
+ngtcp2_ssize PacketWriter::write_datagram(StreamHandler* streams, OutputCursor& output, ngtcp2_path& path,
+                                          std::uint8_t* to, std::uint64_t now_ns) {
   for (;;) {
-    StreamHandler::Output output;
-    if (streams != nullptr && ngtcp2_conn_get_max_data_left(connection_) > 0) streams->peek_output(output);
+    if (ngtcp2_conn_get_max_data_left(connection_) > 0)
+      output.fill();
+    else
+      output.release();
+    const std::int64_t id = output.stream_id();
     ngtcp2_ssize taken = -1;
     const ngtcp2_ssize result = ngtcp2_conn_writev_stream(
         connection_, &path, nullptr, to, max_datagram_bytes_, &taken,
-        NGTCP2_WRITE_STREAM_FLAG_MORE | (output.ends_stream ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0U),
-        output.stream_id, output.parts.data(), output.part_count, now_ns);
-    if (output.stream_id < 0) return result;
-    if (const auto bytes = static_cast<std::size_t>(taken); taken >= 0)
-      streams->on_output_written(output.stream_id, bytes, output.ends_stream && bytes == output.bytes);
-    if (result == NGTCP2_ERR_STREAM_DATA_BLOCKED)
-      streams->on_send_window_closed(output.stream_id);
-    else if (result == NGTCP2_ERR_STREAM_SHUT_WR)
-      streams->on_output_refused(output.stream_id);
-    else if (result != NGTCP2_ERR_WRITE_MORE)
+        NGTCP2_WRITE_STREAM_FLAG_MORE | (output.ends_stream() ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0U), id,
+        output.parts().data(), output.parts().size(), now_ns);
+    if (id < 0) return result;
+    if (taken >= 0) output.advance(static_cast<std::size_t>(taken));
+    if (result == NGTCP2_ERR_STREAM_DATA_BLOCKED) {
+      output.release();
+      streams->on_send_window_closed(id);
+    } else if (result == NGTCP2_ERR_STREAM_SHUT_WR) {
+      output.release();
+      streams->on_output_refused(id);
+    } else if (result != NGTCP2_ERR_WRITE_MORE) {
       return result;
+    }
   }
 }
 

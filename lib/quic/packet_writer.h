@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "lib/quic/datagram_sender.h"
+#include "lib/quic/output_cursor.h"
 #include "lib/quic/stream_handler.h"
 
 namespace meridian::quic {
@@ -39,8 +40,8 @@ class PacketWriter {
   }
 
  private:
-  ngtcp2_ssize write_datagram(StreamHandler* streams, ngtcp2_path& path, std::uint8_t* to,
-                              std::uint64_t now_ns);
+  ngtcp2_ssize write_datagram(StreamHandler* streams, OutputCursor& output, ngtcp2_path& path,
+                              std::uint8_t* to, std::uint64_t now_ns);
   std::size_t burst_bytes(const ngtcp2_conn_info& state) const;
   void detect_mtu_black_hole(bool is_waiting, const ngtcp2_conn_info& state, std::uint64_t now_ns);
 
