@@ -113,6 +113,8 @@ TEST_F(HangingDisk, ABodyThatHasComeIsOver) {
       }
       disk.hold_writes(false);
       flush();
+      // The bodies fill the disk several times, and the cleaner cannot free a segment while writes hang.
+      ASSERT_TRUE(drive([&] { return tier().is_cleaner_idle(); }));
     }
     EXPECT_EQ(waited, 4U);
   }
