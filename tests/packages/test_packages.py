@@ -115,6 +115,22 @@ def test_installed_services_say_which_file_they_want(machine: Machine, before: t
     machine.must("dpkg", "--purge", "meridian-lab")
 
 
+def test_installation_raises_but_never_lowers_socket_buffer_limits(machine: Machine) -> None:
+    def limits_after_installation(receive: int, send: int) -> list[int]:
+        # The real limits belong to the host, so files take their place.
+        script = (f"mount -t tmpfs none /proc/sys/net/core; cd /proc/sys/net/core; echo {receive} >rmem_max; echo {send} >wmem_max; "
+                  "/var/lib/dpkg/info/meridian-edge.postinst configure >/dev/null; cat rmem_max wmem_max")
+        return [int(line) for line in machine.must("unshare", "--mount", "sh", "-ec", script).split()]
+
+    assert limits_after_installation(212992, 212992) == [4 << 20, 4 << 20]
+    assert limits_after_installation(16 << 20, 212992) == [16 << 20, 4 << 20]
+    machine.write("/etc/sysctl.d/50-operator.conf", "net.core.rmem_max = 212992\n")
+    try:
+        assert limits_after_installation(212992, 212992) == [212992, 4 << 20]
+    finally:
+        machine.must("rm", "/etc/sysctl.d/50-operator.conf")
+
+
 def test_services_start_in_a_sandbox_and_not_as_root(machine: Machine) -> None:
     machine.write("/etc/meridian/fleet.yaml", FLEET)
     for service, text in CONFIGURATIONS.items():
