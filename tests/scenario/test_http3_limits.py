@@ -52,12 +52,48 @@ def test_large_heads_are_refused_and_cookies_are_joined(served):
     assert served.logged("too-many-fields")["status"] == 431
 
 
-def test_a_large_body_gets_413_and_the_upload_is_stopped(served):
+def test_a_large_body_gets_413_and_its_paused_upload_is_stopped(served):
     client = served.connect()
     stream = client.request("/echo", "POST", {"Content-Length": len(LARGE)}, b"the start", ends=False)
     assert client.response(stream).status == 413
     client.until(lambda: stream.stopped is not None)
     assert stream.stopped == ErrorCode.H3_NO_ERROR and client.ask("/small").status == 200
+
+
+def test_a_refused_upload_may_continue_to_its_end(served):
+    client = served.connect()
+    stream = client.request("/echo", "POST", {"Content-Length": len(LARGE)}, LARGE[:1000], ends=False)
+    assert client.response(stream).status == 413
+    # An upload of unknown length is stopped a second after its response, which makes it a clock.
+    endless, sent = client.request("/" + "a" * 9000, "POST", body=b"the start", ends=False), 1000
+    while endless.stopped is None:
+        client.send(stream, LARGE[sent:sent + 1])
+        sent += 1
+        assert client.ask("/small").whole
+    # The rest exceeds the initial windows of the stream and the connection.
+    client.send(stream, LARGE[sent:], ends=True)
+    until(lambda: stream.number not in client.session.quic._streams)
+    assert stream.stopped is None and client.ask("/small").status == 200
+
+
+@pytest.mark.parametrize("is_refused", [True, False], ids=["after a response", "without a response"])
+def test_an_upload_that_ends_early_leaves_the_other_streams_alone(served, is_refused):
+    gate = Gate(rest=Say(200, NO_STORE, b"late"))
+    served.app.say("/late", gate)
+    client = served.connect()
+    other = client.request("/late")
+    gate.wait_reached()
+    upload = client.request("/echo", "POST", {"Content-Length": len(LARGE) if is_refused else 1000}, b"the start", ends=False)
+    if is_refused:
+        assert client.response(upload).status == 413
+    else:
+        assert client.ask("/small").whole  # The end must not arrive together with the head.
+    client.send(upload, b"", ends=True)
+    if not is_refused:
+        assert client.response(upload).reset == ErrorCode.H3_MESSAGE_ERROR
+    assert client.ask("/small").whole
+    gate.open()
+    assert client.response(other).body == b"late"
 
 
 def test_a_rate_limit_counts_tcp_and_quic_together(served):

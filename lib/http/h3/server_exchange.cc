@@ -21,8 +21,24 @@ const TlsInfo* ServerExchange::tls() const { return &session_.transport().tls_in
 
 void ServerExchange::on_body_received(std::string_view bytes) {
   granted_bytes_ -= static_cast<std::int64_t>(bytes.size());
+  if (discard_end_ms_ != 0) return discard_body(bytes.size());
   on_data(bytes);
   request_body().update_stream_window();
+}
+
+// Chromium reads the response only after it has sent the whole body. After STOP_SENDING it waits until the
+// connection ends, and then repeats the request. So an upload that has a known end may reach it.
+void ServerExchange::on_upload_unwanted() {
+  constexpr std::int64_t kMaxDiscardMs = 60'000;
+  if (discard_end_ms_ != 0 || !declared_body_bytes()) return;
+  discard_end_ms_ = loop().now_ms() + kMaxDiscardMs;
+  discard_body(0);
+}
+
+void ServerExchange::discard_body(std::size_t bytes) {
+  // curl sometimes neither ends nor continues its upload, and waits for STOP_SENDING.
+  constexpr std::int64_t kMaxPauseMs = 3000;
+  discard_upload_until(std::min(loop().now_ms() + kMaxPauseMs, discard_end_ms_), bytes);
 }
 
 void ServerExchange::update_receive_window(const ReceiveWindow& window) {

@@ -31,6 +31,8 @@ class ServerExchange final : public StreamExchange, public FreeListAllocated<Ser
 
  private:
   void set_default_priority(std::string_view content_type);
+  void on_upload_unwanted() override;
+  void discard_body(std::size_t bytes);
 
   // Implementation of StreamFraming.
   void submit_interim_head(const Head& head) override;
@@ -46,6 +48,7 @@ class ServerExchange final : public StreamExchange, public FreeListAllocated<Ser
   const quic::Path path_;
   // The client may send this many further bytes of the body.
   std::int64_t granted_bytes_;
+  std::int64_t discard_end_ms_ = 0;  // 0 unless the rest of the upload is being discarded
 };
 
 }  // namespace meridian::http::h3

@@ -141,6 +141,7 @@ void Session::on_stream_data(std::int64_t id, std::string_view bytes, bool is_la
   granted_bytes_ -= static_cast<std::int64_t>(bytes.size());
   context_.received_bytes += bytes.size();
   std::optional<std::string> filtered;
+  bool delays_end = false;
   if (!is_request_stream(id)) {
     filtered = unidirectional_streams_[id].filter(bytes);
     if (!check(filtered ? 0 : NGHTTP3_ERR_H3_FRAME_ERROR)) return;
@@ -152,20 +153,37 @@ void Session::on_stream_data(std::int64_t id, std::string_view bytes, bool is_la
     budgets_.on_request();
   } else if (found_->exchange == nullptr) {
     return;
+  } else {
+    delays_end = is_last;
   }
   const nghttp3_ssize result =
-      nghttp3_conn_read_stream(native_, id, quic::as_bytes(bytes), bytes.size(), is_last ? 1 : 0);
+      nghttp3_conn_read_stream(native_, id, quic::as_bytes(bytes), bytes.size(), is_last && !delays_end);
   if (!check(result)) return;
   charge_framing_bytes(id, static_cast<std::size_t>(result));
   if (!is_last) return transport_.extend_stream_window(id, static_cast<std::size_t>(result));
+  if (delays_end) end_request(id);
   if (RequestStream* const stream = find_stream(id)) close_exchange_if_complete(*stream);
 }
 
+// nghttp3 closes the whole connection if a body is shorter than its Content-Length, so it does not get the
+// end of such a stream. curl ends its upload in this way when it gets an error response.
+void Session::end_request(std::int64_t id) {
+  const RequestStream* const stream = find_stream(id);
+  if (stream == nullptr || stream->exchange == nullptr) return;
+  if (stream->body_bytes >= stream->exchange->declared_body_bytes().value_or(0)) {
+    check(nghttp3_conn_read_stream(native_, id, nullptr, 0, 1));
+  } else if (!stream->exchange->response().has_begun()) {
+    report(BadMessageReason::kH2Malformed);
+    reset_stream(id, NGHTTP3_H3_MESSAGE_ERROR);
+  }
+}
+
 void Session::on_body_received(std::int64_t id, std::string_view bytes) {
-  ServerExchange* const exchange = find_exchange(id);
-  if (exchange == nullptr || bytes.empty()) return;
+  RequestStream* const stream = find_stream(id);
+  if (stream == nullptr || stream->exchange == nullptr || bytes.empty()) return;
   budgets_.on_content(bytes.size());
-  exchange->on_body_received(bytes);
+  stream->body_bytes += bytes.size();
+  stream->exchange->on_body_received(bytes);
 }
 
 void Session::charge_framing_bytes(std::int64_t id, std::size_t bytes) {

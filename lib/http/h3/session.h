@@ -55,6 +55,7 @@ class Session final : public quic::StreamHandler {
     ServerExchange* exchange = nullptr;  // nullptr after the exchange has closed
     UnacknowledgedBody body;
     std::uint64_t unacknowledged_bytes = 0;
+    std::uint64_t body_bytes = 0;     // received bytes of the request body
     std::uint64_t framing_bytes = 0;  // received bytes that are no body
     bool is_fully_written = false;
     bool is_input_stopped = false;
@@ -65,6 +66,7 @@ class Session final : public quic::StreamHandler {
   RequestStream* find_stream(std::int64_t id);
   ServerExchange* find_exchange(std::int64_t id);
   void on_body_received(std::int64_t id, std::string_view bytes);
+  void end_request(std::int64_t id);
   void charge_framing_bytes(std::int64_t id, std::size_t bytes);
   void release_unacknowledged_bytes(RequestStream& stream, std::uint64_t bytes);
   void submit_resets();

@@ -73,6 +73,16 @@ RequestBodyBuffer::Piece RequestBodyBuffer::pop_body_chunk() {
   return piece;
 }
 
+void RequestBodyBuffer::discard(std::size_t unbuffered_bytes) {
+  const std::size_t bytes = window_.buffered_bytes() + unbuffered_bytes;
+  pieces_.clear();
+  for (ReceiveWindow* const window : {&window_, &context_.window}) {
+    window->on_bytes_received(unbuffered_bytes);
+    window->on_bytes_consumed(bytes, context_.loop.now_ms());
+  }
+  update_stream_window();
+}
+
 std::optional<BadMessageReason> RequestBodyBuffer::check_timeouts(bool has_length) {
   if (!is_wanted_ || has_ended_ || !pieces_.empty()) return std::nullopt;
   const std::int64_t now_ms = context_.loop.now_ms();

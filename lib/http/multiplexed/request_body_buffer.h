@@ -54,6 +54,9 @@ class RequestBodyBuffer {
     FieldList trailers;  // trailer fields; the views point into the RequestBodyBuffer
   };
   Piece pop_body_chunk();
+  // For a body without a reader: drops the buffered bytes, and opens the windows as if those and
+  // `unbuffered_bytes` further ones had been read.
+  void discard(std::size_t unbuffered_bytes);
 
   // Checks the body timeout and minimum rate while the reader is waiting, and schedules the next check.
   // Returns the violated limit, if any.

@@ -206,8 +206,8 @@ std::optional<BadMessageReason> RequestHeadBuilder::check_body_headers(const Ser
     std::uint64_t length = 0;
     if (std::from_chars(text.data(), text.data() + text.size(), length).ec != std::errc())
       return BadMessageReason::kBadLength;
-    if (limits.body_bytes != 0 && length > limits.body_bytes) return BadMessageReason::kBodyTooLarge;
     length_ = length;
+    if (limits.body_bytes != 0 && length > limits.body_bytes) return BadMessageReason::kBodyTooLarge;
   }
   const std::string_view expected = fields.value(FieldId::kExpect);
   if (fields.count(FieldId::kExpect) > 1 ||

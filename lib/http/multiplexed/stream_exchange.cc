@@ -167,6 +167,11 @@ void StreamExchange::on_sent(std::size_t frame_bytes, bool ends_stream) {
   if (low_water_ && queued_bytes() <= *low_water_) context_.owner.schedule_exchange(*this);
 }
 
+void StreamExchange::discard_upload_until(std::int64_t reset_ms, std::size_t bytes) {
+  stop_ms_ = reset_ms;
+  request_body_.discard(bytes);
+}
+
 void StreamExchange::on_closed(bool is_clean) {
   is_closed_ = true;
   is_clean_ = is_clean && response_.is_fully_sent() && request_body_.has_ended();
@@ -187,7 +192,10 @@ bool StreamExchange::run_next_action() {
     notify_closed();
     return true;
   }
-  if (stop_ms_ != 0) return false;
+  if (stop_ms_ != 0) {
+    on_upload_unwanted();
+    return false;
+  }
   if (refusal_) send_error_response();
   if (phase_ == Phase::kNew && !is_refused_) {
     if (is_body_presence_unknown() && wait_for_body_presence()) return refusal_.has_value();

@@ -74,6 +74,8 @@ class StreamExchange : public Exchange, protected StreamFraming {
   // streams (CVE-2023-44487).
   bool has_ended_early() const;
   bool is_websocket() const { return fields_.is_websocket(); }
+  // Returns the value of the Content-Length header.
+  std::optional<std::uint64_t> declared_body_bytes() const { return fields_.content_length(); }
   const RequestBodyBuffer& request_body() const { return request_body_; }
   const ResponseBuffer& response() const { return response_; }
 
@@ -85,6 +87,11 @@ class StreamExchange : public Exchange, protected StreamFraming {
  protected:
   ResponseBuffer& response_buffer() { return response_; }
   bool has_priority_header() const { return fields_.has_priority_header(); }
+  // Is called, possibly more than once, while the client still uploads after the complete response. Unless
+  // the subclass calls discard_upload_until(), the stream is reset a second after the response.
+  virtual void on_upload_unwanted() {}
+  // Lets the client send more, after `bytes` were dropped, and moves the reset to `reset_ms`.
+  void discard_upload_until(std::int64_t reset_ms, std::size_t bytes);
 
  private:
   enum class Phase : std::uint8_t { kFields, kNew, kRunning };
