@@ -11,6 +11,7 @@ Connection::Connection(EventLoop& loop, std::unique_ptr<quic::Connection> transp
       context_{loop, host, *this, limits, stream_limits},
       session_(context_, *transport_,
                [this](std::int64_t id) -> ServerExchange& { return open_exchange(id); }),
+      goaway_delay_(loop.now_ms()),
       timer_(loop, [this] { on_timer(); }),
       idle_since_ms_(loop.now_ms()) {
   transport_->set_handler(session_, [this] { run(); });
@@ -30,6 +31,7 @@ void Connection::drain() {
 
 void Connection::announce_shutdown(std::int64_t left_ms) {
   goaway_.begin_for_shutdown(context_.loop.now_ms(), left_ms);
+  goaway_delay_.end_by(context_.loop.now_ms() + left_ms / 4);
   transport_->schedule();
 }
 
@@ -40,6 +42,7 @@ std::size_t Connection::buffered_body_bytes() const {
 
 ServerExchange& Connection::open_exchange(std::int64_t stream_id) {
   schedule_deadline_check(context_.loop.now_ms() + context_.limits.header_timeout_ms);
+  goaway_delay_.on_request(context_.loop.now_ms());
   if (++requests_ == context_.limits.requests_per_connection || is_draining_) goaway_.begin_now();
   return exchanges_.add(std::make_unique<ServerExchange>(context_, session_, stream_id));
 }
@@ -96,6 +99,10 @@ void Connection::prepare_output() {
 }
 
 void Connection::advance_graceful_shutdown() {
+  if (goaway_.is_notice_pending()) {
+    const std::int64_t due_ms = goaway_delay_.due_ms(context_.loop.now_ms());
+    if (context_.loop.now_ms() < due_ms) return schedule_deadline_check(due_ms);
+  }
   // This time lets the notice and a request in flight each be lost once.
   const std::int64_t wait_ms = std::clamp<std::int64_t>(4 * transport_->probe_timeout_ms(), 500, 3000);
   const auto action = goaway_.advance(context_.loop.now_ms(), exchanges_.has_websocket(), wait_ms);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "lib/http/h3/goaway_delay.h"
 #include "lib/http/h3/session.h"
 #include "lib/http/multiplexed/exchange_list.h"
 #include "lib/http/multiplexed/goaway_schedule.h"
@@ -49,6 +50,7 @@ class Connection final : public ServerConnection, private MultiplexContext::Owne
   Session session_;
   ExchangeList exchanges_;
   GoawaySchedule goaway_;
+  GoawayDelay goaway_delay_;
   WriteProgressTracker progress_;
   Timer timer_;
   DestructionGuard destruction_guard_;

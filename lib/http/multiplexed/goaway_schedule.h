@@ -26,6 +26,7 @@ class GoawaySchedule {
     if (state_ == State::kAnnounced) deadline_ms_ = 0;
   }
   bool has_begun() const { return state_ != State::kNone; }
+  bool is_notice_pending() const { return state_ == State::kWanted; }
   bool is_complete() const { return state_ == State::kFinal; }
   bool is_in_progress() const { return has_begun() && !is_complete(); }
   std::int64_t deadline_ms() const { return deadline_ms_; }
