@@ -154,11 +154,11 @@ Result<void> Listeners::set_up_http3(BoundListener& entry, const BoundListener* 
     entry.http3 = old->http3;
     return {};
   }
-  auto tls = http::h3::create_tls_context(store_, logger_);
-  if (!tls) return Failure(tls.error());
   const SocketAddress& address = entry.sockets->front().address();
   auto sockets = quic_ports_.open(address, inherited);
   if (!sockets) return Failure(sockets.error());
+  auto tls = http::h3::create_tls_context(store_, logger_);
+  if (!tls) return Failure(tls.error());
   entry.http3 = BoundListener::Http3{*std::move(sockets), *std::move(tls),
                                      derive_quic_secret(address, *entry.config.tls, ticket_secret)};
   return {};
@@ -174,7 +174,8 @@ Result<Listeners::PendingListeners> Listeners::open_pending_listeners(
   // Check that no other process listens on the configured ports. Do so before opening any socket, because two
   // of the addresses may share a port. Skip the check if this process already has listening sockets, opened
   // or inherited.
-  if (current_->empty() && inherited.empty()) {
+  const bool is_start = current_->empty() && inherited.empty();
+  if (is_start) {
     for (const config::ListenConfig& wanted : config.listen) {
       if (auto free = ListenSocket::check_port_unused(wanted.address); !free) return Failure(free.error());
     }
@@ -200,10 +201,25 @@ Result<Listeners::PendingListeners> Listeners::open_pending_listeners(
       continue;
     }
     entry.sockets = *sockets;
-    if (auto served = set_up_http3(entry, old, *ticket_secret, inherited); !served)
-      return Failure(served.error());
+    entry.served_http3_before_upgrade = inherited.has_quic_port(entry.sockets->front().address().port());
+    if (const auto served = set_up_http3(entry, old, *ticket_secret, inherited); !served) {
+      if (!is_start && (old == nullptr || !old->awaits_quic_port())) return Failure(served.error());
+      logger_.warning(served.error().context + "; the listener serves only TCP until that port opens");
+    }
   }
   return PendingListeners{std::move(made), *std::move(ticket_secret)};
+}
+
+Listeners::Set Listeners::open_awaited_quic_ports() {
+  auto next = std::make_shared<std::vector<BoundListener>>(*current_);
+  bool has_opened = false;
+  InheritedSockets none;
+  for (BoundListener& entry : *next) {
+    if (!entry.awaits_quic_port() || !set_up_http3(entry, nullptr, ticket_secret_, none)) continue;
+    logger_.info("HTTP/3 is now served on UDP " + entry.sockets->front().address().to_string());
+    has_opened = true;
+  }
+  return has_opened ? activate_pending_listeners({std::move(next), ticket_secret_}) : nullptr;
 }
 
 Listeners::Set Listeners::activate_pending_listeners(PendingListeners next) {

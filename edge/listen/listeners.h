@@ -39,7 +39,9 @@ struct BoundListener {
     Aes256Gcm::Key secret{};
   };
   std::optional<Http3> http3;
+  bool served_http3_before_upgrade = false;
 
+  bool awaits_quic_port() const { return config.tls && config.tls->http3 && !http3; }
   bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
   // Returns the TLS handshake counters, or nullptr if the listener has no TLS.
   const TlsServerContext::HandshakeCounters* handshake_counters() const;
@@ -65,11 +67,14 @@ class Listeners {
     std::string ticket_secret;
   };
   // Opens the listeners that `sites` configures, each address with a socket for each worker. An address that
-  // is already in use keeps its sockets.
+  // is already in use keeps its sockets. At a start, a listener whose UDP port cannot be opened serves only
+  // TCP and awaits that port; a reload or an upgrade fails instead.
   [[nodiscard]] Result<PendingListeners> open_pending_listeners(const std::shared_ptr<const SiteTable>& sites,
                                                                 InheritedSockets& inherited);
   // Makes `next` the current set, and returns the previous one.
   Set activate_pending_listeners(PendingListeners next);
+  // Tries to open the awaited UDP ports. Returns the previous set if one has opened, and otherwise nullptr.
+  Set open_awaited_quic_ports();
   // Reads the certificate files of the client listeners again, without any other change. A listener whose
   // files are unusable keeps its certificates.
   void reload_certificate_files(const std::shared_ptr<const SiteTable>& sites);

@@ -224,6 +224,7 @@ void Server::start_threads() {
   metrics_source_ = registry_->add_scrape_callback([this](stats::MetricSink& to) { report_metrics(to); });
   update_peers();
   workers_->start(*listeners_->active_listeners());
+  quic_port_retrier_ = std::make_unique<QuicPortRetrier>(main_loop_, sites_, *listeners_, *workers_);
   announcer_.set_workers_to_monitor(workers_for_address_lease(workers_->loops(), *counters_));
   trimmer_ = std::make_unique<MemoryTrimmer>(main_loop_, *workers_, cache_->cold_tiers());
   steering_->update_region_redirects(config());

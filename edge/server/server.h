@@ -25,6 +25,7 @@
 #include "edge/server/memory_trimmer.h"
 #include "edge/server/problem_monitor.h"
 #include "edge/server/purge_index_owner.h"
+#include "edge/server/quic_port_retrier.h"
 #include "edge/server/request_telemetry.h"
 #include "edge/server/restart_required_check.h"
 #include "edge/server/secret_updater.h"
@@ -173,6 +174,7 @@ class Server {
   PasswordChecker passwords_;
   CertificateThread certificates_;
   std::unique_ptr<TlsFileReloader> tls_files_;
+  std::unique_ptr<QuicPortRetrier> quic_port_retrier_;
   std::unique_ptr<BucketCredentialsReloader> bucket_credentials_;
   std::unique_ptr<GeoDatabases> geo_;
   std::unique_ptr<SteeringUpdater> steering_;

@@ -63,6 +63,7 @@ Result<Http3Servers::Entry*> Http3Servers::find_or_create(const BoundListener::H
 }
 
 void Http3Servers::begin_drain(bool has_successor) {
+  drain_began_ms_ = loop_.now_ms();
   for (Entry& entry : entries_) {
     if (has_successor) entry.server->mark_superseded();
     if (entry.state == State::kServing) entry.state = has_successor ? State::kSuperseded : State::kStopping;
@@ -88,7 +89,10 @@ void Http3Servers::remove_retired_servers() {
 }
 
 bool Http3Servers::admits_connection(const http::h3::Server& server) {
-  return state_of(server) < State::kStopping && owner_.admits_connection();
+  constexpr std::int64_t kHandoverMs = 1000;
+  const State state = state_of(server);
+  const bool is_handing_over = state == State::kSuperseded && loop_.now_ms() < drain_began_ms_ + kHandoverMs;
+  return (state == State::kServing || is_handing_over) && owner_.admits_connection();
 }
 
 void Http3Servers::on_connection(const http::h3::Server& server,

@@ -35,8 +35,8 @@ class Http3Servers final : private http::h3::Server::Acceptor {
   [[nodiscard]] Result<void> configure(const std::vector<BoundListener>& listeners, std::size_t worker,
                                        std::size_t workers, const config::EdgeConfig& config,
                                        const http::ServerLimits& limits);
-  // Without a successor, new clients are refused. With one, the only new clients are those whose first packet
-  // had arrived before it took over, and they are served.
+  // Without a successor, new clients are refused. With one, they are served for another second, because their
+  // first packet may have arrived before it took over. Later ones arrive only if it does not serve HTTP/3.
   void begin_drain(bool has_successor);
   bool is_idle() const;
   void clear() { entries_.clear(); }
@@ -66,6 +66,7 @@ class Http3Servers final : private http::h3::Server::Acceptor {
   stats::ThreadCounters& counters_;
   DeferredCall cleanup_;
   std::vector<Entry> entries_;
+  std::int64_t drain_began_ms_ = 0;
 };
 
 }  // namespace meridian::edge

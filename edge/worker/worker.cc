@@ -78,7 +78,8 @@ Result<void> Worker::serve_http3(const std::vector<BoundListener>& listeners, st
   std::vector<http::AltSvcAdvertiser::Listener> offers;
   offers.reserve(listeners.size());
   for (const BoundListener& each : listeners)
-    offers.push_back({each.sockets->front().address(), each.http3.has_value()});
+    offers.push_back(
+        {each.sockets->front().address(), each.http3.has_value(), each.served_http3_before_upgrade});
   context_.alt_svc().configure(offers, config.http3.alt_svc_max_age_ms, loop_.now_ms());
   return http3_.configure(listeners, index, workers_, config, context_.current_site_view()->limits);
 }

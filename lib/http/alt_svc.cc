@@ -10,7 +10,7 @@ void AltSvcAdvertiser::configure(const std::vector<Listener>& listeners, std::in
   std::vector<Entry> next;
   is_active_ = false;
   for (const Listener& listener : listeners) {
-    std::int64_t until_ms = 0;
+    std::int64_t until_ms = listener.served_http3_before_upgrade ? now_ms + max_age_ms : 0;
     if (const Entry* const old = find(listener.address))
       until_ms = std::max(old->remembered_until_ms, old->listener.serves_http3 ? now_ms + max_age_ms_ : 0);
     next.push_back({listener, until_ms});

@@ -15,6 +15,7 @@ class AltSvcAdvertiser {
   struct Listener {
     SocketAddress address;
     bool serves_http3 = false;
+    bool served_http3_before_upgrade = false;
   };
   // A listener that stops serving HTTP/3 sends `clear` for as long as clients may remember its offer.
   void configure(const std::vector<Listener>& listeners, std::int64_t max_age_ms, std::int64_t now_ms);

@@ -45,6 +45,14 @@ def set_generation(edge, number):
     edge.settings["sites"][0]["response_headers"] = {"X-Generation": str(number)}
 
 
+def refuses_connections(edge):
+    try:
+        edge.connect().close()
+    except ConnectionError:
+        return True
+    return False
+
+
 @pytest.fixture
 def edge(quic_edge):
     return quic_edge(workers=3, drain_timeout="10m")
@@ -194,7 +202,25 @@ def test_upgrades_turn_http3_on_and_off(quic_edge):
     downloads = Downloads(edge)
     edge.tls["http3"] = False
     assert edge.upgrade()
+    assert edge.get_by_tcp("/small")["Alt-Svc"] == "clear"
+    until(lambda: refuses_connections(edge))
     downloads.finish()
+
+
+def test_a_start_beside_a_stopping_edge_serves_tcp_at_once_and_quic_later(quic_edge):
+    options = {"address": "127.0.0.1:%d" % tuple(free_ports(1)), "workers": 2, "drain_timeout": "10m"}
+    stopping = quic_edge(**options)
+    downloads = Downloads(stopping)
+    stopping.process.signal(signal.SIGTERM)
+    until(lambda: refuses_connections(stopping))
+    started = quic_edge(**options)
+    started.process.wait_for_error("serves only TCP")
+    started.reload()
+    assert "h3" not in started.get_by_tcp("/small")["Alt-Svc"]
+    downloads.finish()
+    started.process.wait_for_error("HTTP/3 is now served")
+    Downloads(started).finish()
+    until(lambda: started.get_by_tcp("/small")["Alt-Svc"] == 'h3=":443"; ma=3600')
 
 
 @pytest.mark.parametrize("changes_id", [False, True], ids=["NAT rebinding", "migration"])
