@@ -77,7 +77,7 @@ void PeriodicProber::send_probe_request(const Request& request) {
 void PeriodicProber::on_response_head(const http::ResponseHead& head) {
   Response& response = response_.emplace(Response());
   response.probe.status = head.status;
-  response.advertises_http3 = advertises_http3(head);
+  response.advertises_http3 = advertised_http3_port(head).has_value();
   if (const http::Field* const field = head.fields.find(wire::EdgeHealthHeader::kField))
     response.condition = wire::parse_edge_condition(field->value);
   const http::Field* const age = head.fields.find("Age");

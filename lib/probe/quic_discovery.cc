@@ -1,6 +1,7 @@
 #include "lib/probe/quic_discovery.h"
 
 #include <algorithm>
+#include <charconv>
 
 namespace meridian::probe {
 namespace {
@@ -38,18 +39,22 @@ bool offers_quic_v1(std::string_view datagram, std::uint64_t nonce) {
   return !versions.empty();
 }
 
-bool advertises_http3(std::string_view alt_svc) {
+std::optional<std::uint16_t> advertised_http3_port(std::string_view alt_svc) {
+  constexpr std::string_view kOffer = "h3=\":";
   while (!alt_svc.empty()) {
     alt_svc.remove_prefix(std::min(alt_svc.find_first_not_of(", \t"), alt_svc.size()));
-    if (alt_svc.starts_with("h3=\":")) return true;
+    std::uint16_t port = 0;
+    if (alt_svc.starts_with(kOffer))
+      std::from_chars(alt_svc.data() + kOffer.size(), alt_svc.data() + alt_svc.size(), port);
+    if (port != 0) return port;
     alt_svc.remove_prefix(std::min(alt_svc.find(','), alt_svc.size()));
   }
-  return false;
+  return std::nullopt;
 }
 
-bool advertises_http3(const http::ResponseHead& head) {
+std::optional<std::uint16_t> advertised_http3_port(const http::ResponseHead& head) {
   const http::Field* const field = head.fields.find("Alt-Svc");
-  return field != nullptr && advertises_http3(field->value);
+  return field == nullptr ? std::nullopt : advertised_http3_port(field->value);
 }
 
 }  // namespace meridian::probe

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,8 +21,9 @@ std::string make_quic_probe(std::uint64_t nonce);
 // Returns true if `datagram` is the Version Negotiation packet for that probe, and lists QUIC version 1.
 bool offers_quic_v1(std::string_view datagram, std::uint64_t nonce);
 
-// Returns true if the value of an Alt-Svc field offers HTTP/3 on the same host (RFC 7838 section 3).
-bool advertises_http3(std::string_view alt_svc);
-bool advertises_http3(const http::ResponseHead& head);
+// Returns the port at which the value of an Alt-Svc field offers HTTP/3 on the same host (RFC 7838 section
+// 3), or nullopt if it has no such offer.
+std::optional<std::uint16_t> advertised_http3_port(std::string_view alt_svc);
+std::optional<std::uint16_t> advertised_http3_port(const http::ResponseHead& head);
 
 }  // namespace meridian::probe

@@ -7,6 +7,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (offers_quic_v1(text, 0))
     CHECK(!offers_quic_v1(text, 1) && !offers_quic_v1(text.substr(0, size - 1), 0));
-  if (advertises_http3(text)) CHECK(advertises_http3(std::string("h2=\":1\", ").append(text)));
+  CHECK(advertised_http3_port(text) == advertised_http3_port(std::string("h2=\":1\", ").append(text)));
   return 0;
 }

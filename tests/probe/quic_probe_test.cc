@@ -46,10 +46,11 @@ TEST(QuicDiscovery, AcceptsOnlyTheIntactAnswerThatListsVersion1) {
 }
 
 TEST(QuicDiscovery, FindsHttp3OfTheSameHostInAltSvc) {
-  for (const char* value : {R"(h3=":443"; ma=60)", R"(h2=":443", h3=":8443")"})
-    EXPECT_TRUE(advertises_http3(value)) << value;
-  for (const char* value : {"", "clear", " ,", R"(h3-29=":443")", R"(h3="other.test:443")"})
-    EXPECT_FALSE(advertises_http3(value)) << value;
+  EXPECT_EQ(advertised_http3_port(R"(h3=":443"; ma=60)"), 443);
+  EXPECT_EQ(advertised_http3_port(R"(h2=":443", h3=":8443")"), 8443);
+  for (const char* value :
+       {"", "clear", " ,", R"(h3-29=":443")", R"(h3="other.test:443")", R"(h3=":")", R"(h3=":65536")"})
+    EXPECT_FALSE(advertised_http3_port(value)) << value;
 }
 
 // The fixture is the UDP server.

@@ -121,6 +121,17 @@ def test_doctor_finds_a_balancer_that_forwards_only_tcp(start, edge_file):
     assert "http3" not in found(examine("--file", edge_file)[1])
 
 
+def test_doctor_probes_the_port_that_the_site_advertises(start, edge_file):
+    settings, mapped = json.loads(edge_file.read_text()), free_ports(1)[0]
+    for site in settings["sites"]:
+        site.update(hosts=["*"], response_headers={"Alt-Svc": f'h3=":{mapped}"'})
+    edge_file.write_text(json.dumps(settings))
+    edge = start("meridian-edge", "--config", edge_file).address()
+    expect(examine("--http3", "https://%s:%d" % edge), "http3", "wrong", f"at port {mapped}, but does not answer by UDP")
+    with forwarded(UdpRelay, (edge[0], mapped), edge):
+        assert found(examine("--http3", "https://%s:%d" % edge)[1]) == {}
+
+
 def test_doctor_finds_a_listener_without_its_udp_port(start, edge_file):
     text = edge_file.read_text()
     edge_file.write_text(text.replace('"http3": true', '"http3": false'))

@@ -37,20 +37,43 @@ Result<void> examine_without_config(const RunningProgram& program, DoctorReport&
   return {};
 }
 
-void report_http3_probes(const ProbeResponse& tcp, const ProbeResponse& udp, DiagnosticFindings& to) {
-  if (tcp.status == 0) {
-    to.add_error("the server does not answer by TCP: " + tcp.error,
+// Returns the answer to the request whose Alt-Svc clients see. A site's rules may replace that header, but
+// the site's answer may need an origin, so the edge's own health answer is the fallback.
+Result<ProbeResponse> request_alt_svc(const http::ServerEndpoint& site) {
+  http::ServerEndpoint edge = site;
+  edge.host_header = probe::kHealthProbeHost;
+  auto answers = probe_servers({{site, "/"}, {edge, "/"}}, {});
+  if (!answers) return Failure(answers.error());
+  if (answers->front().status != 0) return answers->front();
+  // The edge offers the port of the Host header, and that of a health probe has none.
+  if (answers->back().http3_port) answers->back().http3_port = site.port;
+  return answers->back();
+}
+
+Result<void> check_http3(http::ServerEndpoint server, DiagnosticFindings& to) {
+  const Result<ProbeResponse> tcp = request_alt_svc(server);
+  if (!tcp) return Failure(tcp.error());
+  if (tcp->status == 0) {
+    to.add_error("the server does not answer by TCP: " + tcp->error,
                  "Clients cannot learn that it serves HTTP/3.",
                  "Start the edge, make it reachable, or correct the URL.");
-  } else if (!tcp.advertises_http3) {
+    return {};
+  }
+  if (!tcp->http3_port) {
     to.add_warning("the server does not advertise HTTP/3 by `Alt-Svc`", "Clients use TCP.",
                    "Set `tls.http3` for the listener.");
-  } else if (!udp.error.empty()) {
-    to.add_error("the server advertises HTTP/3, but does not answer by UDP: " + udp.error,
-                 "Clients use TCP, some of them after a delay.",
-                 "Open the port for UDP in the firewalls and load balancers between here and the edge, or "
-                 "turn `tls.http3` off.");
+    return {};
   }
+  server.port = *tcp->http3_port;
+  const auto udp = probe_servers({{.server = server, .is_quic = true}}, {});
+  if (!udp) return Failure(udp.error());
+  if (udp->front().error.empty()) return {};
+  to.add_error("the server advertises HTTP/3 at port " + std::to_string(server.port) +
+                   ", but does not answer by UDP: " + udp->front().error,
+               "Clients use TCP, some of them after a delay.",
+               "Open the port for UDP in the firewalls and load balancers between here and the edge, or "
+               "turn `tls.http3` off.");
+  return {};
 }
 
 }  // namespace
@@ -82,13 +105,9 @@ Result<void> diagnose_http3(const std::string& url, DoctorReport& to) {
   if (!tls) return Failure(tls.error());
   Result<http::ServerEndpoint> server = http::parse_server_url(url, *tls);
   if (!server) return Failure(server.error());
-  server->host_header = probe::kHealthProbeHost;  // The edge answers this host without an origin.
-  const auto answers = probe_servers({{*server, "/"}, {.server = *server, .is_quic = true}}, {});
-  if (!answers) return Failure(answers.error());
   to.findings.set_current_check("http3", url);
-  report_http3_probes(answers->front(), answers->back(), to.findings);
   to.examined.push_back(url);
-  return {};
+  return check_http3(*std::move(server), to.findings);
 }
 
 Result<void> diagnose_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,

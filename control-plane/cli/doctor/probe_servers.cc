@@ -65,7 +65,7 @@ class RunningProbe {
     http::HttpClient::StreamHandlers handlers;
     handlers.on_head = [this, sent_ms = loop_.clock().wall_ms()](const http::ResponseHead& head) {
       answer_.status = head.status;
-      answer_.advertises_http3 = probe::advertises_http3(head);
+      answer_.http3_port = probe::advertised_http3_port(head);
       const std::int64_t now_ms = loop_.clock().wall_ms();
       const auto date_s = http::parse_http_date(head.fields.value(http::FieldId::kDate), now_ms / 1000);
       if (date_s) answer_.clock_offset = {*date_s * 1000 - now_ms, *date_s * 1000 + 1000 - sent_ms};

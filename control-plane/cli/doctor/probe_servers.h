@@ -28,7 +28,7 @@ struct ProbeResponse {
     std::int64_t min_ms = 0, max_ms = 0;
   };
   std::optional<ClockOffset> clock_offset = {};
-  bool advertises_http3 = false;
+  std::optional<std::uint16_t> http3_port = {};  // from Alt-Svc
 
   bool is_ok() const { return error.empty() && status == 200; }
 };

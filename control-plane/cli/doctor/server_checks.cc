@@ -106,7 +106,8 @@ void check_http3_listeners(const DiagnosticContext& subject, DiagnosticFindings&
     to.add_warning("the listener " + server.name +
                        " has `tls.http3`, but does not answer by UDP: " + server.response.error,
                    "Clients use TCP, some of them after a delay.",
-                   "Open the port for UDP in this machine's firewall. If the key is new, restart the edge.");
+                   "If the key is new, reload the edge. Otherwise check that no other program has the UDP "
+                   "port, and that this machine's firewall allows it.");
   }
 }
 
