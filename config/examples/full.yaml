@@ -5,7 +5,8 @@
 name: meridian
 # Addresses on which the edge accepts clients.
 listen:
-    # Address and port on which the edge accepts clients. `:8080` means port 8080 on every address.
+    # Address and port for clients. `:8080` means every IPv4 address; IPv6 needs a listener with
+    # `[::]:8080`.
   - address: 127.0.0.1:8080
     # TLS for this listener. Without this block the listener speaks plain HTTP.
     # tls:
