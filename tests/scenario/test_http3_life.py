@@ -1,5 +1,6 @@
 """HTTP/3 connections across reloads, upgrades, shutdowns and changes of the client's address."""
 
+import errno
 import itertools
 import random
 import signal
@@ -51,6 +52,11 @@ def refuses_connections(edge):
     except ConnectionError:
         return True
     return False
+
+
+def refuses_tcp(edge):
+    with socket.socket() as probe:
+        return probe.connect_ex(edge.address) == errno.ECONNREFUSED
 
 
 @pytest.fixture
@@ -212,7 +218,7 @@ def test_a_start_beside_a_stopping_edge_serves_tcp_at_once_and_quic_later(quic_e
     stopping = quic_edge(**options)
     downloads = Downloads(stopping)
     stopping.process.signal(signal.SIGTERM)
-    until(lambda: refuses_connections(stopping))
+    until(lambda: refuses_tcp(stopping))
     started = quic_edge(**options)
     started.process.wait_for_error("serves only TCP")
     started.reload()
