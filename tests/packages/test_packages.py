@@ -119,7 +119,7 @@ def test_installation_raises_but_never_lowers_socket_buffer_limits(machine: Mach
     def limits_after_installation(receive: int, send: int) -> list[int]:
         # The real limits belong to the host, so files take their place.
         script = (f"mount -t tmpfs none /proc/sys/net/core; cd /proc/sys/net/core; echo {receive} >rmem_max; echo {send} >wmem_max; "
-                  "/var/lib/dpkg/info/meridian-edge.postinst configure >/dev/null; cat rmem_max wmem_max")
+                  "DPKG_MAINTSCRIPT_PACKAGE=meridian-edge /var/lib/dpkg/info/meridian-edge.postinst configure >/dev/null; cat rmem_max wmem_max")
         return [int(line) for line in machine.must("unshare", "--mount", "sh", "-ec", script).split()]
 
     assert limits_after_installation(212992, 212992) == [4 << 20, 4 << 20]
