@@ -19,7 +19,8 @@ Http3Servers::Http3Servers(EventLoop& loop, Owner& owner, http::ServerConnection
       host_(host),
       rejections_(rejections),
       counters_(counters),
-      cleanup_(loop, [this] { remove_retired_servers(); }) {}
+      cleanup_(loop, [this] { remove_retired_servers(); }),
+      cleanup_retry_(loop, [this] { remove_retired_servers(); }) {}
 
 Result<void> Http3Servers::configure(const std::vector<BoundListener>& listeners, std::size_t worker,
                                      std::size_t workers, const config::EdgeConfig& config,
@@ -36,6 +37,7 @@ Result<void> Http3Servers::configure(const std::vector<BoundListener>& listeners
     }
     const std::size_t unproved = share_of(config.http3.retry_threshold);
     (*entry)->state = State::kServing;
+    if (!std::exchange((*entry)->is_user, true)) (*entry)->sockets->add_user();
     (*entry)->server->configure({.tls = listener.http3->tls,
                                  .limits = limits,
                                  .stream_limits = to_stream_limits(config.http2),
@@ -82,9 +84,14 @@ Http3Servers::State Http3Servers::state_of(const http::h3::Server& server) const
 }
 
 void Http3Servers::remove_retired_servers() {
-  std::erase_if(entries_, [](const Entry& entry) {
-    return entry.state == State::kRetired && entry.server->is_empty();
-  });
+  constexpr std::int64_t kRetryMs = 250;
+  for (Entry& entry : entries_) {
+    if (entry.state == State::kRetired && entry.server->is_empty() && std::exchange(entry.is_user, false))
+      entry.sockets->remove_user();
+  }
+  std::erase_if(entries_, [](const Entry& entry) { return !entry.is_user && !entry.sockets->has_users(); });
+  if (std::any_of(entries_.begin(), entries_.end(), [](const Entry& entry) { return !entry.is_user; }))
+    cleanup_retry_.arm(kRetryMs);
   owner_.finish_drain_if_idle();
 }
 

@@ -11,7 +11,9 @@ namespace meridian::edge {
 http::StreamLimits to_stream_limits(const config::Http2Config& config);
 
 // One worker's HTTP/3 servers, one for each listener. Unlike a TCP listener, a server must remain until its
-// last connection has ended, because they share a socket.
+// last connection has ended, because they share a socket. It then refuses new clients until the other
+// workers' connections have ended too, because the kernel steers datagrams to its socket while the port is
+// open.
 class Http3Servers final : private http::h3::Server::Acceptor {
  public:
   class Owner {
@@ -48,6 +50,7 @@ class Http3Servers final : private http::h3::Server::Acceptor {
     const QuicSocketGroup* sockets = nullptr;
     std::unique_ptr<http::h3::Server> server;
     State state = State::kServing;
+    bool is_user = false;  // true while `sockets` counts this worker as a user
   };
 
   Result<Entry*> find_or_create(const BoundListener::Http3& listener, std::size_t worker);
@@ -65,6 +68,7 @@ class Http3Servers final : private http::h3::Server::Acceptor {
   ConnectionRejectionListener& rejections_;
   stats::ThreadCounters& counters_;
   DeferredCall cleanup_;
+  Timer cleanup_retry_;
   std::vector<Entry> entries_;
   std::int64_t drain_began_ms_ = 0;
 };

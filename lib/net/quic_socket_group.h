@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -31,7 +32,7 @@ struct SteeredConnectionId {
 // lock on the socket, which ends with the process.
 //
 // The kernel numbers the sockets in the order of their binding, and renumbers them if one in the middle is
-// closed. A process therefore keeps them all. The object is immutable after claim_bank().
+// closed. A process therefore keeps them all. After claim_bank(), only the count of users changes.
 class QuicSocketGroup {
  public:
   // The kernel reduces this request to net.core.rmem_max and net.core.wmem_max.
@@ -60,6 +61,11 @@ class QuicSocketGroup {
   // Returns the datagrams that the kernel has dropped at this process's bank since it was claimed.
   std::uint64_t dropped_datagrams() const;
 
+  // These count the workers that accept connections or still have some. Any thread may call them.
+  void add_user() const { ++users_; }
+  void remove_user() const { --users_; }
+  bool has_users() const { return users_ > 0; }
+
  private:
   [[nodiscard]] Result<void> open_socket();
 
@@ -67,6 +73,7 @@ class QuicSocketGroup {
   std::vector<int> fds_;
   std::size_t bank_start_ = 0;
   std::vector<std::uint32_t> earlier_drops_;  // one element for each socket of the bank
+  mutable std::atomic<std::size_t> users_{0};
 };
 
 }  // namespace meridian

@@ -125,11 +125,24 @@ def test_reloads_turn_http3_on_and_off(quic_edge):
     downloads = Downloads(edge)
     switch(False, "clear")
     downloads.advance()
-    with pytest.raises(ConnectionError):
-        edge.connect()
+    until(lambda: refuses_connections(edge))
     switch(True, 'h3=":443"; ma=3600')
     Downloads(edge).finish()
     downloads.finish()
+
+
+def test_idle_workers_refuse_new_clients_until_a_removed_port_closes(edge):
+    def is_port_open():
+        with open("/proc/net/udp") as table:
+            return any(line.split()[1] == f"0100007F:{edge.address[1]:04X}" for line in table)
+
+    downloads = Downloads(edge, 1)
+    edge.tls["http3"] = False
+    edge.reload()
+    for _ in range(12):
+        until(lambda: refuses_connections(edge))
+    downloads.finish()
+    until(lambda: not is_port_open())
 
 
 @pytest.mark.parametrize("workers", [[3], [5, 1, 2]], ids=["once", "in a row with other worker counts"])
