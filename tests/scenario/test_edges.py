@@ -13,7 +13,7 @@ import threading
 import time
 
 import pytest
-from conftest import PATIENCE_S, binary, in_time, until
+from conftest import PATIENCE_S, binary, in_time, tries, until
 from control import control  # noqa: F401 - fixture
 from fake_edge import FakeEdge, openssl
 from openapi import description
@@ -207,7 +207,11 @@ def test_an_expired_certificate_opens_nothing(cluster):
     while stream.readline():
         pass
     connection.close()
-    assert edge.report(1) == 401
+    # The clock of OpenSSL lags by some milliseconds. Until the handshake rejects the certificate (401), the node's own check does (403).
+    for _ in tries(lambda: "the handshake still accepts the certificate"):
+        if (status := edge.report(1)) != 403:
+            break
+    assert status == 401
 
 
 def test_rotation_leaves_nobody_outside(cluster):
