@@ -13,6 +13,7 @@ from aioquic.h3.events import HeadersReceived
 from aioquic.quic import events
 from aioquic.quic.configuration import QuicConfiguration
 from aioquic.quic.connection import QuicConnection
+from aioquic.quic.stream import QuicStreamSender
 from aioquic.tls import Epoch
 from cryptography.hazmat.primitives.serialization import Encoding
 from hpack.hpack import encode_integer
@@ -20,6 +21,15 @@ from hpack.hpack import encode_integer
 PRIORITY_UPDATE = 0xF0700
 # The encoder of pylsqpack has a fixed buffer of 4 KiB.
 MAX_COMPRESSED_HEAD_BYTES = 2000
+
+
+def _reset_once(sender, error_code, reset=QuicStreamSender.reset):
+    """aioquic resets a stream for every STOP_SENDING, and fails if a cancellation or a copy of that frame has already done so."""
+    if sender._reset_error_code is None:
+        reset(sender, error_code)
+
+
+QuicStreamSender.reset = _reset_once
 
 
 class _Quic(QuicConnection):

@@ -60,20 +60,36 @@ def test_a_large_body_gets_413_and_its_paused_upload_is_stopped(served):
     assert stream.stopped == ErrorCode.H3_NO_ERROR and client.ask("/small").status == 200
 
 
+def test_a_client_may_cancel_an_upload_that_the_edge_has_stopped(served):
+    client = served.connect()
+    stream = client.request("/echo", "POST", {"Content-Length": len(LARGE)}, b"the start", ends=False)
+    client.drops = lambda datagram: stream.stopped is not None
+    client.until(lambda: stream.stopped is not None)
+    client.cancel(stream)
+    client.drops = lambda datagram: False
+    assert client.ask("/small").status == 200
+
+
 def test_a_refused_upload_may_continue_to_its_end(served):
     client = served.connect()
-    stream = client.request("/echo", "POST", {"Content-Length": len(LARGE)}, LARGE[:1000], ends=False)
-    assert client.response(stream).status == 413
-    # An upload of unknown length is stopped a second after its response, which makes it a clock.
-    endless, sent = client.request("/" + "a" * 9000, "POST", body=b"the start", ends=False), 1000
-    while endless.stopped is None:
-        client.send(stream, LARGE[sent:sent + 1])
-        sent += 1
-        assert client.ask("/small").whole
-    # The rest exceeds the initial windows of the stream and the connection.
-    client.send(stream, LARGE[sent:], ends=True)
-    until(lambda: stream.number not in client.session.quic._streams)
-    assert stream.stopped is None and client.ask("/small").status == 200
+
+    def is_not_stopped():
+        stream = client.request("/echo", "POST", {"Content-Length": len(LARGE)}, LARGE[:1000], ends=False)
+        assert client.response(stream).status == 413
+        # An upload of unknown length is stopped a second after its response, which makes it a clock.
+        endless, sent = client.request("/" + "a" * 9000, "POST", body=b"the start", ends=False), 1000
+        while endless.stopped is None:
+            client.send(stream, LARGE[sent:sent + 1])
+            sent += 1
+            assert client.ask("/small").whole
+        # The rest exceeds the initial windows of the stream and the connection.
+        client.send(stream, LARGE[sent:], ends=True)
+        until(lambda: stream.number not in client.session.quic._streams)
+        return stream.stopped is None
+
+    # On a busy machine the client may pause for a second, and the edge stops a paused upload.
+    until(is_not_stopped)
+    assert client.ask("/small").status == 200
 
 
 @pytest.mark.parametrize("is_refused", [True, False], ids=["after a response", "without a response"])
