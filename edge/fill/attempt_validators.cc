@@ -32,7 +32,9 @@ bool AttemptValidators::append_condition(std::string_view tag, std::string_view 
   if (parsed && parsed->opaque.starts_with(date_prefix_)) {
     const std::string_view digits = parsed->opaque.substr(date_prefix_.size());
     std::int64_t unix_s = 0;
-    if (std::from_chars(digits.data(), digits.data() + digits.size(), unix_s).ec != std::errc()) return false;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), unix_s);
+    // A tag with a suffix names a compressed variant, whose bytes the date does not identify.
+    if (error != std::errc() || end != digits.data() + digits.size()) return false;
     char date[http::kHttpDateBytes];
     http::format_http_date(unix_s, date);
     http::append_field(to, date_header, {date, sizeof date});
@@ -63,7 +65,7 @@ std::string AttemptValidators::translate_conditions(std::string_view lines) cons
     if (id == kIfNoneMatch) {
       append_first_of_list("If-Modified-Since");
     } else if (id == kIfRange) {
-      is_range_valid = append_condition(value, name, name, kept);
+      is_range_valid = !value.starts_with("W/") && append_condition(value, name, name, kept);
     } else if (id == kRange) {
       range.append(line);
     } else if (id != kIfModifiedSince && (id != kIfMatch || !append_first_of_list("If-Unmodified-Since"))) {

@@ -1,6 +1,7 @@
 """Lifetimes that replace the origin's, and the rules of `on_response`."""
 
 import concurrent.futures
+import gzip
 import signal
 
 import pytest
@@ -230,6 +231,28 @@ def test_validator_of_one_target_does_not_confirm_another(edge, app, validator, 
     served = edge(app, "on_response: [ { follow: self } ]")
     assert [served.get("/latest").body for _ in range(5)] == [b"/v1", b"/v1", b"/v2", b"/v2", b"/latest"]
     assert [asked[condition] for asked in app.asked if asked.target != "/latest"] == ["", value, "", value]
+
+
+def test_resumed_compressed_download_gets_no_range_of_the_uncompressed_file(edge, app):
+    body, date = b"some text " * 3000, "Mon, 01 Jan 2024 00:00:00 GMT"
+
+    def file(connection, asked):
+        headers = {**ONE_HOUR, "Last-Modified": date, "Content-Type": "text/plain"}
+        if asked["Range"] == "bytes=100-" and asked["If-Range"] in ("", date):
+            return Say(206, {**headers, "Content-Range": f"bytes 100-{len(body) - 1}/{len(body)}"}, body[100:])(connection, asked)
+        return Say(200, headers, body)(connection, asked)
+
+    app.say("*", Say(302, {"Location": "/file"})), app.say("/file", file)
+    served = edge(app, "compress: true\non_response: [ { follow: self } ]")
+    accepted = {"Accept-Encoding": "gzip"}
+    until(lambda: served.get("/stored", accepted)["ETag"].count("~") == 2)
+    compressed, plain = served.get("/stored", accepted), served.get("/stored")
+    # Other URLs of the same file stand for an edge that has no copy.
+    resumed = served.get("/cold-1", {**accepted, "Range": "bytes=100-", "If-Range": compressed["ETag"]})
+    assert resumed["Content-Encoding"] == "gzip"
+    assert (gzip.decompress(resumed.body) == body) if resumed.status == 200 else (resumed.body == compressed.body[100:])
+    assert served.get("/cold-2", {"Range": "bytes=100-", "If-Range": plain["ETag"]}).body == body[100:]
+    assert served.get("/cold-3", {"Range": "bytes=100-", "If-Range": "W/" + plain["ETag"]}).body == body
 
 
 def test_slices_of_two_files_with_one_etag_are_not_mixed(edge, app):
