@@ -8,6 +8,7 @@
 #include "edge/store/stored_fields.h"
 #include "edge/store/stored_head.h"
 #include "lib/base/check.h"
+#include "lib/http/date.h"
 #include "lib/http/range_check.h"
 
 namespace meridian::edge {
@@ -59,6 +60,10 @@ void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint
                              http::RangeResponseValidator::Result::kConsistent;
   const SliceResponseKind answer =
       validate_response(is_consistent ? check.corrected_head(head) : head, length, sharing);
+  if (answer == SliceResponseKind::kChanged && may_be_outdated_copy(head)) {
+    ++resumes_;
+    return schedule_origin_request(0);
+  }
   if (answer != SliceResponseKind::kGood) return reject_response(answer);
   const bool is_for_all = sharing == Revalidation::SliceSharing::kAllRequests;
   if (!length)
@@ -81,6 +86,18 @@ SliceResponseKind SliceFetch::validate_response(const http::ResponseHead& head,
   if (!is_head_published_) sharing = revalidation_.update_headers_from_slice(head, stored);
   return sharing == Revalidation::SliceSharing::kNone ? SliceResponseKind::kChanged
                                                       : SliceResponseKind::kGood;
+}
+
+// Returns true if another edge has answered with a response that is no later than the cached one. Such a
+// response does not prove a change, because that edge may still have an earlier version.
+bool SliceFetch::may_be_outdated_copy(const http::ResponseHead& head) const {
+  // A resumed fetch has bypassed the caches of other edges.
+  if (scope_.peer == nullptr || resumes_ > 0) return false;
+  const auto date_of = [&](const http::FieldList& fields) {
+    return http::parse_http_date(fields.value(http::FieldId::kDate), scope_.context.now_s());
+  };
+  return date_of(head.fields) <=
+         date_of(StoredFields(*scope_.plan.stale, scope_.context.edge_name()).field_list());
 }
 
 void SliceFetch::publish_head(bool for_all) {
@@ -196,15 +213,19 @@ bool SliceFetch::try_resume(const Error& error) {
   if (!had_head || !error.retryable || resumes_ >= options.retries) return false;
   if (!upstream::try_consume_retry(*scope_.site().origins, context.loop().now_ms())) return false;
   context.counters().add(stats::kSliceResumes);
-  scope_.peer = nullptr;
-  fetch_.reset();
-  paused_ = false;
-  if (!resume_timer_) resume_timer_.emplace(context.loop(), [this] { request_remaining_range(); });
   constexpr unsigned kMaxDoublings = 10;
   const auto max_ms =
       static_cast<std::uint64_t>(options.retry_backoff_ms << std::min(resumes_++, kMaxDoublings));
-  resume_timer_->arm(static_cast<std::int64_t>(context.random() % (max_ms + 1)));
+  schedule_origin_request(static_cast<std::int64_t>(context.random() % (max_ms + 1)));
   return true;
+}
+
+void SliceFetch::schedule_origin_request(std::int64_t delay_ms) {
+  scope_.peer = nullptr;
+  fetch_.reset();
+  paused_ = false;
+  if (!resume_timer_) resume_timer_.emplace(scope_.context.loop(), [this] { request_remaining_range(); });
+  resume_timer_->arm(delay_ms);
 }
 
 // Retries the missing part of the slice directly at the origin, even if the first attempt went to another

@@ -51,11 +51,13 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   void append_range_headers(std::string& lines) const;
   SliceResponseKind validate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                                       Revalidation::SliceSharing& sharing);
+  bool may_be_outdated_copy(const http::ResponseHead& head) const;
   void publish_head(bool for_all);
   void append(SharedBytes bytes);
   void publish_buffered_body();
   void stop_storing(http::NotStoredReason reason);
   bool try_resume(const Error& error);
+  void schedule_origin_request(std::int64_t delay_ms);
   void request_remaining_range();
   void reject_response(SliceResponseKind answer);
   void fail(const Error& error);

@@ -4,12 +4,15 @@ frozen or lies is in test_peers_failing.py."""
 import asyncio
 import re
 import threading
+import time
+from email.utils import formatdate
 
 import oracle
 import pytest
 from conftest import ROOT, until
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from fleet import PATIENT, ask_all, caches, certificates, fleet, key_of  # noqa: F401  (fixtures)
+from range_origin import MIB, RangeOrigin, body_of
 from scripted_origin import Gate, Say
 
 FRESH = [("Cache-Control", "max-age=3600"), ("ETag", '"one"')]
@@ -211,6 +214,33 @@ def test_ranges(fleet, app):
     assert (got.status, got.body) == (206, body[10:20])
     assert region["r1-e1"].get(warm).body == body
     assert len(app.asked_for(warm)) == before
+
+
+@pytest.mark.parametrize("shield_has", ["older", "newer"])
+def test_slices_come_from_the_origin_only_if_the_shield_has_an_older_version(fleet, app, shield_has):
+    def publish(version, age_s):
+        film = RangeOrigin(body_of(version, 3 * MIB), f'"{version}"', [FRESH[0], ("Date", formatdate(time.time() - age_s, usegmt=True))])
+        app.say("/film", film)
+        return film
+
+    world = fleet([1, 1])
+    edge, shield = world["r1-e1"], world["r2-e1"]
+    for version, age_s in ("older", 60), ("newer", 0):
+        film = publish(version, age_s)
+        if version == shield_has:
+            assert shield.get("/film").body == film.body
+        else:
+            assert edge.get("/film", {"Range": f"bytes=0-{MIB - 1}"}).body == film.body[:MIB]
+    world.shield = "r2"
+    world.reload("r2-e1", "r1-e1")
+    before = len(film.asked)
+    if shield_has == "older":
+        assert edge.get("/film").body == film.body
+        assert film.ranges()[before:] == [f"bytes={MIB}-{2 * MIB - 1}", f"bytes={2 * MIB}-{3 * MIB - 1}"]
+    else:
+        assert edge.get("/film", {"Range": "bytes=-10"}).body == film.body[-10:]
+        assert len(film.asked) == before
+    assert edge.metric(REQUESTS, outcome="answered") > 0
 
 
 def test_variants(fleet, app):
