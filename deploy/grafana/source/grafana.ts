@@ -67,6 +67,8 @@ function graph(panel: Panel): Visualization {
   const named = [...(panel.names ?? []), ...panel.queries.map((each) => each.legend).filter((each) => colors.has(each))];
   const showsPlaces = panel.tint === undefined && panel.queries.every((each) => /^\{\{(edge|region)\}\}$/.test(each.legend));
   const ofPlaces = colorsByPattern.map(([options, fixedColor]) => override({ id: "byRegexp", options }, { color: { mode: FieldColorModeId.Shades, fixedColor } }));
+  // An edge or a region with a share of 0 % is what the reader looks for, so the legend must name it.
+  const keepsZeros = isBars || (showsPlaces && panel.unit === "percentunit");
   const hideZeros = override({ id: "byValue", options: { reducer: "allIsZero", op: "gte", value: 0 } },
     { "custom.hideFrom": { legend: true, tooltip: true, viz: false } });
   return {
@@ -83,7 +85,7 @@ function graph(panel: Panel): Visualization {
       ...seriesLinks(panel),
     },
     overrides: [
-      ...(isBars ? [] : [hideZeros]),
+      ...(keepsZeros ? [] : [hideZeros]),
       ...(showsPlaces ? ofPlaces : []),
       ...[...new Set(named)].map((name) => override(byName(name), { color: fixed(colorOf(name)) })),
     ],

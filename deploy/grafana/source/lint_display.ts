@@ -22,7 +22,9 @@ function lintLegend(panel: Panel): string[] {
   const hidesZeros = propertiesOf(panel, "custom.hideFrom").some(({ matcher, value }) =>
     (matcher.options as { reducer?: string }).reducer === "allIsZero" && (value as { legend?: boolean }).legend === true);
   const dropsZeros = (panel.targets ?? []).every((each) => each.expr?.endsWith(") > 0"));
-  return hidesZeros || dropsZeros ? [] : ["its legend lists series that are all zero"];
+  const showsSharesOfPlaces = panel.fieldConfig?.defaults?.unit === "percentunit" &&
+    (panel.targets ?? []).every((each) => /^\{\{(edge|region)\}\}$/.test(each.legendFormat ?? ""));
+  return hidesZeros || dropsZeros || showsSharesOfPlaces ? [] : ["its legend lists series that are all zero"];
 }
 
 function lintSeriesColors(panel: Panel, metrics: Metrics): string[] {

@@ -105,6 +105,7 @@ export const region: Board = {
           help: "Many `retry` and `handshake-timeout` events indicate a flood of handshakes. `gso-fallback` raises the CPU cost of large responses. " +
             "The answers to probes are left out.",
           empty: "None in this period", unit: "ops",
+          names: ["migration", "stateless-reset", "ignored-packet", "invalid-token", "retry", "handshake-timeout", "gso-fallback", "send-error"],
           queries: [query("{{event}}", edge.rate("meridian_edge_quic_events_total", "event", 'event!="version-negotiation"'))] }),
         events(85, "Datagrams dropped by the kernel", {
           help: "A UDP receive buffer was full: a worker is overloaded, or `net.core.rmem_max` is low. Run `meridian doctor` on the edge.",
