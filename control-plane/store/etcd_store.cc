@@ -14,6 +14,9 @@ constexpr std::size_t kSafeReadBatchSize = 30;
 constexpr std::size_t kWantedAnswerBytes = 1 << 20;
 // Timeout multiplier for reads, because returning many entries takes longer than other requests.
 constexpr std::int64_t kReadAttempts = 4;
+// An append gets one more attempt timeout for each this many bytes. With a fixed timeout, every attempt of a
+// large append would fail on a busy or distant server.
+constexpr std::size_t kAppendBytesPerTimeout = std::size_t{128} * 1024;
 constexpr std::int64_t kAlarmsMs = 2000;
 constexpr std::string_view kNoSpace = "etcd has raised the alarm NOSPACE";
 
@@ -149,8 +152,11 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
     const bool is_unchanged = found.status == AppendStatus::kConflict && found.head.seq == after.seq;
     return is_unchanged ? AppendResult{AppendStatus::kFull, {}, why} : found;
   };
+  std::string body =
+      etcd::make_transaction_request_body({make_log_head_unchanged_condition(after)}, changes, what_is_there);
+  const auto timeouts = static_cast<std::int64_t>(1 + body.size() / kAppendBytesPerTimeout);
   run_transaction(
-      etcd::make_transaction_request_body({make_log_head_unchanged_condition(after)}, changes, what_is_there),
+      std::move(body), options_.attempt_ms * timeouts,
       [this, settle, settle_full, lookup_body = etcd::make_transaction_request_body({}, what_is_there),
        done = std::move(done)](const Result<etcd::TransactionResponse>& answer) {
         if (answer) return done(settle(*answer));

@@ -117,5 +117,16 @@ TEST_F(EtcdClientTest, WhatEtcdCallsTooMuchMayBeInTheLog) {
   EXPECT_EQ(append_to(found("1 0") + "," + nothing + "," + found("another")).status, AppendStatus::kConflict);
 }
 
+TEST_F(EtcdClientTest, LargeAppendIsNotRepeatedAfterTheTimeoutOfASmallOne) {
+  http::test::ScriptedServer silent(*loop_, {""}, true);
+  EtcdOptions options;
+  options.endpoints = {silent.address()};
+  options.budget_ms = 2 * options.attempt_ms;
+  EtcdStore store(*loop_, *resolver_, options);
+  const std::string payload = R"({"x":")" + std::string(LogStore::kMaxAppendBytes / 8 - 400, 'x') + R"("})";
+  EXPECT_EQ(append(store, {}, entries_after({}, 8, payload)).status, AppendStatus::kUnavailable);
+  EXPECT_LE(silent.asked_for("/v3/kv/txn"), 1U);
+}
+
 }  // namespace
 }  // namespace meridian::control

@@ -46,8 +46,9 @@ class EtcdHome final : public StoreHome {
   std::unique_ptr<LogStore> open(EventLoop& loop) override {
     if (resolver_ == nullptr) resolver_ = Resolver::create(loop, {});
     EtcdOptions options = shared_server().options(prefix_);
-    // The server may just have been started.
+    // The server may just have been started, or the machine may be busy.
     options.budget_ms = 20'000;
+    options.attempt_ms = 2000;
     return std::make_unique<EtcdStore>(loop, *resolver_, options);
   }
   bool is_shared() const override { return true; }
