@@ -6,6 +6,7 @@ import os
 import random
 import socket
 import subprocess
+import time
 
 import pytest
 
@@ -116,6 +117,28 @@ def test_datagrams_grow_to_what_the_path_carries(served, mtu, reached):
         return sum(size >= reached for size in client.sizes[before:]) > 30
 
     until(uses_the_path)
+
+
+def test_streamed_responses_end_while_a_download_fills_the_congestion_window(served):
+    """nghttp3 1.8 discards a FIN without data if the FIN has to wait, and the data before it is acknowledged meanwhile."""
+    pauses, losses = random.Random(1), random.Random(2)
+
+    def end_late(connection, asked):
+        connection.sendall(b"HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nfirst\r\n")
+        time.sleep(pauses.random() / 100)
+        connection.sendall(b"0\r\n\r\n")
+        return True
+
+    served.app.say("/streamed", end_late)
+    client = served.connect(keep_alive_s=0.5)
+    client.drops = lambda datagram: losses.random() < 0.1
+    for _ in range(5):
+        download = client.request("/large", fields={"Priority": "u=7"})
+        while not download.is_over:
+            streams = [client.request("/streamed") for _ in range(4)]
+            assert all(client.response(stream).whole for stream in streams)
+        assert download.body == LARGE
+    client.drops = lambda datagram: False
 
 
 @pytest.mark.parametrize("listener, target", [("0.0.0.0:0", "127.0.0.5"), ("[::]:0", "fd00::5"), ("[::1]:0", "::1")])

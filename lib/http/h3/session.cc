@@ -230,6 +230,7 @@ void Session::on_stream_reset(std::int64_t id) {
 }
 
 void Session::on_stream_closed(std::int64_t id, std::uint64_t error_code) {
+  forget_unsent_fin(id);
   // nghttp3 must learn of a stream without data, or a later PRIORITY_UPDATE would create it for good.
   if (is_request_stream(id) && find_stream(id) == nullptr)
     check(nghttp3_conn_read_stream(native_, id, nullptr, 0, 0));
@@ -248,6 +249,11 @@ void Session::on_stream_closed(std::int64_t id, std::uint64_t error_code) {
 
 void Session::peek_output(Output& output) {
   if (unacknowledged_bytes_ >= kMaxUnacknowledgedBytes || !transport_.is_open()) return;
+  if (unsent_fin_id_ >= 0) {
+    output.stream_id = unsent_fin_id_;
+    output.ends_stream = true;
+    return;
+  }
   std::array<nghttp3_vec, std::tuple_size_v<decltype(output.parts)>> parts;
   std::int64_t id = -1;
   int is_last = 0;
@@ -265,9 +271,15 @@ void Session::peek_output(Output& output) {
     output.parts[i] = {parts[i].base, parts[i].len};
     output.bytes += parts[i].len;
   }
+  if (output.ends_stream && output.bytes == 0) unsent_fin_id_ = id;
+}
+
+void Session::forget_unsent_fin(std::int64_t id) {
+  if (unsent_fin_id_ == id) unsent_fin_id_ = -1;
 }
 
 void Session::on_output_written(std::int64_t id, std::size_t bytes, bool ends_stream) {
+  forget_unsent_fin(id);
   check(nghttp3_conn_add_write_offset(native_, id, bytes));
   RequestStream* const stream = find_stream(id);
   if (stream == nullptr) return;
@@ -280,6 +292,7 @@ void Session::on_output_written(std::int64_t id, std::size_t bytes, bool ends_st
 }
 
 void Session::on_output_refused(std::int64_t id) {
+  forget_unsent_fin(id);
   nghttp3_conn_shutdown_stream_write(native_, id);
   if (check(is_request_stream(id) ? 0 : NGHTTP3_ERR_H3_CLOSED_CRITICAL_STREAM))
     reset_stream(id, NGHTTP3_H3_REQUEST_CANCELLED);

@@ -69,6 +69,7 @@ class Session final : public quic::StreamHandler {
   void end_request(std::int64_t id);
   void charge_framing_bytes(std::int64_t id, std::size_t bytes);
   void release_unacknowledged_bytes(RequestStream& stream, std::uint64_t bytes);
+  void forget_unsent_fin(std::int64_t id);
   void submit_resets();
   void grant_bytes();
   void grant_streams(std::size_t concurrent);
@@ -101,6 +102,9 @@ class Session final : public quic::StreamHandler {
   std::unordered_map<std::int64_t, ControlStreamFilter> unidirectional_streams_;
   // Resets wait here with their codes, because the libraries do not allow them inside every callback.
   std::vector<std::pair<std::int64_t, std::uint64_t>> pending_resets_;
+  // The stream whose FIN without data waits for the congestion window, or -1. nghttp3 1.8 discards such a FIN
+  // when the client acknowledges the data before it, so the session offers it until it is written.
+  std::int64_t unsent_fin_id_ = -1;
   std::uint64_t unacknowledged_bytes_ = 0;
   std::uint64_t abandoned_bytes_ = 0;  // the unacknowledged bytes of streams with `is_output_reset`
   std::uint64_t acknowledged_bytes_ = 0;
