@@ -6,7 +6,6 @@ import os
 import random
 import socket
 import subprocess
-import time
 
 import pytest
 
@@ -14,9 +13,11 @@ from conftest import until
 from h3_client import Session, udp_socket
 from lab import lab
 from quic_edge import HOST, LARGE, MEDIUM, authority, module_edge, quic_edge, served
+from scripted_origin import Gate
 from secure_edge import files
 
 SETTINGS = {"workers": 2}
+FIRST_CHUNK = b"HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nfirst\r\n"
 VERSION_1, RESERVED_VERSION = bytes([0, 0, 0, 1]), bytes([0x1a, 0x2a, 0x3a, 0x4a])
 
 
@@ -121,21 +122,18 @@ def test_datagrams_grow_to_what_the_path_carries(served, mtu, reached):
 
 def test_streamed_responses_end_while_a_download_fills_the_congestion_window(served):
     """nghttp3 1.8 discards a FIN without data if the FIN has to wait, and the data before it is acknowledged meanwhile."""
-    pauses, losses = random.Random(1), random.Random(2)
-
-    def end_late(connection, asked):
-        connection.sendall(b"HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nfirst\r\n")
-        time.sleep(pauses.random() / 100)
-        connection.sendall(b"0\r\n\r\n")
-        return True
-
-    served.app.say("/streamed", end_late)
-    client = served.connect(keep_alive_s=0.5)
-    client.drops = lambda datagram: losses.random() < 0.1
+    client, rng = served.connect(keep_alive_s=0.5), random.Random(1)
+    client.drops = lambda datagram: rng.random() < 0.1
     for _ in range(5):
         download = client.request("/large", fields={"Priority": "u=7"})
         while not download.is_over:
-            streams = [client.request("/streamed") for _ in range(4)]
+            gates = [Gate(FIRST_CHUNK, b"0\r\n\r\n") for _ in range(6)]
+            for number, gate in enumerate(gates):
+                served.app.say(f"/streamed/{number}", gate)
+            streams = [client.request(f"/streamed/{number}") for number in range(len(gates))]
+            for gate in gates:
+                gate.wait_reached()
+                gate.open()
             assert all(client.response(stream).whole for stream in streams)
         assert download.body == LARGE
     client.drops = lambda datagram: False
