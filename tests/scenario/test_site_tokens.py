@@ -29,14 +29,17 @@ def document(origin):
 
 def test_no_route_shows_another_site(control, start, tmp_path, app):
     at = Cluster(control(config=OWN_AND_PATIENT), tmp_path)
+    # With an edge in the fleet, the roll-out waits for its report.
+    edge = at.joined("e1")
+    assert edge.report(0) == 204
     assert at.ask("POST", "/v1/config", {"document": document(app.url), "message": "adds bank"}, {"If-Match": '"0"'})[0] == 201
     token, _ = (at.ask("POST", "/v1/tokens", {"name": f"ci of {name}", "role": "purger", "sites": [name]})[1]["token"] for name in ("blog", "bank"))
     own, *others = (at.ask("POST", "/v1/purges", body)[1]["seq"] for body in (
         {"tag": "post", "site": "blog"}, {"site": "bank"}, {"url": "http://bank.test/"}, {"targets": [{"site": "blog"}, {"site": "bank"}]}))
-    edge = at.joined("e1")
     refused = {"version": 0, "hash": "", "refused": {"version": 1, "why": "site bank is wrong"}}
     assert edge.report(0, config=refused) == 204
     assert "bank" in json.dumps(at.ask("GET", "/v1/edges")[1])
+    until(lambda: "bank" in json.dumps(at.ask("GET", "/v1/problems")[1]))
 
     def ask(method, target):
         connection = http.client.HTTPSConnection(*at.node.address, timeout=PATIENCE_S, context=context_of(at.node.data / "ca.pem"))
@@ -46,7 +49,8 @@ def test_no_route_shows_another_site(control, start, tmp_path, app):
         connection.close()
         return response.status, text
 
-    for method, path in ROUTES:
+    # Metrics need no token, and name the sites of open problems (docs/operate/security.md).
+    for method, path in (route for route in ROUTES if route[1] != "/metrics"):
         for name in ("bank", "blog", "e1", "eu", 1, own, *others) if "{id}" in path else ("",):
             status, text = ask(method, path.format(id=name))
             assert "bank" not in text, (method, path, text)
