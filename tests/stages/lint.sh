@@ -51,7 +51,7 @@ check_console() { control-plane/console/build --check; }
 check_includes() {
   locked debug configure debug || return
   ninja -C build/debug -t commands all | grep -F -- " -c $PWD/" | grep -vF -- " -c $PWD/build/" | sort | sed -n "$1~$2p" |
-    sed -E 's/^.*ccache //; s/ -MD .* -c / -fsyntax-only /' >"$scratch/commands" || return
+    sed -E 's|^.*/lib/cmake/compile \S+ ||; s/ -MD .* -c / -fsyntax-only /' >"$scratch/commands" || return
   noted "$part" "$(wc -l <"$scratch/commands") sources"
   env -C build/debug xargs -d '\n' -n 1 -P "$jobs" sh -c <"$scratch/commands"
 }
