@@ -198,7 +198,7 @@ void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& confi
   if (sources != nullptr) *sources = std::move(state.sources);
 }
 
-#define PARAM(key, member, kind, value, allowed, doc) to.member = from.member;
+#define PARAM(key, member, kind, value, allowed, reach, doc) to.member = from.member;
 void copy_policy(const PeersPolicyConfig& from, PeersConfig& to) {
 #include "config/params/peers_policy.def"
 }

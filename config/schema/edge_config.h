@@ -18,8 +18,9 @@
 // The configuration of an edge, as plain structs. Their members, defaults, bounds and documentation are
 // declared once, in config/params/*.def:
 //
-//   PARAM(key, member, kind, default, allowed, doc)
-//       a value; `kind` is declared in config/schema/kinds.h, `allowed` in config/schema/value_constraints.h
+//   PARAM(key, member, kind, default, allowed, reach, doc)
+//       a value; `kind` is declared in config/schema/kinds.h, `allowed` in config/schema/value_constraints.h,
+//       and `reach` in config/schema/reach.h
 //   BLOCK(key, member, struct, doc)
 //       a nested mapping, which has its defaults when absent
 //   OPTIONAL_BLOCK(key, member, struct, doc)
@@ -188,6 +189,9 @@ struct ServeFromConfig {
 };
 struct RegionRedirectConfig {
 #include "config/params/region_redirect.def"
+};
+struct ConfineConfig {
+#include "config/params/confine.def"
 };
 struct PurgeAccessConfig {
 #include "config/params/purge_access.def"

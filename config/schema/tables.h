@@ -192,6 +192,10 @@ void visit(Visitor& visitor, RegionRedirectConfig& to) {
 #include "config/params/region_redirect.def"
 }
 template <class Visitor>
+void visit(Visitor& visitor, ConfineConfig& to) {
+#include "config/params/confine.def"
+}
+template <class Visitor>
 void visit(Visitor& visitor, PurgeAccessConfig& to) {
 #include "config/params/purge_access.def"
 }

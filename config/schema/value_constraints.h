@@ -1,6 +1,10 @@
 #pragma once
 
 #include <string>
+#include <type_traits>
+
+#include "config/schema/kinds.h"
+#include "config/schema/reach.h"
 
 namespace meridian::config {
 
@@ -12,6 +16,7 @@ struct ValueConstraints {
   bool bounded = false;
   double min_value = 0;
   double max_value = 0;
+  Reach reach = Reach::kNothing;
 };
 
 constexpr ValueConstraints any() { return {}; }
@@ -27,6 +32,17 @@ template <class A, class B>
 constexpr ValueConstraints required_between(A min_value, B max_value) {
   ValueConstraints allowed = between(min_value, max_value);
   allowed.required = true;
+  return allowed;
+}
+
+// Adds a key's declared reach to its constraints.
+template <class Kind, Reach kReach>
+constexpr ValueConstraints with_reach(ValueConstraints allowed) {
+  constexpr bool kIsReference = std::is_same_v<Kind, FilePath> || std::is_same_v<Kind, FilePaths> ||
+                                std::is_same_v<Kind, Url> || std::is_same_v<Kind, OriginLocation> ||
+                                std::is_same_v<Kind, Address> || std::is_same_v<Kind, HostChoice>;
+  static_assert(!kIsReference || kReach != Reach::kNothing, "a path, URL or host always reaches something");
+  allowed.reach = kReach;
   return allowed;
 }
 

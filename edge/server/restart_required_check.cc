@@ -9,7 +9,7 @@
 namespace meridian::edge {
 namespace {
 
-#define PARAM(key, member, kind, value, allowed, doc) same = same && a.member == b.member;
+#define PARAM(key, member, kind, value, allowed, reach, doc) same = same && a.member == b.member;
 bool is_same(const config::SsdConfig& a, const config::SsdConfig& b) {
   bool same = true;
 #include "config/params/ssd.def"
