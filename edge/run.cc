@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "config/check/check.h"
-#include "config/derived/memory_limit.h"
+#include "config/derived/memory_budget.h"
 #include "config/schema/edge_config.h"
 #include "config/warnings/machine_warnings.h"
 #include "config/warnings/warnings.h"
@@ -152,8 +152,11 @@ class SignalHandler {
 };
 
 void log_machine_warnings(config::EdgeConfig& config) {
-  const std::string memory = config::clamp_cache_to_memory(config.cache, config::available_memory_bytes());
-  if (!memory.empty()) process_logger().warning("warning: " + memory);
+  // The free memory is ignored, because the edge that will get this file may be running.
+  const std::uint64_t limit = MemoryProbe().sample().limit_bytes;
+  const config::MachineCapacity machine{limit, config::available_memory_bytes({limit}, config.overload)};
+  for (const std::string& warning : config::apply_memory_budget(config, machine).warnings)
+    process_logger().warning("warning: " + warning);
   if (const auto token = read_admin_token(config.admin); !token)
     process_logger().warning("warning: admin.token_file: a start would fail: " + token.error().context);
   config::MachineWarnings warnings;

@@ -8,7 +8,7 @@ set_target_properties(unit_version PROPERTIES UNITY_BUILD OFF ARCHIVE_OUTPUT_DIR
 add_dependencies(unit_version version_source)
 
 meridian_module(meridian_base UNIT lib_hot DIR base
-  COLD bounded_file cgroup crash_report markup private_file processors state_folder systemd text_encoding
+  COLD bounded_file cgroup crash_report markup memory_probe private_file processors state_folder systemd text_encoding
   LINK unit_version PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # Chosen at run time, where the processor has it.

@@ -33,6 +33,7 @@ class Diagnostics {
   explicit Diagnostics(std::string file) : file_(std::move(file)) {}
 
   void record_position(const std::string& path, FilePosition place);
+  bool has_key(const std::string& path) const { return positions_.contains(path); }
 
   // Records that the value at the top-level `path`, such as "sites[3]", comes from an included file.
   void record_included_file(const std::string& path, std::string file) { files_[path] = std::move(file); }

@@ -1,5 +1,6 @@
 #include "config/check/check.h"
 #include "config/check/check_parts.h"
+#include "config/derived/memory_budget.h"
 #include "config/load/incremental_site_reader.h"
 #include "config/load/join_options.h"
 #include "config/warnings/warnings.h"
@@ -32,6 +33,7 @@ Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, boo
     return to_config_failure(problems);
   if (const auto completed = complete ? complete(config) : Result<void>(); !completed)
     return Failure(completed.error());
+  record_explicit_memory_keys(config, problems);
   supply_edge_name(config, problems);
   apply_defaults_and_validate(config, problems);
   config.version = hash_config_text(std::string(text).append(state.sources.included_text));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "config/schema/choices.h"
+#include "config/schema/derived_memory_limits.h"
 #include "config/schema/kinds.h"
 #include "lib/base/result.h"
 #include "lib/base/special_members.h"
@@ -296,6 +297,7 @@ struct EdgeConfig {
   // dead, this edge announces its addresses over BGP. Set only by the fleet configuration.
   std::map<std::string, std::vector<SocketAddress>> stands_in_for;
   std::string version;  // hash of the file's text as 16 hex digits; shown in metrics and logs
+  DerivedMemoryLimits memory;
 };
 
 #include "config/schema/table_end.def"

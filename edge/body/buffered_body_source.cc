@@ -65,15 +65,15 @@ ClientQueueLimits BufferedBodySource::client_queue_limits() const {
 
 // The pieces cannot be read again, so they stay in memory unless other stalled clients hold too much.
 StallReleaseAction BufferedBodySource::release_for_stalled_client(const ClientStall& stall) {
-  constexpr std::uint64_t kMinBudgetBytes = std::uint64_t{64} << 20U;
   if (stalled_ != nullptr && stall.is_long_stall() && size_ > ClientQueueLimits::kCopyBytes) {
     const std::uint64_t before = stalled_->bytes;
     while (stalled_count_ < pieces_.size()) {
       const SharedBytes& piece = pieces_[stalled_count_++];
       if (stalled_->holders[{piece.data, piece.size}]++ == 0) stalled_->bytes += piece.size;
     }
-    is_over_budget_ = stalled_->bytes > before + ClientQueueLimits::kCopyBytes &&
-                      before > std::max(context_.worker_share(fill_bytes_), kMinBudgetBytes);
+    is_over_budget_ =
+        stalled_->bytes > before + ClientQueueLimits::kCopyBytes &&
+        before > std::max(context_.worker_share(fill_bytes_), context_.memory_limits().stalled_page_bytes);
   }
   if (is_over_budget_) return StallReleaseAction::kFail;
   return is_complete_ || stall.resume_offset < size_ ? StallReleaseAction::kKeep

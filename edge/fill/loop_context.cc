@@ -7,6 +7,7 @@
 #include "edge/fill/fetch/origin_fetch.h"
 #include "edge/limits/rate_limit_counters.h"
 #include "edge/limits/rate_limit_leases.h"
+#include "edge/limits/worker_memory_guard.h"
 #include "edge/store/stored_object.h"
 
 namespace meridian::edge {
@@ -63,6 +64,10 @@ ColdTierLookup& LoopContext::acquire_cold_lookup() {
   ColdTierLookup* const lookup = idle_cold_lookups_.back();
   idle_cold_lookups_.pop_back();
   return *lookup;
+}
+
+limits::MemoryPressure LoopContext::memory_pressure() {
+  return memory_guard_ != nullptr ? memory_guard_->pressure() : limits::MemoryPressure();
 }
 
 }  // namespace meridian::edge

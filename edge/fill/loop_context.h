@@ -18,6 +18,7 @@
 #include "edge/fill/fetch/running_fetches.h"
 #include "edge/fill/hints/origin_coding_hints.h"
 #include "edge/fill/hints/recent_hash_filter.h"
+#include "edge/limits/memory_pressure.h"
 #include "edge/limits/shed_level.h"
 #include "edge/sites/client_location_cache.h"
 #include "edge/sites/site_view.h"
@@ -48,6 +49,7 @@ struct TrafficEvidence;
 namespace limits {
 class RateLimitCounters;
 class RateLimitLeases;
+class WorkerMemoryGuard;
 }  // namespace limits
 
 // The state that all event loops of the process share. All members are thread-safe.
@@ -142,6 +144,12 @@ class LoopContext {
   // Requires rate_limit_counters().
   limits::RateLimitLeases& rate_limit_leases() { return *rate_limit_leases_; }
   limits::ShedLevel& shed_level() { return shed_level_; }
+  void attach(limits::WorkerMemoryGuard& guard) { memory_guard_ = &guard; }
+  // See WorkerMemoryGuard::pressure().
+  limits::MemoryPressure memory_pressure();
+  const config::DerivedMemoryLimits& memory_limits() const {
+    return current_site_view()->table->config().memory;
+  }
   http::AltSvcAdvertiser& alt_svc() { return alt_svc_; }
 
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
@@ -184,6 +192,7 @@ class LoopContext {
   limits::RateLimitCounters* rate_limit_counters_ = nullptr;
   std::unique_ptr<limits::RateLimitLeases> rate_limit_leases_;
   limits::ShedLevel shed_level_;
+  limits::WorkerMemoryGuard* memory_guard_ = nullptr;
   http::AltSvcAdvertiser alt_svc_;
   // Owns every cold-tier lookup object that this event loop has created.
   std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;

@@ -3,11 +3,11 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <string>
 
 #include "config/schema/edge_config.h"
 #include "edge/limits/load_shed_policy.h"
+#include "edge/limits/memory_monitor.h"
 #include "lib/base/log_rate_limiter.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
@@ -19,13 +19,7 @@ namespace meridian::edge::limits {
 // both. The measurements run on the main thread's event loop.
 class ResourceMonitor {
  public:
-  // Callbacks for shrinking the RAM cache when memory is low.
-  struct CacheControls {
-    std::function<std::uint64_t()> held_bytes;
-    // Limits the cache to this many bytes, or to `cache.ram` if that is less.
-    std::function<void(std::uint64_t)> set_limit;
-  };
-  ResourceMonitor(EventLoop& loop, Logger logger, CacheControls cache);
+  ResourceMonitor(EventLoop& loop, Logger logger, MemoryMonitor::CacheControls cache);
   ~ResourceMonitor();
   ResourceMonitor(const ResourceMonitor&) = delete;
   ResourceMonitor& operator=(const ResourceMonitor&) = delete;
@@ -38,7 +32,8 @@ class ResourceMonitor {
   // is_enabled() and the following public methods are thread-safe.
   bool is_enabled() const { return is_enabled_; }
   LoadShedPolicy::Thresholds shed_thresholds() const { return {lag_us_, queue_}; }
-  double memory_usage() const { return memory_usage_; }
+  double memory_usage() const { return memory_.usage(); }
+  MemoryMonitor& memory() { return memory_; }
   // Returns the fraction of the file descriptor limit that is in use, or 0 if that is below 1 - `reserve` /
   // 2. Below that threshold, closing idle client connections frees enough descriptors.
   double descriptor_pressure() const { return descriptor_pressure_; }
@@ -47,27 +42,20 @@ class ResourceMonitor {
 
  private:
   void sample_usage();
-  void adjust_cache_limit();
-  double measure_memory_usage_ratio() const;
   double measure_fd_usage_ratio() const;
 
-  EventLoop& loop_;
   const Logger logger_;
-  const CacheControls cache_;
-  std::uint64_t cache_bytes_ = UINT64_MAX;
-  const int statm_fd_;  // /proc/self/statm; kept open because no descriptor may be free when it is needed
-  std::uint64_t memory_bytes_ = UINT64_MAX;
+  MemoryMonitor memory_;
+  const int spare_fd_;  // duplicated to find the lowest free descriptor
   int descriptor_limit_ = 0;
   // Fraction of the file descriptor limit that idle client connections may fill: 1 - `reserve` / 2. For
   // example, 0.875 if the `reserve` setting is 0.25.
   double clients_descriptors_ = 0;
   std::deque<double> last_descriptors_;
-  std::int64_t next_trim_ms_ = 0;
   std::deque<std::atomic<std::int64_t>> lags_us_;
   std::atomic<bool> is_enabled_{false};
   std::atomic<std::int64_t> lag_us_{0};
   std::atomic<std::uint64_t> queue_{0};
-  std::atomic<double> memory_usage_{0};
   std::atomic<double> descriptors_{0};
   std::atomic<double> descriptor_pressure_{0};
   LogRateLimiter pacer_;

@@ -1,7 +1,6 @@
 #include "edge/limits/worker_lag_monitor.h"
 
 #include <ctime>
-#include <utility>
 
 namespace meridian::edge::limits {
 namespace {
@@ -24,13 +23,11 @@ std::uint64_t sum_of(const stats::ThreadCounters& counters, stats::Counter<Label
 // Timing a single post() could cover less than a full pass. An earlier post() may already have signaled the
 // loop, so that the wake-up is further ahead in the kernel's list of ready events.
 WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources,
-                                   stats::ThreadCounters& counters, ShedLevel& pressure,
-                                   std::function<void()> out_of_memory)
+                                   stats::ThreadCounters& counters, ShedLevel& pressure)
     : loop_(loop),
       resources_(resources),
       counters_(counters),
       pressure_(pressure),
-      out_of_memory_(std::move(out_of_memory)),
       lag_us_(resources.add_worker_lag_gauge()),
       timer_(loop, [this] { loop_.post([this] { begin_lag_measurement(); }); }) {
   timer_.arm(kSampleMs);
@@ -53,12 +50,15 @@ void WorkerLagMonitor::end_lag_measurement() {
   const LoadShedPolicy::LoopRoundSample round{now.work_us - begun_.work_us, now.requests - begun_.requests};
   lag_us_.store(round.work_us, std::memory_order_relaxed);
   const bool is_busy = policy_.record_load_sample(round, resources_.shed_thresholds(), loop_.now_ms());
-  policy_.record_load_sample(resources_.memory_usage(), resources_.descriptor_pressure());
-  apply_shed_level(resources_.is_enabled() ? policy_.shed_level() : ShedLevel());
-  if (resources_.is_enabled() && resources_.memory_usage() >= LoadShedPolicy::kFullMemory) out_of_memory_();
+  update_resource_level();
   if (is_busy) return begin_lag_measurement();
   timer_.arm(pressure_.misses > 0 && pressure_.cause == ShedReason::kLag ? kSampleWhileSheddingMs
                                                                          : kSampleMs);
+}
+
+void WorkerLagMonitor::update_resource_level() {
+  policy_.record_load_sample(resources_.memory_usage(), resources_.descriptor_pressure());
+  apply_shed_level(resources_.is_enabled() ? policy_.shed_level() : ShedLevel());
 }
 
 void WorkerLagMonitor::apply_shed_level(const ShedLevel& pressure) {

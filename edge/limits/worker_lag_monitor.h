@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 
 #include "edge/limits/load_shed_policy.h"
 #include "edge/limits/resource_monitor.h"
@@ -16,9 +15,11 @@ namespace meridian::edge::limits {
 // loop; destroy it only while that loop is stopped.
 class WorkerLagMonitor {
  public:
-  // `out_of_memory` is called at each measurement while the process is about to be OOM-killed.
   WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources, stats::ThreadCounters& counters,
-                   ShedLevel& pressure, std::function<void()> out_of_memory);
+                   ShedLevel& pressure);
+
+  // Applies the latest use of memory and descriptors to the shedding level.
+  void update_resource_level();
 
  private:
   LoadShedPolicy::LoopRoundSample read_cpu_and_requests() const;
@@ -30,7 +31,6 @@ class WorkerLagMonitor {
   ResourceMonitor& resources_;
   stats::ThreadCounters& counters_;
   ShedLevel& pressure_;
-  const std::function<void()> out_of_memory_;
   std::atomic<std::int64_t>& lag_us_;
   LoadShedPolicy policy_;
   LoadShedPolicy::LoopRoundSample begun_;

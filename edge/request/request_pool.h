@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -36,6 +37,16 @@ class RequestPool {
   void begin_request(http::Exchange& exchange);
   // Counts and logs a request whose exchange has ended, and returns it to the pool.
   void release(Request& request, bool completed);
+  bool has_idle_request() const { return !free_.empty(); }
+  // Frees the objects that a burst has left in the pool. No request may be on the call stack.
+  void destroy_idle_requests() {
+    constexpr std::size_t kFewRequests = 64;
+    if (free_.size() <= kFewRequests + requests_.size() / 8) return;
+    std::ranges::sort(free_);
+    std::erase_if(requests_,
+                  [this](const auto& each) { return std::ranges::binary_search(free_, each.get()); });
+    free_.clear();
+  }
   // Start and end the request of an outside check; see Request::begin_outside_check().
   [[gnu::cold]] Request& begin_outside_check(http::Exchange& exchange);
   [[gnu::cold]] void end_outside_check(Request& request);
@@ -75,7 +86,7 @@ class RequestPool {
   CredentialCache credential_cache_;
   ForwardAuthState forward_auth_state_;
   EsiWorkerState esi_{context_};
-  // Owns every request object that this event loop has created.
+  // Owns the request objects, both running and idle.
   std::vector<std::unique_ptr<Request>> requests_;
   std::vector<Request*> free_;
   std::unique_ptr<LiveRequestCollector> live_;  // nullptr if there is no live query

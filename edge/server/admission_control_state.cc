@@ -14,7 +14,7 @@ AdmissionControlState::AdmissionControlState(EventLoop& main_loop, const config:
       rate_limit_counters_(config.rate_limit_keys),
       resource_monitor_(main_loop, logger_,
                         {.held_bytes = [&cache] { return cache.ram().stats().bytes; },
-                         .set_limit = [&cache](std::uint64_t bytes) { cache.limit_ram_capacity(bytes); }}) {}
+                         .set_capacity = [&cache](std::uint64_t bytes) { cache.set_ram_capacity(bytes); }}) {}
 
 // Counts are sent to the same addresses as peer requests, but on separate connections, so that they neither
 // occupy a fetch's connection nor affect the circuit breaker.

@@ -3,7 +3,8 @@
 #include <utility>
 
 #include "config/check/check.h"
-#include "config/derived/memory_limit.h"
+#include "config/derived/memory_budget.h"
+#include "lib/base/processors.h"
 
 namespace meridian::edge {
 
@@ -17,13 +18,21 @@ Result<config::EdgeConfig> ConfigLoader::load() {
   Result<config::EdgeConfig> config = fleet_.load_effective_config();
   if (!config) return config;
   sites_.tolerate_unreadable_key_files(fleet_.must_accept_bad_key_files());
-  if (const std::string notice =
-          config::clamp_cache_to_memory(config->cache, config::available_memory_bytes());
-      !notice.empty())
-    logger_.warning(notice);
+  apply_memory_budget(*config);
   if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty())
     logger_.warning(warning);
   return config;
+}
+
+// The available memory is measured only once, because some of the sizes cannot change without a restart.
+void ConfigLoader::apply_memory_budget(config::EdgeConfig& config) {
+  const MemorySample now = MemoryProbe().sample();
+  const bool is_first = available_bytes_ == 0;
+  if (is_first) available_bytes_ = config::available_memory_bytes(now, config.overload, predecessor_bytes_);
+  const config::MemoryBudgetReport report =
+      config::apply_memory_budget(config, {now.limit_bytes, available_bytes_, available_processors()});
+  if (is_first) logger_.info(report.summary);
+  for (const std::string& warning : report.warnings) logger_.warning(warning);
 }
 
 void ConfigLoader::apply_fleet_config(const std::shared_ptr<const DesiredFleetConfig>& overlay,

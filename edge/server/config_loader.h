@@ -28,6 +28,8 @@ class ConfigLoader {
   // `load_file` reads the edge's own file. `counters` holds the main thread's counters.
   ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Logger logger);
 
+  // In an upgrade, the memory of the old process counts as available. Call before the first load().
+  void set_predecessor_memory(std::uint64_t bytes) { predecessor_bytes_ = bytes; }
   // Reads the file again, and combines it with the accepted version of the fleet configuration.
   [[nodiscard]] Result<config::EdgeConfig> load();
   // Tries to apply a version of the fleet configuration, and logs the result. If the version is rejected, the
@@ -38,12 +40,15 @@ class ConfigLoader {
   FleetConfigLoader& fleet_config_loader() { return fleet_; }
 
  private:
+  void apply_memory_budget(config::EdgeConfig& config);
   void add_access_rules_of_rejected_config(const std::string& subject, const Actions& actions);
 
   FleetConfigLoader fleet_;
   ActiveSites& sites_;
   stats::ThreadCounters& counters_;
   const Logger logger_;
+  std::uint64_t predecessor_bytes_ = 0;
+  std::uint64_t available_bytes_ = 0;  // 0 before the first load()
 };
 
 }  // namespace meridian::edge

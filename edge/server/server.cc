@@ -53,6 +53,7 @@ Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, I
                                               Logger logger, PredecessorProcess* predecessor) {
   raise_descriptor_limit();
   auto server = std::unique_ptr<Server>(new Server(main_loop, std::move(load), std::move(logger)));
+  if (predecessor != nullptr) server->loader_.set_predecessor_memory(predecessor->memory_bytes());
   if (auto loaded = server->load_sites(); !loaded) return Failure(loaded.error());
   // Apply the persisted purges before any cache tier is opened.
   if (auto joined = server->join_fleet(!inherited.empty()); !joined) return Failure(joined.error());

@@ -40,7 +40,6 @@ TieredCache::TieredCache(EventLoop& main_loop, const config::CacheConfig& config
     : main_loop_(main_loop),
       purges_(purges),
       logger_(std::move(logger)),
-      configured_ram_bytes_(config.ram_bytes),
       has_write_budget_(has_write_budget(config)),
       ram_(ram_options(config)),
       hot_list_(main_loop, ram_, purges.index(), callbacks.region_bound_sites),
@@ -100,14 +99,8 @@ SharedWorkerState TieredCache::make_shared_worker_state() {
 }
 
 void TieredCache::reload(const config::CacheConfig& config) {
-  configured_ram_bytes_ = config.ram_bytes;
   has_write_budget_ = has_write_budget(config);
-  ram_.set_capacity(config.ram_bytes);
   if (config.ssd && ssd_) ssd_->set_write_budget(config.ssd->write_budget_bytes);
-}
-
-void TieredCache::limit_ram_capacity(std::uint64_t bytes) {
-  ram_.set_capacity(std::min(bytes, configured_ram_bytes_));
 }
 
 void TieredCache::open_ssd() {

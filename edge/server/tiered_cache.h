@@ -50,10 +50,10 @@ class TieredCache {
 
   // Returns a SharedWorkerState in which only the cache-related members are set. The caller sets the others.
   SharedWorkerState make_shared_worker_state();
-  // Applies the settings that a reload can change: the capacity of RAM and the write budget of the SSD.
+  // Applies a changed write budget of the SSD.
   void reload(const config::CacheConfig& config);
-  // Shrinks the RAM tier under memory pressure. The tier never exceeds its configured capacity.
-  void limit_ram_capacity(std::uint64_t bytes);
+  // Thread-safe. MemoryMonitor decides the capacity, also after a reload.
+  void set_ram_capacity(std::uint64_t bytes) { ram_.set_capacity(bytes); }
 
   // Opens the SSD tier, if there is one, in the background.
   void open_ssd();
@@ -91,7 +91,6 @@ class TieredCache {
   EventLoop& main_loop_;
   PurgeIndexOwner& purges_;
   const Logger logger_;
-  std::uint64_t configured_ram_bytes_;
   bool has_write_budget_;
   // Declaration order matters: each member may use the ones above it.
   const std::shared_ptr<PageFile> pages_ = PageFile::create();

@@ -7,6 +7,7 @@
 #include <new>
 #include <vector>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/base/check.h"
 #include "lib/base/hash.h"
 
@@ -36,6 +37,7 @@ bool storable(std::string_view key, std::string_view head) {
 }
 
 void* allocate(std::size_t size) {
+  AllocationMeter::charge(size);
   void* memory = std::malloc(size);
   CHECK(memory != nullptr);
   return memory;

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "edge/upgrade/upgrade.h"
+#include "lib/base/memory_probe.h"
 
 namespace meridian::edge {
 namespace {
@@ -43,6 +44,13 @@ PredecessorProcess::PredecessorProcess()
 }
 
 PredecessorProcess::~PredecessorProcess() { close(); }
+
+std::uint64_t PredecessorProcess::memory_bytes() const {
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (!can_reply_ || ::getsockopt(fd_, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return 0;
+  return MemoryProbe(std::to_string(peer.pid)).sample().process_bytes;
+}
 
 void PredecessorProcess::close() {
   watch_.reset();

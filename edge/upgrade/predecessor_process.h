@@ -28,6 +28,8 @@ class PredecessorProcess final : public FdHandler {
 
   // Returns false if there is no predecessor, or if its release is too old to reply.
   bool can_reply() const { return can_reply_; }
+  // Returns the memory that the old process holds, or 0 if that is unknown.
+  std::uint64_t memory_bytes() const;
 
   // Asks the old process to release the SSD tier, and returns true if it did. The old process can still take
   // the tier back, so do not write to the tier until watch_messages() calls `may_write`.

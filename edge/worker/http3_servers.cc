@@ -5,11 +5,12 @@
 
 namespace meridian::edge {
 
-http::StreamLimits to_stream_limits(const config::Http2Config& config) {
-  return {.streams = config.streams,
-          .upload_window_bytes = config.upload_window_bytes,
-          .resets = config.resets,
-          .control_frames = config.control_frames};
+http::StreamLimits to_stream_limits(const config::EdgeConfig& config) {
+  return {.streams = config.http2.streams,
+          .upload_window_bytes = config.http2.upload_window_bytes,
+          .resets = config.http2.resets,
+          .control_frames = config.http2.control_frames,
+          .unacknowledged_bytes = config.memory.quic_unacknowledged_bytes};
 }
 
 Http3Servers::Http3Servers(EventLoop& loop, Owner& owner, http::ServerConnectionOwner& host,
@@ -40,7 +41,7 @@ Result<void> Http3Servers::configure(const std::vector<BoundListener>& listeners
     if (!std::exchange((*entry)->is_user, true)) (*entry)->sockets->add_user();
     (*entry)->server->configure({.tls = listener.http3->tls,
                                  .limits = limits,
-                                 .stream_limits = to_stream_limits(config.http2),
+                                 .stream_limits = to_stream_limits(config),
                                  .retry_threshold = unproved,
                                  .max_handshakes = unproved + share_of(listener.config.backlog),
                                  // With anycast, a client that moves reaches another edge.

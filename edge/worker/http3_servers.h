@@ -8,7 +8,7 @@
 
 namespace meridian::edge {
 
-http::StreamLimits to_stream_limits(const config::Http2Config& config);
+http::StreamLimits to_stream_limits(const config::EdgeConfig& config);
 
 // One worker's HTTP/3 servers, one for each listener. Unlike a TCP listener, a server must remain until its
 // last connection has ended, because they share a socket. It then refuses new clients until the other

@@ -151,8 +151,11 @@ void Worker::attach_dependency(TraceExporter& tracing) {
 void Worker::attach_dependency(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload) {
   context_.attach(rates);
   inbox_ = std::make_unique<limits::RateLimitUsageReceiver>(rates);
-  overload_ = std::make_unique<limits::WorkerLagMonitor>(loop_, overload, counters_, context_.shed_level(),
-                                                         [this] { close_largest_connections(); });
+  overload_ = std::make_unique<limits::WorkerLagMonitor>(loop_, overload, counters_, context_.shed_level());
+  memory_guard_.emplace(loop_, overload, workers_,
+                        limits::WorkerMemoryGuard::Actions{[this] { overload_->update_resource_level(); },
+                                                           std::bind_front(&Worker::release_memory, this)});
+  context_.attach(*memory_guard_);
 }
 
 void Worker::prefetch_for_draining_peers(const std::set<DrainTarget>& places, const Logger& logger) {
@@ -186,7 +189,7 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   auto server = offers_http2
                     ? http::h2::negotiate_http_version(
                           loop_, std::move(stream), limits,
-                          to_stream_limits(context_.current_site_view()->table->config().http2), host,
+                          to_stream_limits(context_.current_site_view()->table->config()), host,
                           [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
                     : http::ServerConnection::create(loop_, std::move(stream), limits, host);
   const std::uint64_t reserved_id = is_reserved ? reserved_.add(*server) : 0;
@@ -195,6 +198,11 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
 }
 
 bool Worker::admits_connection() {
+  AllocationMeter::charge(kClientBytes);
+  if (context_.memory_pressure().deficit_bytes > 0) {
+    record_rejected_connection(stats::Limit::kConnections, "the edge is out of memory");
+    return false;
+  }
   const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
   if (limit == 0 || open_connections_.load(std::memory_order_relaxed) < limit) return true;
   record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
@@ -304,19 +312,31 @@ void Worker::close_expendable_connections() {
   counters_.add_n(stats::kLimits, count, stats::Limit::kReserve);
 }
 
-// Closes the connections with the largest buffers. Load shedding only rejects new requests, and running
-// streams can still grow.
-void Worker::close_largest_connections() {
+// Load shedding only rejects new requests, and running ones can still grow. So the last step closes the
+// connections with the largest buffers: very large ones, or any busy ones if the kernel's limit is near.
+void Worker::release_memory(const limits::MemoryPressure& pressure) {
   constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
+  requests_.destroy_idle_requests();
+  if (pressure.ratio < limits::LoadShedPolicy::kFullMemory) return;
   std::vector<std::pair<std::size_t, http::ServerConnection*>> large;
   for (const auto& [connection, owned] : connections_) {
-    const std::size_t bytes = connection->buffered_body_bytes();
-    if (bytes >= kLargeBytes) large.emplace_back(bytes, connection);
+    std::size_t bytes = connection->buffered_body_bytes();
+    if (pressure.deficit_bytes == 0 && bytes < kLargeBytes) continue;
+    if (const Stream* const stream = connection->tcp_stream()) bytes += stream->unacked_bytes();
+    if (bytes > 0 || !connection->is_idle()) large.emplace_back(bytes + kClientBytes, connection);
   }
   std::sort(large.begin(), large.end(), std::greater<>());
-  large.resize((large.size() + 7) / 8);
-  for (const auto& [bytes, connection] : large) detach_connection(*connection);
-  counters_.add_n(stats::kShed, large.size(), stats::Shed::kConnection, stats::OverloadCause::kMemory);
+  std::size_t freed_bytes = 0;
+  for (const auto& [bytes, connection] : large) {
+    if (freed_bytes > pressure.deficit_bytes / workers_) break;
+    // The end of one request can end others that share its fetch.
+    if (!connections_.contains(connection)) continue;
+    freed_bytes += bytes;
+    // Without a reset the kernel would keep the unsent data.
+    if (Stream* const stream = connection->tcp_stream()) stream->reset_on_close();
+    detach_connection(*connection);
+    counters_.add(stats::kShed, stats::Shed::kConnection, stats::OverloadCause::kMemory);
+  }
   finish_drain_if_idle();
 }
 
@@ -342,6 +362,10 @@ void Worker::answer_health_check(http::Exchange& exchange) {
 }
 
 void Worker::on_request(http::Exchange& exchange) {
+  if (!requests_.has_idle_request()) [[unlikely]] {
+    AllocationMeter::charge(kClientBytes);
+    context_.memory_pressure();  // this starts shedding even within one batch of streams
+  }
   if (drained_) exchange.close_after_response();
   if (context_.current_site_view()->peers && try_handle_rate_limit_sync(exchange)) return;
   if (is_health_url(exchange.request())) return answer_health_check(exchange);

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 #include "edge/fill/prefetch/region_prefetch.h"
 #include "edge/limits/rate_limit_usage_receiver.h"
 #include "edge/limits/worker_lag_monitor.h"
+#include "edge/limits/worker_memory_guard.h"
 #include "edge/request/request_pool.h"
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/telemetry/tracer.h"
@@ -109,6 +111,9 @@ class Worker final : public http::ServerConnectionOwner,
   std::uint64_t oldest_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
+  // The estimated memory of a connection or a request, without its bodies.
+  static constexpr std::size_t kClientBytes = std::size_t{32} << 10U;
+
   bool dispatch_socket(const AcceptedSocket& socket);
   bool serve_socket(const AcceptedSocket& socket, ConnectionBalancer::Registration registration);
   void read_proxy_header(int fd, const SocketAddress& balancer, std::shared_ptr<const Protocols> protocols);
@@ -118,7 +123,7 @@ class Worker final : public http::ServerConnectionOwner,
   std::unique_ptr<http::ServerConnection> detach_connection(http::ServerConnection& connection);
   bool try_handle_rate_limit_sync(http::Exchange& exchange);
   void answer_health_check(http::Exchange& exchange);
-  void close_largest_connections();
+  void release_memory(const limits::MemoryPressure& pressure);
   std::size_t max_reserved_connections() const;
   // Implementation of ConnectionRejectionListener.
   void on_rejected(std::string_view reason, const SocketAddress& peer) override;
@@ -163,6 +168,7 @@ class Worker final : public http::ServerConnectionOwner,
   OutsideCheckResponder check_responder_;
   std::unique_ptr<limits::RateLimitUsageReceiver> inbox_;
   std::unique_ptr<limits::WorkerLagMonitor> overload_;
+  std::optional<limits::WorkerMemoryGuard> memory_guard_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   Http3Servers http3_;
   ReservedConnections reserved_;

@@ -6,11 +6,13 @@
 #include <cstring>
 #include <new>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/base/check.h"
 
 namespace meridian {
 
 Ref<RefCountedBuffer> RefCountedBuffer::allocate(std::size_t capacity) {
+  AllocationMeter::charge(capacity);
   void* memory = std::malloc(sizeof(RefCountedBuffer) + capacity);
   CHECK(memory != nullptr);
   return Ref<RefCountedBuffer>::adopt(new (memory) RefCountedBuffer(capacity));

@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/base/check.h"
 
 namespace meridian {
@@ -139,6 +140,7 @@ SharedBytes PageExtent::append(std::string_view bytes) {
     done += static_cast<std::size_t>(wrote);
   }
   if (done == 0) return {};
+  AllocationMeter::charge(done);
   const char* at = memory_ + std::exchange(size_, size_ + done);
   return {Ref<const RefCounted>::add_ref_and_wrap(this), at, done};
 }

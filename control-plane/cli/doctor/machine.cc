@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "config/derived/memory_limit.h"
+#include "lib/base/memory_probe.h"
 #include "lib/base/processors.h"
 
 namespace meridian::doctor {
@@ -147,7 +147,7 @@ ProcessLimits read_process_limits(std::string_view process) {
     if (line.starts_with(kLocked) && !has_ipc_lock_capability(process))
       limits.locked_bytes = hard_limit(line, kLocked);
   }
-  limits.memory_bytes = config::available_memory_bytes(process);
+  limits.memory_bytes = MemoryProbe(process).sample().limit_bytes;
   pid_t pid = 0;  // stays 0 for "self"
   std::from_chars(process.data(), process.data() + process.size(), pid);
   limits.processors = read_available_processors(pid);

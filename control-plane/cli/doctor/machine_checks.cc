@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "config/derived/memory_budget.h"
 #include "config/schema/values.h"
 #include "control-plane/cli/doctor/file_checks.h"
 #include "lib/base/build_features.h"
@@ -85,8 +86,10 @@ void check_locked_memory(const DiagnosticContext& subject, DiagnosticFindings& t
 void check_memory_limit(const DiagnosticContext& subject, DiagnosticFindings& to) {
   const std::uint64_t limit = subject.limits.memory_bytes;
   if (!subject.edge || limit == UINT64_MAX) return;
-  const std::uint64_t ram = subject.edge->cache.ram_bytes;
-  const std::uint64_t buffers = cache_buffer_bytes(subject.edge->cache);
+  config::EdgeConfig budgeted = *subject.edge;
+  config::apply_memory_budget(budgeted, {.available_bytes = limit});
+  const std::uint64_t ram = budgeted.cache.ram_bytes;
+  const std::uint64_t buffers = cache_buffer_bytes(budgeted.cache);
   if (ram + buffers <= limit) return;
   const std::string next =
       "Lower `cache.ram`, or raise the limit: `MemoryMax` of the service, or that of the container.";
@@ -99,7 +102,7 @@ void check_memory_limit(const DiagnosticContext& subject, DiagnosticFindings& to
     to.add_error("the cache may take " + size_text(ram + buffers) + " with its buffers, and " +
                      std::string(edge_phrase_for_messages(subject)) + " may have " + size_text(limit) +
                      " of memory",
-                 "When the cache is full, the kernel kills the edge.", next);
+                 "Under load the edge shrinks its cache, and may refuse requests.", next);
   }
 }
 

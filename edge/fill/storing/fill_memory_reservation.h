@@ -41,7 +41,8 @@ class FillMemoryReservation {
 
  private:
   bool is_within_limit(std::uint64_t total) const {
-    if (total <= scope_.view->table->config().cache.fill_bytes) return true;
+    const bool has_memory = scope_.context.memory_pressure().ratio < limits::MemoryPressure::kStopStoringFrom;
+    if (has_memory && total <= scope_.view->table->config().cache.fill_bytes) return true;
     scope_.context.counters().add(stats::kLimits, stats::Limit::kFills);
     return false;
   }

@@ -162,6 +162,8 @@ Step EsiProcessor::scan() {
   if (progress == Progress::kWaiting &&
       (!std::exchange(is_stream_wait_over_, false) || fill_->current_status().body == BodyState::kComplete))
     return Step::kWait;
+  // Each request that waits for one fetch may copy the page, and all do so in one callback.
+  if (context_.memory_pressure().deficit_bytes > 0) return fail_as_overloaded();
   std::shared_ptr<const EsiTemplate> parsed = parse_scanned_body(progress == Progress::kComplete);
   const bool has_markup = parsed->document.has_markup;
   if (progress == Progress::kFailed) return handle_unreadable_body(has_markup);
@@ -382,6 +384,15 @@ Step EsiProcessor::fail(std::string cause) {
   cache_.release_held_response();
   rejection_.set_reason("esi");
   return rejection_.reject(502, {ErrorCode::kIo, ErrorSource::kOrigin, false, std::move(cause)});
+}
+
+Step EsiProcessor::fail_as_overloaded() {
+  reset();
+  cache_.release_held_response();
+  context_.counters().add(stats::kShed, stats::Shed::kAny, stats::OverloadCause::kMemory);
+  rejection_.set_reason(limits::reason_token(limits::ShedReason::kMemory));
+  return rejection_.reject(503,
+                           {ErrorCode::kUnavailable, ErrorSource::kEdge, true, "the edge is out of memory"});
 }
 
 Step EsiProcessor::fail_as_too_large() {

@@ -54,6 +54,7 @@ class EsiProcessor final : private BodyListener {
   coding::Coding choose_coding();
   Step fail(std::string cause);
   Step fail_as_too_large();
+  Step fail_as_overloaded();
   EsiBudget& budget();
 
   LoopContext& context_;

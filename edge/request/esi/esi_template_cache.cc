@@ -9,7 +9,6 @@ namespace {
 
 constexpr std::size_t kMaxEsiTemplates = 8192;
 constexpr std::size_t kMaxEsiTemplateBytes = std::size_t{32} << 20U;
-constexpr std::size_t kEsiTemplateBytesOfAllWorkers = std::size_t{128} << 20U;
 constexpr std::int64_t kEsiSweepMs = 1000;
 
 std::size_t memory_of(const http::EsiDocument& document) {
@@ -35,8 +34,8 @@ void EsiTemplateCache::insert(Ref<const Object> object, std::shared_ptr<const Es
                               std::size_t copied_bytes) {
   const Object* const key = &object->original();
   const std::size_t bytes = copied_bytes + memory_of(parsed->document);
-  const std::size_t max_bytes =
-      std::min<std::size_t>(kMaxEsiTemplateBytes, context_.worker_share(kEsiTemplateBytesOfAllWorkers));
+  const std::size_t max_bytes = std::min<std::size_t>(
+      kMaxEsiTemplateBytes, context_.worker_share(context_.memory_limits().esi_template_bytes));
   if (bytes > max_bytes || index_.contains(key) || !context_.store().has_same_object_in_ram(*key)) return;
   while (entries_.size() >= kMaxEsiTemplates || bytes_ + bytes > max_bytes) erase(std::prev(entries_.end()));
   entries_.push_front({std::move(object), std::move(parsed), bytes});

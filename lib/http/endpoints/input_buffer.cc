@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/base/check.h"
 
 namespace meridian::http {
@@ -28,6 +29,7 @@ void InputBuffer::unpin() {
 }
 
 void InputBuffer::reallocate(std::unique_ptr<char[]> memory, std::size_t capacity) {
+  AllocationMeter::charge(capacity);
   const std::size_t unread = size();
   if (unread != 0) std::memcpy(memory.get(), data_.get() + begin_, unread);
   if (pinned_ && floor_ != 0) pinned_buffer_ = std::move(data_);

@@ -223,6 +223,8 @@ class ServerConnection {
   // Returns the approximate number of request and response body bytes that this connection buffers. Always 0
   // for HTTP/1.1.
   virtual std::size_t buffered_body_bytes() const { return 0; }
+  // Returns the TCP stream, or nullptr if the connection has none.
+  virtual Stream* tcp_stream() { return nullptr; }
   virtual bool is_idle() const = 0;
   // Returns the start of the idle period on the loop's monotonic clock, or nullopt if the connection is not
   // idle.

@@ -43,6 +43,7 @@ class H1Connection final : public ServerConnection,
 
   // Implementation of ServerConnection.
   void drain() override;
+  Stream* tcp_stream() override { return stream_.get(); }
   bool is_idle() const override { return phase_ == Phase::kHead && in_.empty() && out_.empty(); }
   std::optional<std::int64_t> idle_since_ms() const override {
     return is_idle() ? std::optional(read_deadline_ms_ - limits_.idle_timeout_ms) : std::nullopt;

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/http/h1/h1_connection.h"
 
 // Socket I/O of an HTTP/1.1 connection: when and how much to read, and how output is flushed.
@@ -75,6 +76,7 @@ bool H1Connection::read_from_stream_once() {
     lingered_bytes_ += in_.size();
     in_.consume(in_.size());
   } else if (body_wanted_) {
+    AllocationMeter::charge(result.bytes);
     set_deadline(read_deadline_ms_, limits_.body_timeout_ms);
   }
   return result.bytes == free_space.size();
@@ -123,6 +125,8 @@ bool H1Connection::record_write_result(std::size_t before, IoResult::Kind how) {
     return false;
   }
   download_rate_.start_waiting(now_ms);
+  // The socket has just become full, so the kernel holds these bytes.
+  if (write_deadline_ms_ == 0) AllocationMeter::charge(before - out_.size());
   if (out_.size() != before || write_deadline_ms_ == 0) {
     set_deadline(write_deadline_ms_, limits_.write_timeout_ms);
     set_deadline(ack_sample_ms_, limits_.write_timeout_ms / 2);

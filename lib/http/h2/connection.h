@@ -39,6 +39,7 @@ class H2ServerConnection final : public ServerConnection,
   void drain() override;
   void announce_shutdown(std::int64_t left_ms) override;
   std::size_t buffered_body_bytes() const override;
+  Stream* tcp_stream() override { return context_.stream.get(); }
   bool is_idle() const override { return exchanges_.empty() && context_.session.pending_output_bytes() == 0; }
   std::optional<std::int64_t> idle_since_ms() const override {
     return is_idle() ? std::optional(idle_since_ms_) : std::nullopt;

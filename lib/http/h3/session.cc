@@ -8,9 +8,6 @@
 namespace meridian::http::h3 {
 namespace {
 
-// This bounds the memory of one connection whatever the client acknowledges, as tcp_wmem does for TCP.
-constexpr std::uint64_t kMaxUnacknowledgedBytes = 16 << 20;
-
 bool is_request_stream(std::int64_t id) { return id % 4 == 0; }
 
 H3Session& session_of(void* user_data) { return *static_cast<H3Session*>(user_data); }
@@ -218,7 +215,8 @@ bool H3Session::has_streams() const {
 }
 
 bool H3Session::is_output_blocked() const {
-  return transport_.connection_send_window() == 0 || unacknowledged_bytes_ >= kMaxUnacknowledgedBytes;
+  return transport_.connection_send_window() == 0 ||
+         unacknowledged_bytes_ >= context_.stream_limits.unacknowledged_bytes;
 }
 
 void H3Session::on_stream_reset(std::int64_t id) {
@@ -248,7 +246,7 @@ void H3Session::on_stream_closed(std::int64_t id, std::uint64_t error_code) {
 }
 
 void H3Session::peek_output(Output& output) {
-  if (unacknowledged_bytes_ >= kMaxUnacknowledgedBytes || !transport_.is_open()) return;
+  if (unacknowledged_bytes_ >= context_.stream_limits.unacknowledged_bytes || !transport_.is_open()) return;
   if (unsent_fin_id_ >= 0) {
     output.stream_id = unsent_fin_id_;
     output.ends_stream = true;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/http/h1/http1.h"
 
 namespace meridian::http {
@@ -19,6 +20,7 @@ void RequestBodyBuffer::append_data(std::string_view bytes) {
     pieces_.emplace_back();
     if (is_behind) pieces_.back().reserve(kPieceBytes);
   }
+  AllocationMeter::charge(bytes.size());
   pieces_.back().append(bytes);
   bytes_ += bytes.size();
   window_.on_bytes_received(bytes.size());

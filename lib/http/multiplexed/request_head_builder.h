@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/http/bad_message.h"
 #include "lib/http/endpoints/server.h"
 
@@ -21,7 +22,10 @@ class HeaderMemoryBudget {
   static constexpr std::size_t kMaxBytes = std::size_t{512} << 10U;
 
   bool is_full();
-  void charge_bytes(std::size_t bytes) { bytes_ += bytes; }
+  void charge_bytes(std::size_t bytes) {
+    bytes_ += bytes;
+    if (bytes_ > kMaxBytes / 16) AllocationMeter::charge(bytes);
+  }
   void release_bytes(std::size_t bytes) { bytes_ -= bytes; }
   enum SharedHeader : std::uint8_t { kCookies, kCredentials, kSharedCount };
   std::shared_ptr<const std::string> intern_value(SharedHeader kind, std::string_view value);

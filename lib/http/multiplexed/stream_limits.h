@@ -12,6 +12,8 @@ struct StreamLimits {
   std::size_t upload_window_bytes = std::size_t{16} << 20U;
   std::uint64_t resets = 1000;
   std::uint64_t control_frames = 10'000;
+  // This bounds the memory of a QUIC connection whatever the client acknowledges, as tcp_wmem does for TCP.
+  std::uint64_t unacknowledged_bytes = 16U << 20U;
 
   // Returns the initial flow-control window of one request body. The windows of all streams together fit
   // into the connection's largest window.

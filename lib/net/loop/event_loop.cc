@@ -173,6 +173,7 @@ void EventLoop::run_deferred_calls() {
     soon.unlink();
     const std::function<void()> work = soon.work_;
     work();
+    check_allocations();
   }
 }
 
@@ -201,7 +202,10 @@ void EventLoop::run_posted_callbacks() {
     MutexLock lock(posted_mutex_);
     posted_running_.swap(posted_);
   }
-  for (auto& work : posted_running_) work();
+  for (auto& work : posted_running_) {
+    work();
+    check_allocations();
+  }
   posted_running_.clear();
 }
 

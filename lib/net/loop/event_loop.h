@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "lib/base/allocation_meter.h"
 #include "lib/base/clock.h"
 #include "lib/base/mutex.h"
 #include "lib/base/random.h"
@@ -128,6 +129,12 @@ class EventLoop {
   // produces many large responses uses this to send them while they are still in the CPU cache. Call only
   // from on_fd_ready(). The callbacks must not destroy the object that owns that handler.
   void run_deferred_calls();
+  // Sets the function that runs after the callback that has exhausted this thread's AllocationMeter.
+  void set_allocation_handler(std::function<void()> handler) { allocation_handler_ = std::move(handler); }
+  void check_allocations() {
+    if (AllocationMeter::is_handler_due() && allocation_handler_) [[unlikely]]
+      allocation_handler_();
+  }
   // Size of the scratch buffer, which any code on this loop may use within one call, never across calls.
   static constexpr std::size_t kScratchBytes = 16384;
   char* scratch_buffer() { return scratch_buffer_.get(); }
@@ -176,6 +183,7 @@ class EventLoop {
   mutable Mutex posted_mutex_;
   std::vector<std::function<void()>> posted_ GUARDED_BY(posted_mutex_);
   std::vector<std::function<void()>> posted_running_;
+  std::function<void()> allocation_handler_;
 };
 
 // A one-shot timer on an event loop. Destroying the timer cancels it. `on_fire` may destroy or re-arm the

@@ -37,13 +37,15 @@ void FdWatch::set_interest(bool readable, bool writable) {
 
 void FdWatch::on_event(int, short what, void* self) {
   auto* watch = static_cast<FdWatch*>(self);
-  watch->loop_.ensure_time_is_fresh();
+  EventLoop& loop = watch->loop_;  // the handler may destroy the watch
+  loop.ensure_time_is_fresh();
   if ((what & EV_READ) != 0 && !watch->want_read_) {
     watch->watching_read_ = false;
     watch->set_event_enabled(watch->read_event_, EV_READ, false);
     return;
   }
   watch->handler_.on_fd_ready((what & EV_READ) != 0, (what & EV_WRITE) != 0);
+  loop.check_allocations();
 }
 
 }  // namespace meridian

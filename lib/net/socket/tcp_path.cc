@@ -4,7 +4,14 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <atomic>
+
 namespace meridian {
+namespace {
+
+std::atomic<std::size_t> default_unsent_bytes{0};
+
+}  // namespace
 
 std::uint64_t tcp_rtt_us(int socket) {
   tcp_info info{};
@@ -17,6 +24,12 @@ std::uint64_t tcp_rtt_us(int socket) {
 void limit_unsent_bytes(int socket, std::size_t bytes) {
   const int value = static_cast<int>(bytes);
   ::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &value, sizeof value);
+}
+
+void set_default_unsent_limit(std::size_t bytes) { default_unsent_bytes = bytes; }
+
+void apply_default_unsent_limit(int socket) {
+  if (const std::size_t bytes = default_unsent_bytes; bytes != 0) limit_unsent_bytes(socket, bytes);
 }
 
 }  // namespace meridian

@@ -13,4 +13,9 @@ std::uint64_t tcp_rtt_us(int socket);
 // while that limit is reached. Bytes that are sent but unacknowledged do not count.
 void limit_unsent_bytes(int socket, std::size_t bytes);
 
+// Sets that limit for the TCP streams that the process creates from now on. 0 leaves it to the kernel, and
+// costs no system call. Thread-safe.
+void set_default_unsent_limit(std::size_t bytes);
+void apply_default_unsent_limit(int socket);
+
 }  // namespace meridian

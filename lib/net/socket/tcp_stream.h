@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "lib/net/loop/event_loop.h"
+#include "lib/net/socket/tcp_path.h"
 #include "lib/net/stream.h"
 
 namespace meridian {
@@ -11,7 +12,7 @@ namespace meridian {
 // the descriptor.
 class TcpSocket {
  public:
-  TcpSocket(int fd, const SocketAddress& peer) : fd_(fd), peer_(peer) {}
+  TcpSocket(int fd, const SocketAddress& peer) : fd_(fd), peer_(peer) { apply_default_unsent_limit(fd); }
   ~TcpSocket();
   TcpSocket(const TcpSocket&) = delete;
   TcpSocket& operator=(const TcpSocket&) = delete;
