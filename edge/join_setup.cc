@@ -5,6 +5,7 @@
 
 #include "config/check/check.h"
 #include "config/check/check_parts.h"
+#include "config/fleet/allowed_files.h"
 #include "edge/control/edge_identity.h"
 #include "edge/control/join_files.h"
 #include "lib/base/build_features.h"
@@ -71,6 +72,8 @@ Result<void> JoinSetup::complete(config::EdgeConfig& config) {
   config.control->data_folder = link_.data_folder;
   config.control->ca_file = link_.ca_file;
   config.control->join_token_file = JoinFiles(link_.data_folder).token;
+  if (config.allow_files == std::vector<std::string>{""})
+    config.allow_files = {std::string(restricts_files_ ? config::kFleetFilesFolder : "/")};
   config.peers->self = declaration_.name;
   config.region = declaration_.region;
   if (auto added = add_listeners(config); !added) return added;
@@ -90,6 +93,8 @@ Result<void> JoinSetup::resolve_identity(const config::EdgeConfig& config) {
   if (link_.data_folder.empty()) link_.data_folder = default_state_folder("meridian") + "/control";
 
   const std::string stored = config::name_in_edge_certificate(link_.data_folder);
+  const auto marker = read_private_file(JoinFiles(link_.data_folder).strict_marker);
+  restricts_files_ = stored.empty() || !marker || marker->has_value();
   const std::string given = first_not_empty(join.name, config.peers->self);
   if (!given.empty() && !token->edge.empty() && given != token->edge)
     return join_setup_error("the token admits only the edge " + token->edge + ", not " + given);
@@ -201,6 +206,9 @@ Result<void> JoinSetup::declare_peer(config::EdgeConfig& config) {
 
 Result<void> JoinSetup::write_files() const {
   const JoinFiles files(link_.data_folder);
+  if (restricts_files_) {
+    if (auto written = write_private_file(files.strict_marker, "\n"); !written) return written;
+  }
   if (auto written = write_private_file(files.token, token_->text + "\n"); !written) return written;
   return write_private_file(files.declaration, serialize(declaration_) + "\n");
 }

@@ -37,6 +37,7 @@ class JoinSetup {
   const CommandLineFlags flags_;
   std::optional<config::GivenJoinToken> token_;  // set by the first successful resolve_identity()
   config::ControlLinkConfig link_;               // servers, data folder and CA file
+  bool restricts_files_ = true;                  // see JoinFiles::strict_marker
   wire::EdgeDeclaration declaration_;
   std::vector<SocketAddress> own_addresses_;  // the IP addresses of --address, or else the derived one
   bool has_given_address_ = false;            // true if `own_addresses_` come from --address

@@ -17,10 +17,8 @@ void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnos
         path + ".serve_from",
         "cannot be set by a rule, because clients are sent to a region before they ask for a path");
   }
-  if (rule.settings->overrides_key("own_metrics"))
-    problems.add_error(path + ".own_metrics", "cannot be set by a rule, but only for the whole site");
   for (const std::string& key : rule.settings->keys) {
-    if (key.starts_with("outside_check."))
+    if (key == "own_metrics" || key == "confine" || key.starts_with("outside_check."))
       problems.add_error(std::string(path).append(".").append(key),
                          "cannot be set by a rule, but only for the whole site");
   }

@@ -4,6 +4,7 @@ listen:
 admin: { address: 127.0.0.1:9180 }
 region: eu-west
 peers: { self: edge-1 }
+allow_files: [/etc/meridian/files]
 control:
   servers: ["https://control-1.example.test:7400"]
   data: edge-1

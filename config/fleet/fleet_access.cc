@@ -6,8 +6,10 @@
 #include <utility>
 
 #include "config/check/check_parts.h"
+#include "config/fleet/allowed_files.h"
 #include "config/fleet/flattening.h"
 #include "config/fleet/secret_references.h"
+#include "config/fleet/site_resources.h"
 #include "config/schema/fleet_config.h"
 
 namespace meridian::config {
@@ -96,6 +98,22 @@ void deny_instead_of_outbound_request(RuleConfig& rule) {
   rule.settings = std::move(settings);
 }
 
+// Replaces each requirement that names a file outside `allow_files` with one that denies every client.
+void deny_instead_of_forbidden_files(SiteConfig& site, const EdgeConfig& local) {
+  RequireConfig denial;
+  denial.networks = {Cidr::parse("0.0.0.0/32").value()};
+  for (const ResourceUse& use : find_file_uses(site)) {
+    if (!use.key.starts_with("require.") || is_file_allowed(use.value, local)) continue;
+    if (use.rule == nullptr) {
+      site.require = denial;
+    } else {
+      auto settings = std::make_shared<SiteOverrides>(*use.rule->settings);
+      settings->values.require = denial;
+      site.rules[static_cast<std::size_t>(use.rule - site.rules.data())].settings = std::move(settings);
+    }
+  }
+}
+
 bool add_missing_requirements(std::vector<RuleConfig> rules, const std::vector<HostPattern>& hosts,
                               bool may_fetch, SiteConfig& to) {
   std::set<FlatConfig> known;
@@ -118,14 +136,19 @@ bool add_missing_requirements(std::vector<RuleConfig> rules, const std::vector<H
 bool add_access_requirements(std::string_view fleet_config_text, EdgeConfig& to) {
   Result<FleetConfig> fleet = parse_fleet_config(fleet_config_text, "document");
   if (!fleet) return false;
+  for (SiteConfig& site : fleet->sites) deny_instead_of_forbidden_files(site, to);
   // A missing secret keeps its placeholder. That is no readable file, so its requirement admits no client.
   Diagnostics unread("document");
   resolve_secrets(*fleet, secrets_folder(to), unread);
   bool has_added = false;
   for (const auto& [sites, hosts] : shared_hosts(to.sites, fleet->sites)) {
     std::vector<RuleConfig> rules = requirements_as_rules(fleet->sites[sites.second]);
-    if (!rules.empty() &&
-        add_missing_requirements(std::move(rules), hosts, to.has_fleet_sites, to.sites[sites.first]))
+    // The URLs of a confined site must not be fetched under the wider rules of the running site.
+    const std::optional<ConfineConfig>& wanted = fleet->sites[sites.second].confine;
+    const std::optional<ConfineConfig>& running = to.sites[sites.first].confine;
+    const bool may_fetch =
+        to.has_fleet_sites && (!wanted || (running && running->networks == wanted->networks));
+    if (!rules.empty() && add_missing_requirements(std::move(rules), hosts, may_fetch, to.sites[sites.first]))
       has_added = true;
   }
   return has_added;

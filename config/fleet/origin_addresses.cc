@@ -1,45 +1,15 @@
 #include "config/fleet/origin_addresses.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "config/check/check_parts.h"
 #include "config/derived/forward_auth.h"
-#include "config/schema/site_overrides.h"
+#include "config/fleet/destination.h"
+#include "config/fleet/site_resources.h"
 #include "config/yaml/yaml_reader.h"
-#include "lib/http/message.h"
-#include "lib/http/url/authority.h"
-#include "lib/http/url/url_parts.h"
 #include "lib/net/socket/unix_socket.h"
 
 namespace meridian::config {
-namespace {
-
-// Returns true for "localhost" and its subdomains, which always mean loopback (RFC 6761 section 6.3).
-bool is_localhost(std::string_view host) {
-  constexpr std::string_view kName = "localhost";
-  if (host.ends_with('.')) host.remove_suffix(1);
-  if (host.size() < kName.size()) return false;
-  const std::size_t before = host.size() - kName.size();
-  return http::equals_ignoring_case(host.substr(before), kName) && (before == 0 || host[before - 1] == '.');
-}
-
-// Returns the address in a URL, or an invalid address if its host needs DNS resolution.
-SocketAddress url_ip_address(std::string_view url) {
-  const bool is_tls = url.starts_with("https");
-  const http::UrlParts parts = http::split_url(url);
-  if (!parts.has_scheme || !unix_socket_path(url).empty()) return {};
-  std::string_view host, port_text;
-  if (!http::split_authority(parts.authority, host, port_text)) return {};
-  std::uint16_t port = is_tls ? 443 : 80;
-  std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-  if (is_localhost(host)) return *SocketAddress::from_ip("127.0.0.1", port);
-  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-  const auto address = SocketAddress::from_ip(host, port);
-  return address ? *address : SocketAddress();
-}
-
-}  // namespace
 
 bool is_loopback(const SocketAddress& address) {
   static const auto v4 = Cidr::parse("127.0.0.0/8");
@@ -61,36 +31,32 @@ std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfi
                                         [](const ListenConfig& each) { return is_loopback(each.address); });
   for (const ListenConfig& each : local.listen) options.own.push_back(each.address);
   if (local.admin.address.is_valid()) options.own.push_back(local.admin.address);
-  return std::make_shared<const OutboundAddressRules>(std::move(options));
+  std::vector<SocketAddress> peers;
+  for (const RegionConfig& region : local.regions) {
+    for (const PeerConfig& edge : region.edges) peers.push_back(edge.address);
+  }
+  if (local.peers && local.peers->listen.is_valid()) peers.push_back(local.peers->listen);
+  return std::make_shared<const OutboundAddressRules>(std::move(options), std::move(peers));
+}
+
+std::shared_ptr<const OutboundAddressRules> site_address_rules(
+    const SiteConfig& site, const std::shared_ptr<const OutboundAddressRules>& of_edge) {
+  if (of_edge == nullptr || !site.confine) return of_edge;
+  return std::make_shared<const OutboundAddressRules>(of_edge->confined_to(site.confine->networks));
 }
 
 namespace {
 
-// Calls `fn(url, path)` for the origins and forward authentication services of all sites, rules and response
-// rules.
+// Calls `fn(site, url, path)` for each destination whose key is `url`: origins and forward authentication
+// services. Key sets and redirects are checked only when the edge connects.
 template <class Fn>
 void for_each_server_url(const std::vector<SiteConfig>& sites, const Fn& fn) {
-  const auto visit_origins = [&](const std::vector<OriginConfig>& origins, const std::string& path) {
-    for (std::size_t i = 0; i < origins.size(); ++i)
-      fn(origins[i].url, config_path_with_index(path + ".origins", i) + ".url");
-  };
-  const auto visit_settings = [&](const SiteConfig& values, const std::string& path) {
-    visit_origins(values.origins, path);
-    for (std::size_t i = 0; i < values.on_response.size(); ++i) {
-      if (const std::optional<NextAttemptConfig>& next = values.on_response[i].next)
-        visit_origins(next->origins, config_path_with_index(path + ".on_response", i) + ".next");
-    }
-    if (!values.require || !values.require->forward) return;
-    if (const std::optional<ForwardAuthUrl> url = parse_forward_auth_url(values.require->forward->url))
-      fn(url->server, path + ".require.forward.url");
-  };
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = config_path_with_index("sites", i);
-    visit_settings(sites[i], path);
-    for (std::size_t j = 0; j < sites[i].rules.size(); ++j) {
-      const SiteConfig& values = sites[i].rules[j].settings->values;
-      if (!values.origins.empty() || !values.on_response.empty() || values.require)
-        visit_settings(values, config_path_with_index(path + ".rules", j));
+    for (const ResourceUse& use : find_resource_uses(sites[i], {Reach::kDestination})) {
+      if (!use.key.ends_with(".url")) continue;
+      const auto service = use.key.starts_with("require.") ? parse_forward_auth_url(use.value) : std::nullopt;
+      fn(sites[i], service ? service->server : use.value,
+         config_path_with_index("sites", i).append(".").append(use.path));
     }
   }
 }
@@ -99,7 +65,7 @@ void for_each_server_url(const std::vector<SiteConfig>& sites, const Fn& fn) {
 
 void check_origin_sockets(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                           Diagnostics& problems) {
-  for_each_server_url(sites, [&](const std::string& url, const std::string& path) {
+  for_each_server_url(sites, [&](const SiteConfig&, const std::string& url, const std::string& path) {
     const std::string_view socket = unix_socket_path(url);
     if (socket.empty() || rules.allows_unix_socket(socket)) return;
     problems.add_error(path, "found " + quote_for_error_message(url) +
@@ -109,9 +75,13 @@ void check_origin_sockets(const std::vector<SiteConfig>& sites, const OutboundAd
 
 void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                             Diagnostics& problems) {
-  for_each_server_url(sites, [&](const std::string& url, const std::string& path) {
-    const SocketAddress address = url_ip_address(url);
+  for_each_server_url(sites, [&](const SiteConfig& site, const std::string& url, const std::string& path) {
+    const SocketAddress address = Destination(url).address;
     if (!address.is_valid()) return;
+    if (site.confine && !is_public_or_listed(address, site.confine->networks)) {
+      return problems.add_error(path, "found " + quote_for_error_message(url) +
+                                          ", which is neither public nor in the site's `confine.networks`");
+    }
     const std::string_view refusal = rules.refusal_reason(address);
     if (refusal.empty()) return;
     problems.add_error(

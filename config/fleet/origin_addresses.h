@@ -20,6 +20,9 @@ std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfi
 // `allow_origins` in the program's own configuration file.
 std::shared_ptr<const OutboundAddressRules> origin_address_rules(const SocketAddress& listen,
                                                                  const std::vector<Cidr>& allowed);
+// Returns the rules for all connections that an edge makes for `site`. `of_edge` may be nullptr.
+std::shared_ptr<const OutboundAddressRules> site_address_rules(
+    const SiteConfig& site, const std::shared_ptr<const OutboundAddressRules>& of_edge);
 
 // Checks the Unix sockets among the sites' origins against an edge's `rules`. No other program uses them.
 void check_origin_sockets(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,

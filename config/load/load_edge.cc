@@ -29,6 +29,8 @@ Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, boo
   state.supplied_keys = std::span(kSupplied).first(complete ? std::size(kSupplied) : 1);
   EdgeConfig config;
   config.source = wire::truncate_utf8(name, name.size());
+  // An empty name tells `complete` that the file has no `allow_files`.
+  if (complete) config.allow_files = {""};
   if (!read_yaml_with_sites_into(text, state, config) || (complete && !problems.empty()))
     return to_config_failure(problems);
   if (const auto completed = complete ? complete(config) : Result<void>(); !completed)

@@ -4,14 +4,15 @@
 #include "config/check/check.h"
 #include "config/check/check_parts.h"
 #include "config/check/check_steering.h"
-#include "config/derived/bucket_origins.h"
 #include "config/derived/outside_check_plan.h"
 #include "config/derived/probed_sites.h"
 #include "config/derived/zone_names.h"
+#include "config/fleet/allowed_files.h"
 #include "config/fleet/fleet_access.h"
 #include "config/fleet/fleet_document.h"
 #include "config/fleet/origin_addresses.h"
 #include "config/fleet/recent_fleet_configs.h"
+#include "config/fleet/site_resources.h"
 #include "config/load/incremental_site_reader.h"
 #include "config/load/site_parse_cache.h"
 #include "config/schema/fleet_tables.h"
@@ -34,36 +35,13 @@ void check_path(const std::string& file, const std::string& path, Diagnostics& p
                                  "; allowed: an absolute path (each edge reads the file on its own disk)");
 }
 
-void check_site_paths(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
-  check_path(site.error_pages.directory, path + ".error_pages.directory", problems);
-  check_path(site.redirect_map_file, path + ".redirect_map", problems);
-  check_path(site.client_certificate.ca_file, path + ".client_certificate.ca", problems);
-  check_path(site.client_certificate.crl_file, path + ".client_certificate.crl", problems);
-  check_path(site.upstream.tls.ca_file, path + ".upstream.tls.ca", problems);
-  check_path(site.upstream.tls.certificate_file, path + ".upstream.tls.certificate", problems);
-  check_path(site.upstream.tls.key_file, path + ".upstream.tls.key", problems);
-  for_each_bucket_origin(site, [&](const OriginConfig& origin, const std::string& place) {
-    check_path(origin.s3->credentials_file, path + place + ".s3.credentials", problems);
-  });
-  if (!site.require) return;
-  for (const AccessRequirementFile& each : access_requirement_files(*site.require))
-    check_path(each.file, path + ".require." + std::string(each.key), problems);
-}
-
 void check_paths(const FleetConfig& config, Diagnostics& problems) {
-  for (std::size_t i = 0; i < config.certificates.size(); ++i) {
-    const std::string path = config_path_with_index("certificates", i);
-    check_path(config.certificates[i].certificate, path + ".certificate", problems);
-    check_path(config.certificates[i].key, path + ".key", problems);
-  }
+  for (const ResourceUse& use : find_file_uses_outside_sites(config))
+    check_path(use.value, use.path, problems);
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     problems.check_site_once(i, SiteCheck::kAbsolutePaths, 0, [&] {
-      const SiteConfig& site = config.sites[i];
-      const std::string path = config_path_with_index("sites", i);
-      check_site_paths(site, path, problems);
-      for (std::size_t j = 0; j < site.rules.size(); ++j)
-        check_site_paths(site.rules[j].settings->values, config_path_with_index(path + ".rules", j),
-                         problems);
+      for (const ResourceUse& use : find_file_uses(config.sites[i]))
+        check_path(use.value, config_path_with_index("sites", i).append(".").append(use.path), problems);
       return true;
     });
   }
@@ -172,7 +150,6 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
                                  quote_for_error_message(region), "the name of a region in `regions`");
   }
   check_paths(config, problems);
-  check_path(config.outside_checks.ca_file, "outside_checks.ca", problems);
   if (!config.outside_checks.enabled)
     warn_of_unused_outside_checks(config.sites, "`outside_checks.enabled` is off", problems);
   check_stages(config, problems);
@@ -421,6 +398,7 @@ Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::str
   Diagnostics problems(name);
   FleetConfig fleet;
   read_fleet(fleet_config_text, problems, fleet);
+  if (problems.empty()) check_allowed_files(fleet, local, problems);
   if (problems.empty()) resolve_secrets(fleet, secrets_folder(local), problems);
   if (!problems.empty()) return to_config_failure(problems);
   EdgeConfig config = local;

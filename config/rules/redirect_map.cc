@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 
-#include "config/load/diagnostics.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/hash.h"
 #include "lib/http/message.h"
@@ -91,6 +90,7 @@ Result<std::shared_ptr<const RedirectMap>> RedirectMap::parse(std::string_view t
   return std::shared_ptr<const RedirectMap>(std::move(map));
 }
 
+// The messages quote no cell, because they leave the edge, and the file may be something else.
 std::string RedirectMap::add_line(const std::vector<std::string>& fields, std::uint32_t line) {
   if (fields.size() < 2 || fields.size() > 3)
     return "found " + std::to_string(fields.size()) + (fields.size() == 1 ? " column" : " columns") +
@@ -99,12 +99,12 @@ std::string RedirectMap::add_line(const std::vector<std::string>& fields, std::u
   if (fields.size() == 3) {
     constexpr std::string_view kStatuses[] = {"301", "302", "303", "307", "308"};
     if (std::ranges::count(kStatuses, fields[2]) == 0)
-      return "found the status " + quote_for_error_message(fields[2]) + ", allowed: 301, 302, 303, 307, 308";
+      return "found the status in another form, allowed: 301, 302, 303, 307, 308";
     entry.status = static_cast<std::uint16_t>(300 + fields[2][2] - '0');
   }
   const std::string& target = entry.target;
   if (!target.starts_with('/') && !target.starts_with("http://") && !target.starts_with("https://"))
-    return "found the target " + quote_for_error_message(fields[1]) + ", allowed: a path or a URL";
+    return "found the target in another form, allowed: a path or a URL";
 
   const std::string from = encode_listed_url(fields[0]);
   const http::UrlParts parts = from.starts_with('/')
@@ -115,17 +115,15 @@ std::string RedirectMap::add_line(const std::vector<std::string>& fields, std::u
   if ((has_host && parts.authority.find('.') == std::string_view::npos && !parts.has_scheme) ||
       http::make_cache_key(parts.has_scheme ? parts.scheme : "https", has_host ? parts.authority : "host",
                            parts.rest.empty() ? "/" : parts.rest, {}, key) != http::UriError::kNone)
-    return "found " + quote_for_error_message(fields[0]) + ", allowed: a path or a URL, without a fragment";
+    return "found the source in another form, allowed: a path or a URL, without a fragment";
   const std::string_view host = has_host ? key.authority() : "";
   const std::string_view path = key.path().substr(0, key.path().find('?'));
   const std::string_view query = key.path().substr(path.size());
-  if (path.ends_with('*'))
-    return quote_for_error_message(fields[0]) + " is a pattern; use a rule with `redirect`";
-  if (target == key.path()) return quote_for_error_message(fields[0]) + " redirects to itself";
+  if (path.ends_with('*')) return "the source is a pattern; use a rule with `redirect`";
+  if (target == key.path()) return "the source redirects to itself";
   if (const Entry* const earlier = find_exactly(host, path, query)) {
     if (earlier->target == target && earlier->status == entry.status) return {};
-    return quote_for_error_message(fields[0]) + " has another redirect in line " +
-           std::to_string(earlier->line);
+    return "the source has another redirect in line " + std::to_string(earlier->line);
   }
   has_hosts_ = has_hosts_ || has_host;
   has_queries_ = has_queries_ || !query.empty();

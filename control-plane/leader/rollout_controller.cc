@@ -8,8 +8,14 @@
 namespace meridian::control {
 namespace {
 
+// The reasons of edges and of the leader, and the messages of other authors, may concern any site.
+std::string_view visible_reason(std::string_view text, const ApiToken& caller) {
+  return caller.is_site_scoped() && !text.empty() ? "the details need a token for the whole fleet" : text;
+}
+
 void write_edges(std::span<const RolloutEdgeStatus> edges, const wire::FleetConfigVersions& fleet,
-                 const RolloutEvaluator& core, std::int64_t now_ms, wire::JsonWriter& to) {
+                 const RolloutEvaluator& core, std::int64_t now_ms, const ApiToken& caller,
+                 wire::JsonWriter& to) {
   to.key("edges").begin_array();
   for (const RolloutEdgeStatus& edge : edges) {
     const wire::FleetConfigVersion* const wanted = fleet.version_for_edge(edge.region, edge.labels);
@@ -19,7 +25,7 @@ void write_edges(std::span<const RolloutEdgeStatus> edges, const wire::FleetConf
     if (edge.report) to.key("version").number(edge.report->config_version);
     if (edge.report && edge.report->refused) {
       to.key("refused").begin_object().key("version").number(edge.report->refused->version);
-      to.key("why").string(edge.report->refused->why).end_object();
+      to.key("why").string(visible_reason(edge.report->refused->why, caller)).end_object();
     }
     to.end_object();
   }
@@ -119,7 +125,7 @@ void RolloutController::append_rollout_entry(wire::RolloutLogEntry entry) {
   log_.append(std::move(command), [this](const Result<AppendReceipt>&) { appending_ = false; });
 }
 
-std::string RolloutController::status_json() const {
+std::string RolloutController::status_json(const ApiToken& caller) const {
   const ConfigHistory& config = log_.state()->config_history();
   const wire::FleetConfigVersions& fleet = config.current_fleet_config();
   const std::int64_t now_ms = loop_.clock().mono_ms();
@@ -133,11 +139,13 @@ std::string RolloutController::status_json() const {
       .string(rollout_state_name(config));
   writer.key("stable").number(fleet.stable_version() == nullptr ? 0 : fleet.stable_version()->version);
   if (const ConfigVersion* const newest = config.newest()) {
-    writer.key("message").string(newest->message);
+    const bool is_own = newest->author == caller.name && newest->restores == 0;
+    writer.key("message").string(is_own ? std::string_view(newest->message)
+                                        : visible_reason(newest->message, caller));
     if (newest->restores != 0) writer.key("restores").number(newest->restores);
   }
   if (const wire::Rollout* const rollout = fleet.rollout()) {
-    if (rollout->is_halted) writer.key("why").string(rollout->halt_reason);
+    if (rollout->is_halted) writer.key("why").string(visible_reason(rollout->halt_reason, caller));
     writer.key("stage").number(rollout->stage).key("stages").begin_array();
     for (const wire::RolloutStage& stage : rollout->plan.stages) {
       writer.begin_object().key("stage").string(describe_stage(stage)).key("wait_ms").integer(stage.wait_ms);
@@ -146,7 +154,7 @@ std::string RolloutController::status_json() const {
     writer.end_array().key("waited_ms").integer(evaluator_.healthy_duration_ms(now_ms));
     write_progress(evaluator_.current_stage_progress(now_ms, *rollout, edges), writer);
   }
-  write_edges(edges, fleet, evaluator_, now_ms, writer);
+  write_edges(edges, fleet, evaluator_, now_ms, caller, writer);
   writer.end_object();
   return text;
 }

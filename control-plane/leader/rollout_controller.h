@@ -36,7 +36,7 @@ class RolloutController {
     return evaluator_.baseline_error_rate_ppm(edges_(), min_requests);
   }
   // Returns the rollout status of the newest configuration version as JSON.
-  std::string status_json() const;
+  std::string status_json(const ApiToken& caller) const;
   const Counts& decision_counts() const { return counts_; }
 
  private:

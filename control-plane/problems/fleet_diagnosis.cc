@@ -74,6 +74,8 @@ FleetDiagnosis limit_diagnosis_to_sites(const FleetDiagnosis& fleet,
                                         bool shows_fleet) {
   FleetDiagnosis part{{}, fleet.missing_evidence, fleet.checks, {}};
   if (shows_fleet) part.name_servers = fleet.name_servers;
+  // This total would reveal that other sites fail. Failed checks of the wanted sites appear as problems.
+  if (!shows_fleet) part.checks.failed = 0;
   for (const FleetProblem& problem : fleet.problems) {
     std::set<std::string> sites;
     std::copy_if(problem.sites.begin(), problem.sites.end(), std::inserter(sites, sites.end()), is_wanted);

@@ -26,6 +26,12 @@ std::string cell(std::string_view text) {
   return out;
 }
 
+std::string describe_reach(Reach reach) {
+  constexpr const char* kNames[] = {"", "name", "destination", "file", "secret", "capacity"};
+  if (reach == Reach::kNothing) return {};
+  return std::string(" *Reach: ").append(kNames[static_cast<std::size_t>(reach)]).append(".*");
+}
+
 // Returns the lines of the first table in `text`.
 std::vector<std::string_view> table_lines(std::string_view text) {
   std::vector<std::string_view> lines;
@@ -67,7 +73,8 @@ class PageVisitor {
   void param(std::string_view key, const typename Kind::Value& value, Kind kind,
              const ValueConstraints& allowed, std::string_view doc) {
     row(key, describe_allowed_values(kind, allowed),
-        allowed.required ? "required" : format_default_value(kind, value), doc);
+        allowed.required ? "required" : format_default_value(kind, value),
+        std::string(doc) + describe_reach(allowed.reach));
   }
   template <class Struct>
   void block(std::string_view key, Struct&, std::string_view doc) {
@@ -166,7 +173,9 @@ std::string fleet_config_page() {
       "One YAML or JSON document configures all edges. `meridian config apply` sends it to the control plane "
       "([operate/rollouts.md](../operate/rollouts.md)). Unknown and repeated keys are refused, and so are "
       "keys that belong in the configuration file of each edge ([configuration.md](configuration.md)), such "
-      "as `listen` and `acme.data`. Paths must be absolute; each edge reads the files on its own disk.\n\n"
+      "as `listen` and `acme.data`. Paths must be absolute; each edge reads the files on its own disk. "
+      "A key's *reach* decides what a site's token may do with it "
+      "([operate/tenants.md](../operate/tenants.md)).\n\n"
       "- Sizes: `4096`, `16KiB`, `256MiB`, `8GiB`.\n"
       "- Durations: `500ms`, `30s`, `5m`, `2h`, `1d`.\n"
       "- Yes and no: `true` or `false`, `on` or `off`, `yes` or `no`.\n";

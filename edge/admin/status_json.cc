@@ -135,6 +135,8 @@ void write_link_status(const Server& server, wire::JsonWriter& json) {
   }
   const ControlLinkStatus link = server.control_thread()->status();
   json.begin_object();
+  if (link.has_servers && std::ranges::count(server.config().allow_files, "/") != 0)
+    json.key("allows_all_files").boolean(true);
   json.key("applied_seq").number(link.durable.seq);
   json.key("distrusts_stored").boolean(link.distrusts_cache);
   json.key("epoch").number(link.epoch);

@@ -12,7 +12,9 @@ namespace meridian::edge {
 // The files that `meridian-edge --join` writes to the data folder at each start.
 struct JoinFiles {
   explicit JoinFiles(const std::string& folder)
-      : token(folder + "/joined-with.token"), declaration(folder + "/declaration.json") {}
+      : token(folder + "/joined-with.token"),
+        declaration(folder + "/declaration.json"),
+        strict_marker(folder + "/restricts-files") {}
 
   // Returns nullopt if the file is missing or damaged.
   std::optional<wire::EdgeDeclaration> read_declaration() const {
@@ -22,6 +24,8 @@ struct JoinFiles {
   }
 
   std::string token, declaration;
+  // Absent if the edge joined under a release without `allow_files`. Such an edge still allows all files.
+  std::string strict_marker;
 };
 
 // Returns the edge's own declaration, or nullopt if the edge was not started with --join.

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "config/derived/bucket_origins.h"
+#include "config/fleet/origin_addresses.h"
 #include "config/schema/site_overrides.h"
 #include "edge/purge/purge_hash.h"
 #include "lib/base/hash.h"
@@ -189,7 +190,8 @@ void set_budget_share(Site& site, double share) {
 bool has_same_site_inputs(const Site& site, const std::shared_ptr<const OutboundAddressRules>& reach,
                           SiteFileCache& files) {
   // Each table loads the CAs of client certificates and their CRLs again.
-  if (site.client_ca != nullptr || !is_same_reach(site.origin_options.allowed_addresses.get(), reach.get()))
+  if (site.client_ca != nullptr || !is_same_reach(site.origin_options.allowed_addresses.get(),
+                                                  config::site_address_rules(site.config, reach).get()))
     return false;
   const config::UpstreamTlsConfig& tls = site.config.upstream.tls;
   const bool has_tls_files = !tls.ca_file.empty() || !tls.certificate_file.empty() || !tls.key_file.empty();
@@ -263,7 +265,7 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
   site->uri_policy = config::make_uri_policy(config.cache);
   site->request_id_field = http::field_id(config.forwarding.request_id_header);
   if (auto added = add_bucket_settings(files, *site); !added) return Failure(added.error());
-  site->origin_options = group_options(config, reach, files);
+  site->origin_options = group_options(config, config::site_address_rules(config, reach), files);
   site->needs_geolocation = config.client_geo || config.region_redirect.enabled;
   site->is_compression_enabled =
       config.compress &&

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/fleet/flattening.h"
+#include "config/fleet/origin_addresses.h"
 #include "config/schema/site_overrides.h"
 #include "lib/base/hash.h"
 #include "lib/http/text/chars.h"
@@ -58,15 +59,16 @@ Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
   made->rules_ = std::move(rules);
   std::vector<config::PathPatternMatcher::Pattern> patterns;
   std::string demands;
+  const std::shared_ptr<const OutboundAddressRules> addresses = config::site_address_rules(site, reach);
   for (const auto& [require, rule] : required) {
-    Result<AccessRequirement> requirement = make_access_requirement(*require, reach, key_registry);
+    Result<AccessRequirement> requirement = make_access_requirement(*require, addresses, key_registry);
     if (!requirement) return Failure(requirement.error());
     const auto number = static_cast<std::uint32_t>(made->entries_.size());
     const bool is_conditional = config::has_conditions(rule->when) || config::has_conditions(rule->unless);
     made->entries_.push_back({*std::move(requirement), is_conditional ? rule : nullptr,
                               is_conditional ? static_cast<std::uint32_t>(rule - &made->rules_->at(0)) : 0});
     if (require->forward) {
-      auto service = make_forward_auth_service(*require->forward, site.name, reach, files,
+      auto service = make_forward_auth_service(*require->forward, site.name, addresses, files,
                                                key_registry.accepts_bad_files());
       if (!service) return Failure(service.error());
       made->forward_auth_services_.push_back(service->get());

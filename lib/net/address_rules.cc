@@ -70,10 +70,55 @@ bool same_ip(const SocketAddress& a, const SocketAddress& b) {
   return a.family() == b.family() && a.ip() == b.ip();
 }
 
+bool is_in_any_network(const SocketAddress& address, const std::vector<Cidr>& networks) {
+  return std::ranges::any_of(networks, [&](const Cidr& network) { return network.contains(address); });
+}
+
 }  // namespace
 
-OutboundAddressRules::OutboundAddressRules(Options options)
-    : options_(std::move(options)), machine_(addresses_of_machine()) {}
+bool is_public_or_listed(const SocketAddress& address, const std::vector<Cidr>& networks) {
+  static const std::vector<Cidr> not_public = [] {
+    std::vector<Cidr> made;
+    for (const std::string_view network :
+         {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "192.0.0.0/24", "198.18.0.0/15"})
+      made.push_back(*Cidr::parse(network));
+    for (const ParsedRange& range : ranges()) made.push_back(range.network);
+    return made;
+  }();
+  static const Cidr global_v6 = *Cidr::parse("2000::/3");
+  const SocketAddress checked = extract_embedded_ipv4(address);
+  return is_in_any_network(checked, networks) ||
+         (checked.family() == AF_INET ? !is_in_any_network(checked, not_public)
+                                      : global_v6.contains(checked));
+}
+
+OutboundAddressRules::OutboundAddressRules(Options options, std::vector<SocketAddress> peers)
+    : options_(std::move(options)),
+      machine_(addresses_of_machine()),
+      peers_(std::make_shared<const std::vector<SocketAddress>>(std::move(peers))) {}
+
+OutboundAddressRules OutboundAddressRules::confined_to(std::vector<Cidr> networks) const {
+  OutboundAddressRules rules = *this;
+  rules.confinement_ = std::move(networks);
+  return rules;
+}
+
+bool OutboundAddressRules::operator==(const OutboundAddressRules& other) const {
+  return options_ == other.options_ && machine_ == other.machine_ && confinement_ == other.confinement_ &&
+         (!confinement_ || *peers_ == *other.peers_);
+}
+
+bool OutboundAddressRules::is_beyond_confinement(const SocketAddress& address) const {
+  if (!confinement_) return false;
+  if (is_own_listener(address) || std::ranges::count(*peers_, address) != 0) return true;
+  if (is_in_any_network(address, *confinement_)) return false;
+  const auto is_its_machine = [&](SocketAddress each) {
+    each.set_port(address.port());
+    return each == address;
+  };
+  return !is_public_or_listed(address, {}) || std::ranges::any_of(machine_, is_its_machine) ||
+         std::ranges::any_of(*peers_, is_its_machine);
+}
 
 bool OutboundAddressRules::is_own_listener(const SocketAddress& address) const {
   return std::any_of(options_.own.begin(), options_.own.end(), [&](const SocketAddress& own) {
@@ -89,10 +134,9 @@ bool OutboundAddressRules::allows_unix_socket(std::string_view path) const {
 }
 
 std::string_view OutboundAddressRules::refusal_reason(const SocketAddress& address) const {
-  for (const Cidr& network : options_.allowed) {
-    if (network.contains(address)) return {};
-  }
   const SocketAddress checked = extract_embedded_ipv4(address);
+  if (is_beyond_confinement(checked)) return "is private or the fleet's own, and the site has `confine`";
+  if (is_in_any_network(address, options_.allowed)) return {};
   if (is_own_listener(checked)) return "is an address of this program itself";
   for (const ParsedRange& range : ranges()) {
     if (!range.network.contains(checked)) continue;

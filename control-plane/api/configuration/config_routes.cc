@@ -131,7 +131,7 @@ void ConfigRoutes::handle(RouteId route, const ApiRequest& request) {
     case RouteId::kRollbackConfig:
       return roll_back_config(request, {});
     case RouteId::kRollout:
-      return request.respond(json_answer(parts_.rollout.status_json()));
+      return request.respond(json_answer(parts_.rollout.status_json(request.token)));
     default:
       return halt_or_resume_rollout(
           request, route == RouteId::kHaltRollout ? wire::RolloutStep::kHalt : wire::RolloutStep::kResume);

@@ -1,5 +1,8 @@
 #include "control-plane/cli/doctor/file_checks.h"
 
+#include "config/check/check.h"
+#include "config/fleet/allowed_files.h"
+
 namespace meridian::doctor {
 namespace {
 
@@ -18,8 +21,22 @@ void check_file(const DiagnosticContext& subject, DiagnosticFindings& to) {
       "root.");
 }
 
+void check_fleet_file_access(const DiagnosticContext& subject, DiagnosticFindings& to) {
+  const wire::Json* const link = subject.status ? subject.status->find("control") : nullptr;
+  const bool allows_all =
+      subject.edge ? config::has_control_plane(*subject.edge) && config::allows_all_files(*subject.edge)
+                   : link != nullptr && link->find("allows_all_files") != nullptr;
+  if (!allows_all) return;
+  to.add_warning(
+      "the fleet configuration may name any file of this edge",
+      "An operator's token or a control node can make the edge use credentials of other programs.",
+      "Move the files that the fleet configuration names to /etc/meridian/files, set `allow_files: "
+      "[/etc/meridian/files]` in the edge's own file, and reload the edge.");
+}
+
 constexpr ConfigFileCheck kFileChecks[] = {
     {"configuration", check_file},
+    {"allowed-files", check_fleet_file_access},
     {"open-files", check_open_file_limit},
     {"mappings", check_max_map_count},
     {"locked-memory", check_locked_memory},

@@ -3,6 +3,7 @@ listen: [ { address: ":8080" } ]
 admin: { address: ":9180" }
 region: eu
 peers: { self: eu-2 }
+allow_files: [/etc/meridian/files]
 control:
   servers: ["https://control-eu:7400", "https://control-us:7400", "https://control-ap:7400"]
   data: /var/lib/meridian

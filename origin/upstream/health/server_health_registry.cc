@@ -65,7 +65,9 @@ bool has_same_address_rules(const UpstreamGroupOptions& a, const UpstreamGroupOp
 Result<std::shared_ptr<ServerHealth>> ServerHealthRegistry::find_or_create_health(
     const UpstreamGroupOptions& group, std::size_t index, const std::shared_ptr<TlsClientContext>& tls) {
   const UpstreamGroupOptions check_group = make_check_group_options(group, index, tls);
-  const std::string name = health_check_key(check_group, *group.health_check);
+  std::string name = health_check_key(check_group, *group.health_check);
+  // A confined site has address rules of its own, so its check must not replace that of another site.
+  if (group.allowed_addresses && group.allowed_addresses->is_confined()) name.append("\n").append(group.name);
   const MutexLock lock(mutex_);
   std::weak_ptr<ServerHealth>& place = servers_[name];
   if (std::shared_ptr<ServerHealth> known = place.lock();

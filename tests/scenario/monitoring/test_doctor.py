@@ -132,6 +132,7 @@ class Machine:
         data = self.folder / "data"
         data.mkdir()
         self.config["control"] = {"servers": [url], "data": str(data)}
+        self.config["allow_files"] = []
         del self.config["peers"]
 
     def write(self) -> pathlib.Path:
@@ -369,7 +370,7 @@ def test_an_admin_listener_with_tls(joining, tmp_path):  # noqa: F811
     """The edge has to show there what its cluster has signed."""
     it = joining()
     admin = "admin: { address: 127.0.0.1:%d, tls: true }" % free_ports(1)[0]
-    it.file.write_text(it.file.read_text().replace("admin: { address: 127.0.0.1:0 }", admin))
+    it.file.write_text(it.file.read_text().replace("admin: { address: 127.0.0.1:0 }", admin + "\nallow_files: []"))
     it.begin()
     until(it.is_up)
     it.file.write_text(it.file.read_text() + "# changed\n")

@@ -18,7 +18,11 @@
 {{- if $ssdGiB }}{{ $_ := set $cache "ssd" (dict "path" "/var/cache/meridian" "size" (printf "%dGiB" $ssdGiB)) }}{{ end }}
 {{- /* The disk tier takes at most nine tenths of its volume. */}}
 {{- $cacheVolume := printf "%dGi" (div (add (mul $ssdGiB 10) 8) 9) }}
+{{- /* The fleet configuration may name the files of the mounted volumes, but not the edge's own credentials. */}}
+{{- $files := list "/etc/ssl/certs" "/run/certificates" }}
+{{- range $edge.pod.volumeMounts }}{{ $files = append $files .mountPath }}{{ end }}
 {{- $defaults := dict
+  "allow_files" $files
   "listen" $listen
   "admin" (dict "address" (printf ":%d" (int $ports.admin)))
   "workers" (int $edge.workers)

@@ -3,6 +3,7 @@ listen: [ { address: ":8080" } ]
 admin: { address: ":9180" }
 region: eu
 peers: { self: eu-2, listen: ":7443" }
+allow_files: [/etc/meridian/files]
 control:
   servers: ["https://control-0.control:7400", "https://control-1.control:7400", "https://control-2.control:7400"]
   data: /var/lib/meridian
